@@ -13,7 +13,7 @@ export const SITUATIONS: readonly string[] = Object.freeze([
   "new name at a known address",
   "generation went back",
   "late timer",
-  "sleeper believed dead comes back",
+  "paused node returns after removal",
   "death during a partition",
   "exchange failed",
   "inbox overflowed",
@@ -94,7 +94,7 @@ export class SituationCounter implements Watcher {
       }
     } else if (this.#lostAsleep.size > 0) {
       for (const { name } of gained(change)) {
-        if (this.#lostAsleep.delete(name)) this.hit("sleeper believed dead comes back");
+        if (this.#lostAsleep.delete(name)) this.hit("paused node returns after removal");
       }
     }
   }

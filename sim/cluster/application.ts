@@ -4,7 +4,7 @@ import { type Process, REPLICAS, TIMES } from "./process.ts";
 import type { Workload } from "./scenario.ts";
 import type { ClusterWorld } from "./world.ts";
 
-/** Work under a leadership. */
+/** A running `leaderElected` hook. */
 interface Work {
   readonly process: Process;
   readonly session: number;
@@ -54,7 +54,7 @@ export class Application implements Workload {
     const busy = new Set<number>();
     const alone = async (partition: number, act: () => unknown) => {
       if (busy.has(partition)) {
-        world.fail(`${of().name} was called twice at a time for ${partition}`);
+        world.fail(`${of().name} ran two hooks concurrently for ${partition}`);
       }
       if (of().cluster.isLeader(partition as never)) {
         world.fail(`${of().name} leads partition ${partition} and deletes its data`);
@@ -120,13 +120,13 @@ export class Application implements Workload {
       !world.reaches(addr, source.addr) || !world.reaches(source.addr, addr) || !other?.sim.awake
     ) {
       await wait(500);
-      throw new Error("the source does not answer");
+      throw new Error("the source is unreachable");
     }
     signal.throwIfAborted();
     const copy = other.data.get(partition);
-    if (copy === undefined) throw new Error("the source has nothing"); // it may have restarted
+    if (copy === undefined) throw new Error("the source has no data"); // it may have restarted
     data.set(partition, { generation: copy.generation, sinceMs: world.time.nowMs });
-    world.log(`    ${name}: ${partition} from ${source.name} is whole`);
+    world.log(`    ${name}: ${partition} from ${source.name} is complete`);
   }
 
   /** Checks that a handoff waits for the previous leader's work while that leader holds its lease. */
@@ -144,7 +144,7 @@ export class Application implements Workload {
       if (ended || hangs) continue;
       world.fail(
         `${process.name} begins to lead ${partition} while ${name} still works` +
-          (over.aborted ? "" : ", and was not told to end"),
+          (over.aborted ? "" : ", and its signal was not aborted"),
       );
     }
     const work: Work = {
@@ -183,7 +183,7 @@ function misplaced({ cluster, data }: Process, living: readonly Process[]): stri
     }
     const first = living.find(({ name }) => name === leader?.name)?.data.get(id);
     if (own !== undefined && own.generation !== first?.generation) {
-      return `has other data of ${id} than its leader ${leader?.name}`;
+      return `has different data for ${id} than its leader ${leader?.name}`;
     }
   }
   return undefined;

@@ -18,7 +18,10 @@ export class BootstrapChecker {
   /** The incarnation with which each process applied its last state. */
   readonly #incarnations = new Map<Process, string | undefined>();
   #sinceMs: number | undefined;
-  /** One of the two documented split brains occurred: only unreachable members that are no seeds had the latest state. */
+  /**
+   * Whether a documented split brain occurred, in which only unreachable non-seed members had the
+   * latest state.
+   */
   excused = false;
 
   constructor(seeds: readonly string[], living: () => readonly Process[]) {
@@ -62,18 +65,19 @@ export class BootstrapChecker {
     if (working.size < 2) this.#sinceMs = undefined;
     else this.#sinceMs ??= nowMs;
     return this.#sinceMs !== undefined && nowMs - this.#sinceMs > OVERLAP_MS && !this.excused
-      ? `two clusters work: ${[...working].join(" and ")}`
+      ? `two clusters are active: ${[...working].join(" and ")}`
       : undefined;
   }
 
-  /** Whether a bootstrap may miss this member: it is no seed, and may have been unreachable. */
+  /** Whether a bootstrap may miss this member, because it is a possibly unreachable non-seed. */
   #isHidden({ addr, calmSinceMs }: Process, nowMs: number): boolean {
     return !this.#seeds.includes(addr) && nowMs - calmSinceMs < STABLE_MS;
   }
 
-  /** Whether a member that is no seed has re-bootstrapped the same cluster, and has been unreachable since. */
+  /** Whether a non-seed member re-bootstrapped the same cluster and has been unreachable since. */
   #hasHiddenSibling(cluster: string, nowMs: number): boolean {
-    // A member that was admitted to it, but never got its state, counts on from its id.
+    // A member admitted to that cluster derives the next ID from it, even without receiving its
+    // state.
     const latest = [...this.#startedMs.keys()].at(-1);
     const isRival = (id: string) =>
       !isAfter(cluster, id) || (id === latest && isAfter(id, `${rootOf(id)}.1`));
@@ -109,7 +113,7 @@ export function checkMajorityLost(
 ): string | undefined {
   const { id } = summaryOf(process)!;
   return canElect(living.filter((one) => summaryOf(one)?.id === id))
-    ? `${process.name} re-bootstraps ${id}, whose majority runs`
+    ? `${process.name} re-bootstraps ${id}, whose majority is running`
     : undefined;
 }
 

@@ -10,7 +10,7 @@ export interface BrokenSeed {
 export interface ClusterCampaign {
   readonly seeds: number;
   readonly broken: readonly BrokenSeed[];
-  /** Virtual milliseconds, all together. */
+  /** Total virtual time. */
   readonly tookMs: number;
   /** Occurrences of each event, and the number of seeds with at least one. */
   readonly counts: Readonly<Record<string, readonly [times: number, seeds: number]>>;
@@ -20,9 +20,9 @@ export interface ClusterCampaign {
 export interface ClusterCampaignOptions {
   readonly from: number;
   readonly count: number;
-  /** Plays one seed: as shipped, or with a planted bug. @default {playCluster} */
+  /** Runs one seed, with or without a planted bug. @default {playCluster} */
   readonly play?: (seed: number, options?: ClusterPlayOptions) => Promise<Played>;
-  /** Ends after the first broken seed. @default {false} */
+  /** Stops after the first failing seed. @default {false} */
   readonly stopAtFailure?: boolean;
   /** Added to the command that replays a seed. */
   readonly flags?: string;
@@ -30,7 +30,7 @@ export interface ClusterCampaignOptions {
   readonly say?: (line: string) => void;
 }
 
-/** Plays successive seeds. */
+/** Runs consecutive seeds. */
 export async function playClusters(options: ClusterCampaignOptions): Promise<ClusterCampaign> {
   const { from, count, play = playCluster, stopAtFailure = false, flags = "", say } = options;
   const all: ClusterCampaign[] = [];
@@ -52,7 +52,7 @@ export async function playClusters(options: ClusterCampaignOptions): Promise<Clu
   return joinedClusters(all);
 }
 
-/** Several campaigns as one. */
+/** Merges the results of several campaigns. */
 export function joinedClusters(all: readonly ClusterCampaign[]): ClusterCampaign {
   const counts: Record<string, readonly [number, number]> = {};
   for (const one of all) {
@@ -72,7 +72,7 @@ export function joinedClusters(all: readonly ClusterCampaign[]): ClusterCampaign
 /** The smallest share of completed operations that a campaign is meant to check. */
 const MIN_CHECKED_SHARE = 0.95;
 
-/** A line that says how many completed operations were checked; `undefined` if no workload counts them. */
+/** Reports the fraction of completed operations that were checked, if any workload counts them. */
 export function describeCoverage({ counts }: ClusterCampaign): string | undefined {
   const [operations = 0] = counts["operations"] ?? [];
   const [checked = 0] = counts["checked"] ?? [];

@@ -18,13 +18,13 @@ export class Checker {
   /** States up to this version may belong to a history that a restore has abandoned. */
   #abandonedVersion = -1;
   readonly #bootstraps: BootstrapChecker;
-  /** The latest leadership of each partition: its token, and whose it was. */
+  /** The token and leader of each partition's latest leadership. */
   readonly #latest: { readonly token: number; readonly holder: Process | undefined }[];
   readonly #eventCheckers = new Map<Process, EventChecker>();
   /** The session for which each process held a lease at the last check; 0 if none, or if it was paused. */
   readonly #leases = new Map<Process, number>();
   readonly #clusters = new Set<string>();
-  /** From this wall time on a new cluster has larger tokens than all before. */
+  /** The wall time from which a new cluster's tokens exceed all earlier ones. */
   #safeWallMs = 0;
   #changed = false;
   #failure: string | undefined;
@@ -51,7 +51,10 @@ export class Checker {
     if (!this.excused) this.#failure ??= what;
   }
 
-  /** Disks went back in time: one, or all of them from a version. Tokens must still grow. */
+  /**
+   * Records a restore of one disk, or of all disks at `abandonedVersion`. Tokens must still
+   * increase.
+   */
   restored(abandonedVersion: number | undefined): void {
     if (abandonedVersion !== undefined) {
       this.#abandonedVersion = abandonedVersion;
@@ -86,7 +89,7 @@ export class Checker {
       this.#leases.set(process, session);
       this.#changed = true;
     }
-    // Leaderships and views follow from states and leases, which most instants leave as they were.
+    // Leaderships and views depend only on states and leases, which rarely change.
     if (this.#changed || this.#bootstraps.overlap) this.#checkAll(nowMs);
     this.#changed = false;
     if (this.#failure !== undefined) throw new Error(this.#failure);

@@ -1,5 +1,6 @@
 /**
- * An etcd in virtual time: one store with revisions, behind a network that loses requests, answers and watches.
+ * Models etcd in virtual time: a revisioned store behind a network that loses requests, responses
+ * and watches.
  *
  * @module
  */
@@ -41,14 +42,14 @@ export class EtcdModel {
   readonly #history: Revision[] = [{ entries: new Map(), changes: [] }];
   readonly #watchers = new Set<Watcher>();
   #compacted = 0;
-  /** Virtual milliseconds, one way. */
+  /** One-way latency. */
   latencyMs: number = 0.25;
   /**
    * Virtual end times of each fault: not responding, rejecting writes, and dropping or delaying a
    * third of the calls.
    */
   readonly untilMs: Record<"away" | "full" | "flaky", number> = { away: 0, full: 0, flaky: 0 };
-  /** Until when it does not answer an address. */
+  /** The end of each client address's network partition. */
   readonly cutUntilMs: Map<string, number> = new Map();
 
   constructor(time: VirtualTime, random: Prng) {
@@ -60,7 +61,7 @@ export class EtcdModel {
     return this.#history.length - 1;
   }
 
-  /** Writes, as another user of this etcd does. */
+  /** Commits changes directly, as another etcd client would. */
   write(changes: readonly Change[]): void {
     const entries = new Map(this.#history.at(-1)!.entries);
     for (const [key, value] of changes) {
@@ -75,7 +76,7 @@ export class EtcdModel {
     this.#compacted = this.revision;
   }
 
-  /** Goes back to a backup; 0: to nothing. */
+  /** Restores an earlier revision. Revision 0 is the empty store. */
   restore(revision: number): void {
     this.#history.length = revision + 1;
     this.#compacted = 0;
@@ -118,7 +119,7 @@ export class EtcdModel {
     };
     const cancel = sim.runAt(
       time.nowMs + TIMEOUT_MS,
-      () => reject(new KeyValueError("away", "etcd does not answer")),
+      () => reject(new KeyValueError("away", "etcd does not respond")),
     );
     time.at(arrivalMs(), () => {
       if (!this.#answers(addr)) return;
@@ -131,7 +132,9 @@ export class EtcdModel {
 
   #range({ key, revision = this.revision }: Range): RangeResult {
     if (revision < this.#compacted) throw new KeyValueError("compacted", "etcd has compacted");
-    if (revision > this.revision) throw new KeyValueError("future", "etcd has gone back");
+    if (revision > this.revision) {
+      throw new KeyValueError("future", "the revision is in the future");
+    }
     const entries = [...this.#history[revision]!.entries].filter(([one]) => isIn(key, one));
     return { revision: this.revision, entries: new Map(entries) };
   }

@@ -12,7 +12,7 @@ export class EventChecker {
     this.#cluster = cluster;
     const known = (name: string, live: boolean | undefined, event: string) => {
       if (this.#members !== undefined && this.#members.get(name) !== live) {
-        this.#violation ??= `was told '${event}' of ${name}, which was ${
+        this.#violation ??= `received '${event}' for ${name}, which was ${
           wordOf(this.#members.get(name))
         }`;
       }
@@ -37,16 +37,17 @@ export class EventChecker {
       if (this.#members === undefined) return;
       const [was, knew] = [holdersOf(before), this.#partitions[after.id]];
       if (was !== knew) {
-        this.#violation ??= `was told that ${after.id} was ${was} before, not ${knew}`;
+        this.#violation ??=
+          `received an event in which ${after.id} was previously ${was}, not ${knew}`;
       }
       if (was === holdersOf(after)) {
-        this.#violation ??= `was told a change of ${after.id} that is none`;
+        this.#violation ??= `received a change event for the unchanged partition ${after.id}`;
       }
       this.#partitions[after.id] = holdersOf(after);
     });
   }
 
-  /** The violation, if any. To be called when nothing happens at the moment. */
+  /** Returns any violation. Call it only after pending events have been dispatched. */
   check(): string | undefined {
     const { version, members, partitions } = this.#cluster;
     if (version === this.#version || this.#violation !== undefined) return this.#violation;
@@ -59,10 +60,12 @@ export class EventChecker {
     const shown = members.map(({ name, live }) => `${name} ${wordOf(live)}`).join();
     const derived = [...this.#members].sort(([a], [b]) => a < b ? -1 : 1)
       .map(([name, live]) => `${name} ${wordOf(live)}`).join();
-    if (shown !== derived) return this.#violation = `shows ${shown}, and events told ${derived}`;
+    if (shown !== derived) {
+      return this.#violation = `shows ${shown}, but its events imply ${derived}`;
+    }
     const other = partitions.find((one, id) => holdersOf(one) !== this.#partitions[id]);
     return other &&
-      (this.#violation = `shows that ${other.id} is ${holdersOf(other)}, and events told ${
+      (this.#violation = `shows that ${other.id} is ${holdersOf(other)}, but its events imply ${
         this.#partitions[other.id]
       }`);
   }

@@ -26,7 +26,7 @@ const FAULTS: readonly WeightedFault[] = [
     const how = `${isLong ? " long" : ""}${suspended ? " suspended" : ""}`;
     world.say(`pauses ${process.name} for ${ms.toFixed(0)}${how}`);
     world.pause(process, ms, suspended);
-    if (world.chance(0.1)) world.isolate(process); // it wakes where nobody reaches it
+    if (world.chance(0.1)) world.isolate(process); // it resumes inside a network partition
   }],
   [16, (world, process, other) => {
     world.say(`cuts ${process.name} ${other.name}`);
@@ -48,7 +48,7 @@ const FAULTS: readonly WeightedFault[] = [
         isAlone ? ", and isolates it" : ""
       }`,
     );
-    // Set back while its machine sleeps, both clocks would stand still: no member can see that.
+    // Skip paused processes: a suspend combined with a backward step is invisible on both clocks.
     if (process.sim.awake) process.sim.setWall(byMs);
     if (isAlone) world.isolate(process);
   }],
@@ -67,7 +67,7 @@ const FAULTS: readonly WeightedFault[] = [
     // Always the same member, so that others remain to host the data.
     const { name, addr } = world.slots[0]!;
     const drained = world.living.get(addr);
-    // The end of its start sets the weight.
+    // Startup sets the weight, so a drain counts only once the member has a session.
     const incarnation = (drained?.strategy?.session ?? 0) > 0
       ? drained?.strategy?.member
       : undefined;

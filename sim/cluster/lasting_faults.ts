@@ -18,7 +18,7 @@ const EVICT_AFTER_MS = 20 * leaseMs;
 /** A failed check, as opposed to a bug in this file. */
 class Violation extends Error {}
 
-/** See the module. */
+/** Injects one persistent partial failure, and checks progress and health while it lasts. */
 export class LastingFaults implements Workload {
   readonly #world: ClusterWorld;
   readonly #fault: "link" | "crashLoop" | "blocking" | "minReplicas";
@@ -81,7 +81,10 @@ export class LastingFaults implements Workload {
     await this.#settle("from the random faults");
   }
 
-  /** Within four leases one end is not ready, and the calls of all others succeed. */
+  /**
+   * Breaks a link. Within four leases, one end must become unready and all other members' calls
+   * succeed.
+   */
   async #breakLink(): Promise<void> {
     const world = this.#world;
     // A member that loses the controller is down, which needs as many replicas as a crash does.
@@ -115,7 +118,10 @@ export class LastingFaults implements Workload {
     }
   }
 
-  /** From the fourth crash on, the other members' writes do not notice. */
+  /**
+   * Crashes a member repeatedly. Once it is quarantined, a crash must not delay other members'
+   * writes.
+   */
   async #crashRepeatedly(): Promise<void> {
     const world = this.#world;
     const slots = world.slots.filter(({ weight }) => weight > 0);
@@ -148,7 +154,7 @@ export class LastingFaults implements Workload {
     this.#assertSaid(this.#all, new RegExp(`event loop of ${process.name} keeps blocking`));
   }
 
-  /** Of two members that hold data, one crashes. Keys without an uncommitted change stay readable. */
+  /** Crashes one of two data members. Keys without an uncommitted change must stay readable. */
   async #fallBelowMinReplicas(): Promise<void> {
     const world = this.#world;
     const holders = this.#all.filter(({ cluster }) => cluster.self.weight > 0);
@@ -184,7 +190,7 @@ export class LastingFaults implements Workload {
     );
   }
 
-  /** Calls each partition from each member, and waits for the whole of the time limit. */
+  /** Calls each partition from each member, and checks the results when the time limit expires. */
   async #call(
     members: readonly Process[],
     withinMs: number,

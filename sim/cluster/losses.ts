@@ -12,7 +12,7 @@ export class Losses {
   readonly #clusters = new Set<string>();
   /** The last record of each partition that was not in doubt. */
   readonly #records: PartitionRecord[] = [];
-  /** Lost, and without a leader since. */
+  /** The lost partitions that have no new leader yet. */
   readonly #pending = new Set<number>();
   #latest: State | undefined;
 

@@ -21,7 +21,7 @@ export interface MemberInOptions {
   readonly process: () => Process;
 }
 
-/** A `Cluster` as shipped, with the clock, network and disk of a world. */
+/** Creates a production `Cluster` with a simulated clock, network and disk. */
 export function memberIn(
   world: ClusterWorld,
   { slot, sim, random, process }: MemberInOptions,
@@ -37,7 +37,7 @@ export function memberIn(
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
     openDisk: diskOf(world, addr)?.data.opener(random),
-    during: (promise) => promise, // the world has its own pace
+    during: (promise) => promise, // the simulation advances time itself
   };
   const simulated = coordination("simulated", {
     durable: world.disks !== undefined,

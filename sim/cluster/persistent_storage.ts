@@ -41,7 +41,7 @@ export class PersistentStorage implements MemberStorage {
     return { log: this.#log, snapshots: this.#snapshots };
   }
 
-  /** Takes a volume snapshot of everything. @returns Puts it back, while no process runs. */
+  /** Takes a volume snapshot. The returned function restores it, and requires a stopped member. */
   snapshot(): () => void {
     const identity = this.#identity;
     const log = new MemoryLogStore(this.#log);

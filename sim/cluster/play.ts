@@ -32,7 +32,7 @@ export interface ClusterPlayOptions {
 /** The deadline for recovery after the faults end. */
 const RECOVERY_MS = 60_000;
 
-/** Plays one seed. */
+/** Runs one seed. */
 export async function playCluster(
   seed: number,
   { log, scenario = members, faultsMs = 12_000 }: ClusterPlayOptions = {},
@@ -62,7 +62,7 @@ async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
   await until(world, () => [...world.living.values()].every(({ closing }) => !closing));
   world.startAll();
   if (!await until(world, () => world.excused || world.unsettled() === undefined)) {
-    throw new Error(`not one healthy cluster again: ${world.unsettled()}`);
+    throw new Error(`the cluster did not recover: ${world.unsettled()}`);
   }
   if (world.excused) return world.say("excused: no seed or no majority had the latest state");
   for (const workload of world.workloads) await finish(world, workload);
@@ -71,13 +71,13 @@ async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
 async function finish(world: ClusterWorld, workload: Workload): Promise<void> {
   if (workload.finish === undefined) return;
   let end: { readonly violation: string | undefined } | undefined;
-  Promise.resolve(workload.finish()).catch((error) => `the last checks failed: ${error}`)
+  Promise.resolve(workload.finish()).catch((error) => `the final checks failed: ${error}`)
     .then((violation) => end = { violation });
-  if (!await until(world, () => end !== undefined)) throw new Error("the last checks do not end");
+  if (!await until(world, () => end !== undefined)) throw new Error("the final checks timed out");
   if (end!.violation !== undefined) throw new Error(end!.violation);
 }
 
-/** Lets time pass until something holds. @returns Whether it did in time. */
+/** Advances time until a condition holds. Returns `false` after `RECOVERY_MS`. */
 async function until({ time }: ClusterWorld, holds: () => boolean): Promise<boolean> {
   for (const endMs = time.nowMs + RECOVERY_MS; time.nowMs < endMs; await time.advance(250)) {
     if (holds()) return true;

@@ -14,7 +14,7 @@ async function logged(seed: number) {
 }
 
 describe("playCluster()", () => {
-  it("is a function of the seed", { timeout: 300_000 }, async () => {
+  it("is deterministic for a seed", { timeout: 300_000 }, async () => {
     assertEquals(await logged(7), await logged(7));
   });
 
@@ -53,7 +53,7 @@ describe("playClusters()", () => {
 });
 
 describe("describeCoverage()", () => {
-  it("gives the share of checked operations, and warns below 95 %", () => {
+  it("reports the fraction of checked operations and warns below 95 %", () => {
     const line = (checked: number) =>
       describeCoverage({
         seeds: 1,

@@ -7,15 +7,15 @@ import type { Strategy } from "../../coordination/strategy.ts";
 import type { SimProcess } from "../../coordination/memory/process.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
 
-/** One process that is, or was, a member. */
+/** A running or stopped member process. */
 export interface Process {
   readonly name: string;
   readonly addr: string;
-  /** The share that it was started with. */
+  /** The initial weight. */
   readonly weight: number;
   readonly sim: SimProcess;
   readonly cluster: Cluster;
-  /** Partitions whose data it has. */
+  /** The application's data, by partition. */
   readonly data: Map<number, PartitionData>;
   /** Its coordination strategy; `undefined` before its start. */
   strategy: Strategy | undefined;
@@ -25,11 +25,11 @@ export interface Process {
   closing: boolean;
   /** The incarnation that was drained. */
   drained: string | undefined;
-  /** Since when it could run and be reached. */
+  /** The time since which the process has been running and reachable. */
   calmSinceMs: number;
-  /** When its pause ends. */
+  /** The end of its latest pause. */
   pausedUntilMs: number;
-  /** Calls that have not ended. */
+  /** The calls in progress. */
   readonly calls: Set<string>;
 }
 
@@ -40,7 +40,7 @@ export interface PartitionData {
   readonly sinceMs: number;
 }
 
-/** Lease, eviction and other times of the clusters that are played, virtual milliseconds. */
+/** The timeouts of simulated clusters, in virtual milliseconds. */
 export const TIMES = Object.freeze({ leaseMs: 1_000, evictAfterMs: 4_000, drainTimeoutMs: 5_000 });
 
 /** Number of partitions in a simulated cluster. */
@@ -51,19 +51,19 @@ export const REPLICAS = 3;
 /** The partition of a key. */
 export const partitionOf: (key: string) => number = partitioner(PARTITIONS, "xxh64");
 
-/** A key of a partition that begins with `prefix`. */
+/** Returns a key that starts with `prefix` and maps to the partition. */
 export function keyIn(partition: number, prefix = ""): string {
   let suffix = 0;
   while (partitionOf(prefix + suffix) !== partition) suffix++;
   return prefix + suffix;
 }
 
-/** Waits on the clock of a process: for ever, if that is killed. */
+/** Waits on a process's clock. Never resolves if the process is killed. */
 export function sleep({ sim }: Process, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.clock.setTimer(ms, resolve));
 }
 
-/** `undefined` before the member starts. */
+/** Returns the member's runtime, or `undefined` before it starts. */
 export function runtimeOf({ cluster }: Process): MemberRuntime | undefined {
   let found: MemberRuntime | undefined;
   internalsOf(cluster, "look").onStart((runtime) => found = runtime);

@@ -13,9 +13,9 @@ import type { ClusterWorld } from "./world.ts";
 
 /** An application on all members of one world, with its checks. A returned string is a violation. */
 export interface Workload {
-  /** More options for a member. `process()` can be called once the member exists. */
+  /** Returns extra options for a member. Call `process()` only after the member is created. */
   options?(process: () => Process, random: Prng): Partial<ClusterOptions>;
-  /** A member exists, and is about to start. */
+  /** Called before a member starts. */
   attach?(process: Process, random: Prng): void;
   /** A member has started. A rejection is a violation. */
   run?(process: Process, random: Prng): unknown;
@@ -27,30 +27,29 @@ export interface Workload {
   killed?(process: Process): void;
   /** Called after every instant, so it must be cheap. */
   look?(): string | undefined;
-  /** There are no more faults. */
+  /** Called when the fault phase ends. */
   calm?(): void;
   /** Describes unfinished work, which is a violation only if it never finishes. */
   unsettled?(): string | undefined;
-  /** The last checks, in a healthy cluster. Virtual time passes meanwhile. */
+  /** Runs the final checks on a healthy cluster, while virtual time advances. */
   finish?(): Promise<string | undefined> | string | undefined;
 }
 
 /** Workloads, and the bugs that they must find. Leaderships, states and events are checked in every scenario. */
 export interface Scenario {
-  /** Makes the workloads of one seed. */
+  /** Creates the workloads of one seed. */
   workloads(world: ClusterWorld): readonly Workload[];
-  /** The share of seeds in which members have disks. @default {0.35} */
+  /** The fraction of seeds in which members have disks. @default {0.35} */
   readonly diskChance?: number;
-  /** Makes the strategy of one process. @default {Raft} */
+  /** Creates the coordination strategy of one process. @default {Raft} */
   strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy | undefined;
   /** Paths in patches are relative to the repository's root. */
   readonly bugs?: readonly ClusterBug[];
 }
 
-/** The scenario that is played unless another one is named. */
 export const DEFAULT_SCENARIO = "members";
 
-/** Loads a scenario. @throws {RangeError} When there is none of the name. */
+/** Loads a scenario. @throws {RangeError} When the name is unknown. */
 export async function scenarioNamed(name: string = DEFAULT_SCENARIO): Promise<Scenario> {
   const { readdir } = await import("node:fs/promises");
   const folder = new URL("./scenarios/", import.meta.url);

@@ -4,11 +4,14 @@ import type { Process } from "./process.ts";
 import type { Workload } from "./scenario.ts";
 import type { ClusterWorld } from "./world.ts";
 
-/** Every member appends numbers to one setting: each is there once at most, and for certain if its `update` resolved. */
+/**
+ * Every member appends numbers to one setting. Each must appear at most once, and exactly once if
+ * its `update` resolved.
+ */
 export class SettingWriters implements Workload {
   readonly #world: ClusterWorld;
   readonly #acknowledged: number[] = [];
-  /** More than one: a majority was lost, and with it what only those had. */
+  /** The clusters seen so far. A second one implies a lost majority, which may lose updates. */
   readonly #clusters = new Set<string>();
   #count = 0;
   #calm = false;

@@ -2,17 +2,17 @@ import { memberOf, type PartitionRecord, type State } from "../../coordination/c
 import { replicaId } from "../../store/server/assignments.ts";
 import { type Process, replicaOf } from "./process.ts";
 
-/** Ten times what a busy seed has. */
+/** Ten times the number of states in a busy run. */
 const MAX_STATES = 3_000;
 
 /** Checks every state that is committed, on every member. */
 export class StateChecker {
   readonly #first = new Map<string, State>();
-  /** For each process the state that its last one was equal to. */
+  /** For each process, the reference state that its previous state matched. */
   readonly #twins = new Map<Process, State>();
   /** The latest state of each cluster. */
   readonly #latest = new Map<string, State>();
-  /** Of which partitions members had a complete replica while the table was in doubt. */
+  /** The complete replicas that members had while their partitions were in doubt. */
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
   /** The latest version when disks were restored, if any were. */
@@ -40,12 +40,12 @@ export class StateChecker {
     if (known !== undefined) {
       if (isEqual(state, known, process.state, twin)) return undefined;
       this.hasForgottenCommit ||= state.version <= (this.#restoredVersion ?? -1);
-      return `${process.name} has another state ${key}: ${JSON.stringify(state)}, not ${
+      return `${process.name} has a different state ${key}: ${JSON.stringify(state)}, not ${
         JSON.stringify(known)
       }`;
     }
     this.#first.set(key, state);
-    if (this.#first.size > MAX_STATES) return "commits have no end";
+    if (this.#first.size > MAX_STATES) return "too many states were committed";
     const before = this.#latest.get(state.cluster);
     if (before !== undefined && before.version > state.version) return undefined;
     this.#latest.set(state.cluster, state);
@@ -70,7 +70,7 @@ export class StateChecker {
     if (latest === undefined || latest.version < session) return undefined;
     return latest.members.some((one) => one.id === member && one.session?.number === session)
       ? undefined
-      : `${name} holds a lease for session ${session}, which is over`;
+      : `${name} holds a lease for session ${session}, which has ended`;
   }
 
   #noteCopies(process: Process, { cluster, partitions }: State): void {
@@ -104,13 +104,13 @@ export class StateChecker {
     const { leader } = before;
     if (leader !== undefined && after.leader?.token !== leader.token) {
       if (after.leader !== undefined && after.leader.token < leader.token) {
-        return `the token fell from ${leader.token} to ${after.leader.token}`;
+        return `the token decreased from ${leader.token} to ${after.leader.token}`;
       }
       const leaseHolder = this.#living().find(({ sim, cluster }) =>
         sim.awake && cluster.leadership(partition as never)?.token === leader.token
       );
       if (leaseHolder !== undefined) {
-        return `it is free while ${leaseHolder.name} still acts as leader`;
+        return `it is released while ${leaseHolder.name} still acts as leader`;
       }
     }
     // After a re-bootstrap the table may be older than the replicas, which take precedence.
@@ -122,9 +122,9 @@ export class StateChecker {
       !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
     );
     if (after.lost !== before.lost && holders.length > 0) {
-      return `it is given up${
+      return `it is declared lost${
         before.doubt ? " after a re-bootstrap" : ""
-      } though ${holders} has everything`;
+      } despite in-sync replicas on ${holders}`;
     }
     // With etcd one step may hold several commands, such as the end of a session and the eviction.
     const live = new Set(
@@ -144,13 +144,15 @@ export class StateChecker {
         whole.some((one) => one.added === added && one.member === member)
       )
       ? undefined
-      : `none of ${whole.map(({ member }) => member)} keeps it, though they live`;
+      : `all live in-sync replicas were dropped: ${whole.map(({ member }) => member)}`;
   }
 }
 
 type Fields = Readonly<Record<string, unknown>> | undefined;
 
-/** Deep equality that skips what both kept from two values which are known to be equal. */
+/**
+ * Deep equality that skips subtrees unchanged from `oldA` and `oldB`, which are known to be equal.
+ */
 function isEqual(a: unknown, b: unknown, oldA: unknown, oldB: unknown): boolean {
   if (a === b || (a === oldA && b === oldB)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;

@@ -18,7 +18,7 @@ export const TARGETED_FAULTS: readonly WeightedFault[] = [
   [4, (world, process) => {
     const controller = controllerOf(world) ?? process;
     if (controller === process) return;
-    world.say(`delays the last answer of the controller ${controller.name} to ${process.name}`);
+    world.say(`delays the last response of the controller ${controller.name} to ${process.name}`);
     world.cut(controller.addr, process.addr);
     world.after(0.25 * leaseMs, () => world.cut(process.addr, controller.addr));
     world.after(0.45 * leaseMs, () => {
@@ -29,7 +29,7 @@ export const TARGETED_FAULTS: readonly WeightedFault[] = [
   [3, (world) => {
     const controller = controllerOf(world);
     if (controller === undefined) return;
-    world.say(`suspends the controller ${controller.name}, which wakes where nobody reaches it`);
+    world.say(`suspends the controller ${controller.name}, which resumes isolated`);
     world.pause(controller, 2 * leaseMs, true);
     const isolate = () => world.isolate(controller);
     isolate();
@@ -72,7 +72,7 @@ function confirmLate(world: ClusterWorld, process: Process): void {
   world.say(`stalls ${name}, whose last renewal ${controller.name} confirms late`);
   const wakesMs = strategy.leaseExpiresMs - sim.clock.now() + 0.13 * leaseMs;
   world.pause(process, wakesMs, false);
-  // The renewal has come, the heartbeats have arrived, and their answers are on the way.
+  // At this time the renewal and the heartbeats have arrived, and the responses are in flight.
   const askedMs = wakesMs + 2.5 * world.network.latencyMs();
   world.after(askedMs, () => world.isolate(controller));
   world.after(askedMs + 0.15 * leaseMs, () => {

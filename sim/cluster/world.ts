@@ -12,7 +12,7 @@ import type { Process } from "./process.ts";
 import type { Scenario, Workload } from "./scenario.ts";
 import { unsettled } from "./settled.ts";
 
-/** Where a member runs, one process after the other. */
+/** A machine that runs a member's successive processes. */
 export interface Slot {
   readonly name: string;
   readonly addr: string;
@@ -49,7 +49,7 @@ export class ClusterWorld {
       const latency = this.#streams.named("latency");
       const maxMs = 1 + 49 * this.random();
       this.network.latencyMs = () => maxMs * (0.1 + 0.9 * latency());
-    } else this.network.latencyMs = () => 0.25; // what is sent together takes one instant
+    } else this.network.latencyMs = () => 0.25; // messages sent together arrive together
     const size = this.chance(0.05) ? 10 : 3 + this.int(4);
     const withIdle = this.chance(0.2);
     this.slots = Array.from({ length: size }, (_, i) => ({
@@ -67,7 +67,7 @@ export class ClusterWorld {
     };
   }
 
-  /** Whether anybody reads the log. */
+  /** Whether logging is enabled. */
   get logs(): boolean {
     return this.#log !== undefined;
   }
@@ -77,7 +77,7 @@ export class ClusterWorld {
     this.#log?.(this.time.nowMs, text);
   }
 
-  /** Ends the play with a violation, if there is one. */
+  /** Fails the run, unless `what` is `undefined`. */
   fail(what: string | undefined): void {
     this.#checker.fail(what);
   }
@@ -93,12 +93,12 @@ export class ClusterWorld {
     this.fail(checkMajorityLost(process, [...this.living.values()]));
   }
 
-  /** Disks went back in time: one, or all of them from a version. */
+  /** Records a restore of one disk, or of all disks at `abandonedVersion`. */
   restored(abandonedVersion?: number): void {
     this.#checker.restored(abandonedVersion);
   }
 
-  /** Whether bytes go from one address to another. */
+  /** Whether traffic can flow in one direction. */
   reaches(from: string, to: string): boolean {
     return this.#cut.size === 0 || !this.#cut.has(`${from} ${to}`);
   }
@@ -118,12 +118,12 @@ export class ClusterWorld {
     return this.#checker.bootstraps;
   }
 
-  /** Draws a whole number below another. */
+  /** Returns a random integer in `[0, below)`. */
   int(below: number): number {
     return Math.floor(this.random() * below);
   }
 
-  /** Draws whether something happens. */
+  /** Returns `true` with the given probability. */
   chance(probability: number): boolean {
     return this.random() < probability;
   }
@@ -174,7 +174,7 @@ export class ClusterWorld {
     this.network.changed();
   }
 
-  /** Does something later, unless all faults have ended by then. */
+  /** Schedules a callback, which is skipped if the fault phase has ended. */
   after(ms: number, act: () => void): void {
     this.time.at(this.time.nowMs + ms, () => this.#calm || act());
   }
@@ -190,7 +190,7 @@ export class ClusterWorld {
     return true;
   }
 
-  /** Cuts one off from all others. */
+  /** Partitions a process from all others. */
   isolate({ addr }: Process): void {
     for (const other of this.slots) {
       if (other.addr === addr) continue;
@@ -199,7 +199,7 @@ export class ClusterWorld {
     }
   }
 
-  /** Stops a process for a while. */
+  /** Pauses a process. With `suspended`, its monotonic clock stops too. */
   pause(process: Process, ms: number, suspended: boolean): void {
     process.sim.pause(ms, { suspended });
     process.pausedUntilMs = Math.max(process.pausedUntilMs, this.time.nowMs + ms);

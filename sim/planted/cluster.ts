@@ -163,7 +163,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "lost-with-one-voter",
     what: "A cluster counts as lost as soon as one voter is gone.",
-    trips: "whose majority runs",
+    trips: "whose majority is running",
     patches: [{
       file: "coordination/core/bootstrap/evidence.ts",
       search: "!isGone(voter)).length <= known.voters.length / 2",
@@ -281,7 +281,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "lost-while-one-is-left",
     what: "A partition is declared lost while an in-sync replica is only unreachable.",
-    trips: "it is given up though",
+    trips: "it is declared lost despite",
     patches: [{
       file: "coordination/core/rebalancer.ts",
       search: "for (const partition of lost) {",
@@ -294,7 +294,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "eviction-drops-all-replicas",
     what: "Removing a member also removes the other replicas of its partitions.",
-    trips: "keeps it, though they live",
+    trips: "all live in-sync replicas were dropped",
     patches: [{
       file: "coordination/core/draft.ts",
       search: "this.setPartition(partition, { synced, behind });",

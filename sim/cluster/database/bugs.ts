@@ -14,7 +14,7 @@ export const databaseBugs: readonly ClusterBug[] = [
   ]),
   bug(
     "close-without-flush",
-    "A shutdown does not wait for writes that only the leader confirmed.",
+    "A shutdown does not wait for writes that only the leader acknowledged.",
     ["store/server/write_batches.ts", "DATABASE_FLUSH_LEASES = 4", "DATABASE_FLUSH_LEASES = 0"],
   ),
   // After replication

@@ -53,7 +53,7 @@ export class DatabaseFaults implements Workload {
   unsettled(): string | undefined {
     const endMs = Math.max(...Object.values(this.model.untilMs));
     if (this.invariants.state.persistence === undefined) return "persistence is off";
-    return this.world.time.nowMs < endMs ? "the database is in trouble" : undefined;
+    return this.world.time.nowMs < endMs ? "a database fault is still active" : undefined;
   }
 
   wait(ms: number): Promise<void> {
@@ -61,7 +61,7 @@ export class DatabaseFaults implements Workload {
     return new Promise((resolve) => void time.at(time.nowMs + ms, resolve));
   }
 
-  /** A rolling restart. */
+  /** Enables persistence through a rolling restart. */
   async #switchOn(): Promise<void> {
     const { world } = this;
     await this.wait(1_000 + 3_000 * world.random());
@@ -98,7 +98,9 @@ export class DatabaseFaults implements Workload {
     });
   }
 
-  /** Not during a load, since the checks learn of a loss when its load is assigned. */
+  /**
+   * Restores the backup, except during a load: the checks detect a loss when its load is assigned.
+   */
   #rewind(): void {
     if (this.invariants.state.partitions.some(({ loading }) => loading)) return;
     this.world.say("database-rewound");

@@ -6,7 +6,7 @@ import type { ClusterWorld } from "../world.ts";
 import type { DatabaseModel } from "./model.ts";
 import type { Contents } from "./tables.ts";
 
-/** Several times what fits into a transaction of the model. */
+/** Several times the number of rows that fit in a model transaction. */
 const MAX_ROWS = 64;
 const CHECK_INTERVAL_MS = 100;
 
@@ -37,7 +37,7 @@ export class DatabaseInvariants implements Workload {
       const positions = this.#positions.get(partition);
       if (this.#model.unrepaired.has(partition)) {
         this.#model.lossyLoads.add(`${partition} ${stored}`);
-        this.#positions.delete(partition); // only the clock keeps them apart, and it may have been set back
+        this.#positions.delete(partition); // uniqueness now depends on the clock, which may have been set back
       } else if (positions !== undefined) positions.beforeLoad = positions.highest;
     });
     this.state = state;

@@ -9,7 +9,7 @@ import type { Prng } from "../../../kit/pure/prng.ts";
 import { type Contents, Tables } from "./tables.ts";
 
 const TIMEOUT_MS = 400;
-/** Small, so that copies take several pages. */
+/** Small enough that a full copy takes several transactions. */
 export const TRANSACTION_BYTES = 1_024;
 
 /** The client of one process. */
@@ -20,7 +20,7 @@ export interface ModelStorage extends PartitionStorage {
 /** A database in virtual time, behind a network that delays and loses requests and responses. */
 export class DatabaseModel {
   readonly tables: Tables = new Tables();
-  /** Virtual milliseconds, one way. */
+  /** One-way latency. */
   latencyMs: number = 0.25;
   /** The end of each fault. While it is flaky, calls time out and may commit much later. */
   readonly untilMs: Record<"away" | "slow" | "readOnly" | "flaky", number> = {
@@ -45,7 +45,7 @@ export class DatabaseModel {
     this.#random = random;
   }
 
-  /** Goes back in time. */
+  /** Restores a backup and records the positions that were lost. */
   restore(contents: Contents): void {
     const { tables, unrepaired } = this;
     for (const partition of tables.contents.keys()) {
@@ -102,7 +102,7 @@ export class DatabaseModel {
     const arrivalMs = () =>
       time.nowMs + this.latencyMs + (is("slow") ? 150 * random() : 0) +
       (is("flaky") && random() < 0.2 ? 4_000 * random() ** 2 : 0);
-    const cancel = sim.runAt(time.nowMs + TIMEOUT_MS, () => fail("does not answer"));
+    const cancel = sim.runAt(time.nowMs + TIMEOUT_MS, () => fail("does not respond"));
     time.at(arrivalMs(), () => {
       if (is("away")) return;
       if (isWrite && is("readOnly")) return void sim.runAt(arrivalMs(), () => fail("is read-only"));

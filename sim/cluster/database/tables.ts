@@ -13,7 +13,7 @@ const PAGE_ROWS = 6;
 
 interface Partition {
   readonly head: Head;
-  /** By copy, kind and key. */
+  /** Keyed by copy number, kind and key. */
   readonly rows: ReadonlyMap<string, StoredRow>;
 }
 

@@ -11,7 +11,7 @@ export class DatabaseTrials implements Workload {
   /** Selects the trial. It is drawn first, so that a planted bug does not change it. */
   readonly draw: number;
   readonly #faults: DatabaseFaults;
-  /** What the successors must read. */
+  /** The values that the replacement members must read. */
   readonly #expected: [store: string, key: string, value: unknown][] = [];
 
   constructor(faults: DatabaseFaults) {
@@ -47,7 +47,7 @@ export class DatabaseTrials implements Workload {
     for (const [partition, { rows }] of model.tables.contents) {
       const { copy } = model.tables.headerOf(partition);
       if (rows.keys().some((id) => !id.startsWith(`${copy}/`))) {
-        return "the rows of an old copy stay";
+        return "the rows of an old copy were not purged";
       }
     }
     return undefined;
@@ -72,7 +72,7 @@ export class DatabaseTrials implements Workload {
     for (const key of keys) this.#expected.push([store, key, key]);
   }
 
-  /** Only the data goes back in time, and a leader may die before it notices. */
+  /** Restores only the data tables. A leader may crash before it detects that. */
   async #rewind(): Promise<void> {
     const { world, model } = this.#faults;
     const backup = world.chance(0.3) ? new Map() : model.tables.contents;
@@ -88,7 +88,7 @@ export class DatabaseTrials implements Workload {
     await this.#settled();
   }
 
-  /** A standby that lags takes over, so the cluster's state goes back too. */
+  /** Fails over to a lagging standby, which also rolls back the cluster state. */
   async #failOver(): Promise<void> {
     const { world, model, keys } = this.#faults;
     const [backup, revision] = [model.tables.contents, keys.revision];
@@ -137,7 +137,7 @@ export class DatabaseTrials implements Workload {
       this.#write("old"),
     ]);
     if (sentKeys.values().some((key) => /^(cache|on)\0/.test(key))) {
-      world.fail("an unpersisted write cost a row");
+      world.fail("an unpersisted write was sent to the database");
     }
     await Promise.all([fill("off", { persist: false }), fill("old", { evict: "lru" })]);
     await this.#settled();
@@ -183,7 +183,7 @@ export class DatabaseTrials implements Workload {
     faults.persists = true;
   }
 
-  /** All members close right after writes that only the leader has confirmed. */
+  /** Closes all members right after writes with leader-only acknowledgement. */
   async #close(): Promise<void> {
     const { world, model } = this.#faults;
     world.say("trial-close");

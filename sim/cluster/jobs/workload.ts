@@ -143,7 +143,7 @@ export class JobsWorkload implements Workload {
 
   /**
    * Briefly lets a lock's leader reach only the caller, so that it cannot commit.
-   * @returns A function that crashes the leader if that still lasts, and says whether it did.
+   * @returns A function that crashes the leader if the delay is still active, and reports whether it did.
    */
   #delayReplication(caller: Process, name: string): () => boolean {
     const world = this.#world;
@@ -186,7 +186,7 @@ export class JobsWorkload implements Workload {
       this.#fail(process, name, `${process.name} has ${name} while ${other.process.name} does`);
     }
     if (held.token <= (this.#tokens.get(name) ?? 0)) {
-      this.#fail(process, name, `the token of ${name} has not grown`);
+      this.#fail(process, name, `the token of ${name} did not increase`);
     }
     const holder = { ...held, process, session: process.strategy!.session };
     this.#tokens.set(name, held.token);

@@ -24,14 +24,14 @@ export interface Entry {
   readonly id: string;
   readonly key: string | undefined;
   readonly partition: number;
-  /** Its handler always fails. */
+  /** Whether the handler always fails. */
   readonly isDoomed: boolean;
   /** The tasks of its key that were acknowledged before this call, or called before it in one burst. */
   readonly predecessors: readonly Entry[];
   readonly runs: Run[];
   add: "unknown" | "acknowledged" | "refused";
   removal: "none" | "unknown" | "done";
-  /** A task that `retry` may have moved to the end of its line. */
+  /** Whether `retry` may have moved the task behind later tasks of its key. */
   isRetried: boolean;
   /** A later task of its key that has started. */
   overtakenBy: Entry | undefined;
@@ -39,7 +39,7 @@ export interface Entry {
   isLost: boolean;
 }
 
-/** See the module. */
+/** The history of all tasks in a run. */
 export class Ledger {
   readonly entries: Map<string, Entry> = new Map();
   readonly #world: ClusterWorld;
@@ -62,7 +62,7 @@ export class Ledger {
     if (previous !== undefined && this.#isActive(previous)) {
       return `${run.process.name} runs ${id} while ${previous.process.name} has its claim or key`;
     }
-    if (run.token <= (previous?.token ?? 0)) return `the token of ${key ?? id} has not grown`;
+    if (run.token <= (previous?.token ?? 0)) return `the token of ${key ?? id} did not increase`;
     if (own?.outcome === "done" && holdsLease(own)) return `${id} runs again after it succeeded`;
     if (own?.outcome === "failed" && run.attempt <= own.attempt && !entry.isRetried) {
       return `a failed attempt of ${id} was not counted`;

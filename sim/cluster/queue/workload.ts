@@ -93,7 +93,7 @@ export class QueueWorkload implements Workload {
     return undefined;
   }
 
-  /** Replaces the worker now and then, with or without waiting for its tasks. */
+  /** Starts a worker and replaces it at random intervals, with or without draining it. */
   #work(process: Process, tasks: Queue<string>, random: Prng): void {
     const release = new AbortController();
     const handle = (task: Task<string>) => this.#handle(process, task, release.signal, random);

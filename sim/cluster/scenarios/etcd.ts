@@ -10,7 +10,7 @@ import { scenario as members } from "./members.ts";
 const keys = keysOf("/clusterkit", "simulated");
 const ENTRIES = ["a", "b", "c", "d", "e", "f"];
 
-/** The etcd of one world, and what happens to it. */
+/** Owns a run's etcd model and injects faults into it. */
 class EtcdFaults implements Workload {
   readonly #world: ClusterWorld;
   readonly model: EtcdModel;
@@ -30,7 +30,7 @@ class EtcdFaults implements Workload {
   unsettled(): string | undefined {
     const { untilMs, cutUntilMs } = this.model;
     const endMs = Math.max(...Object.values(untilMs), ...cutUntilMs.values());
-    return this.#world.time.nowMs < endMs ? "etcd is in trouble" : undefined;
+    return this.#world.time.nowMs < endMs ? "an etcd fault is still active" : undefined;
   }
 
   /** Liveness checks, which must start from a healthy cluster. */
@@ -79,7 +79,7 @@ class EtcdFaults implements Workload {
       return "leads without etcd";
     }
     await this.#settled();
-    return sessions() === before ? undefined : "a session ended only because etcd was away";
+    return sessions() === before ? undefined : "an etcd outage ended a session";
   }
 
   async #loneController(): Promise<string | undefined> {
@@ -90,7 +90,7 @@ class EtcdFaults implements Workload {
     world.isolate(lone);
     await this.#wait(3 * TIMES.leaseMs);
     const out = all.find((one) => one !== lone && !one.strategy!.holdsLease);
-    return out && `${out.name} has no session, though only ${lone.name} is cut off`;
+    return out && `${out.name} has no session, although only ${lone.name} is isolated`;
   }
 
   /** etcd loses data while one member restarts, is paused, or is late to reach it. */
@@ -112,7 +112,7 @@ class EtcdFaults implements Workload {
       world.say(`etcd-restored to ${backup} of ${model.revision}`);
       model.untilMs.away = world.time.nowMs + 1.1 * TIMES.leaseMs;
       model.restore(backup);
-      // Others may bring the revision to where it was.
+      // Other clients may advance the revision back to its previous value.
       for (let more = world.int(300); more > 0; more--) model.write([]);
     }
     const draw = world.random();
@@ -142,7 +142,7 @@ function bug(name: string, what: string, [file, search, replace]: readonly strin
   };
 }
 
-/** The workloads of `members`, decided by a model of etcd. */
+/** The workloads of `members`, coordinated through a model of etcd. */
 export const scenario: Scenario = {
   workloads: (world) => [...members.workloads(world), new EtcdFaults(world)],
   strategy(options, { addr, sim }, { workloads, disks }) {
@@ -173,7 +173,7 @@ export const scenario: Scenario = {
       'if (known.version > version) return "lost";',
       "",
     ]),
-    bug("etcd-lone-controller", "A controller that no member reaches stays.", [
+    bug("etcd-lone-controller", "A controller that no member can reach does not step down.", [
       "external/survey.ts",
       "return agreeing > 0 &&",
       "return agreeing < 0 &&",

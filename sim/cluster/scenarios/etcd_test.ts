@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { playCluster } from "../play.ts";
 import { scenario } from "./etcd.ts";
 
-describe("whole members on a model of etcd", () => {
+describe("simulated clusters on a model of etcd", () => {
   for (const seed of [1, 2]) {
-    it(`break nothing with seed ${seed}`, { timeout: 120_000 }, async () => {
+    it(`hold every invariant with seed ${seed}`, { timeout: 120_000 }, async () => {
       const { violation } = await playCluster(seed, { scenario });
       assertEquals(violation, undefined, `deno task sim:cluster --scenario etcd --seed ${seed}`);
     });

@@ -19,7 +19,7 @@ export const scenario: Scenario = {
     },
     {
       name: "unreachable-is-dead",
-      what: "A holder that does not answer counts as dead.",
+      what: "An unreachable lock holder is treated as dead.",
       patches: [{
         file: "jobs/scheduler.ts",
         search: "if (sessions.hasEnded(grant.session)) return",
@@ -37,7 +37,7 @@ export const scenario: Scenario = {
     },
     {
       name: "lock-tokens-forgotten",
-      what: "A new leader counts tokens of locks from its own.",
+      what: "A new leader restarts lock tokens from its epoch.",
       patches: [{
         file: "jobs/core/locks.ts",
         search: "saved.get(LAST_TOKEN) as number | undefined ?? 0",
@@ -55,7 +55,7 @@ export const scenario: Scenario = {
     },
     {
       name: "singleton-grant-not-stored",
-      what: "A singleton task on another member than the leader is not stored.",
+      what: "A singleton task's grant to a non-leader is not stored.",
       patches: [{
         file: "jobs/core/singletons.ts",
         search: "session === this.#leaderSession && ",
@@ -73,7 +73,7 @@ export const scenario: Scenario = {
     },
     {
       name: "offer-taken-again",
-      what: "A run that has ended begins again when another leader asks about it.",
+      what: "A finished run starts again when a new leader queries it.",
       patches: [{
         file: "jobs/runner.ts",
         search: "execution === undefined || newer !== 0",
@@ -82,7 +82,7 @@ export const scenario: Scenario = {
     },
     {
       name: "declared-only-once",
-      what: "A new leader is not told what members can run.",
+      what: "Members do not redeclare their jobs to a new leader.",
       patches: [{
         file: "jobs/lock_client.ts",
         search: "this.#declarations.size + this.#waiters.size > 0",
@@ -91,7 +91,7 @@ export const scenario: Scenario = {
     },
     {
       name: "retry-forgotten",
-      what: "A lost run is not begun again.",
+      what: "A lost run is not retried.",
       patches: [{
         file: "jobs/core/runs.ts",
         search: 'outcome === "lost" && record.plan.retry',

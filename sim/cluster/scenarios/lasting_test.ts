@@ -22,7 +22,7 @@ describe("lasting partial failures", () => {
     },
   );
 
-  it("have planted bugs that fit the sources", needs("read"), async () => {
+  it("have planted bugs that apply to the sources", needs("read"), async () => {
     for (const patch of scenario.bugs!.flatMap(({ patches }) => patches)) {
       const source = await readFile(new URL(`../../../${patch.file}`, import.meta.url), "utf8");
       assertNotEquals(patched(source, patch), source);

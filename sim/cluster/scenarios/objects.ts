@@ -8,7 +8,10 @@ import { keyIn, partitionOf, type Process } from "../process.ts";
 import type { Scenario, Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
-/** Objects with calls, requests, sockets and alarms: one owner at a time, and nothing acknowledged is lost, doubled or out of order. */
+/**
+ * Objects with calls, requests, sockets and alarms. Each has one owner at a time, and no
+ * acknowledged write is lost, duplicated or reordered.
+ */
 export const scenario: Scenario = {
   workloads: (world) => [new ObjectsWorkload(world)],
   bugs: objectBugs,
@@ -24,7 +27,7 @@ class ObjectsWorkload implements Workload, SharedState {
   isCalm = false;
   readonly users: Map<Process, User> = new Map();
   readonly #losses: Losses;
-  /** Tokens of different clusters are compared by the judge, which knows when they must grow. */
+  /** The clusters seen so far. Comparing tokens across clusters is left to `Checker`. */
   readonly #clusters = new Set<string>();
   #texts = 0;
 
@@ -62,7 +65,7 @@ class ObjectsWorkload implements Workload, SharedState {
     }
   }
 
-  /** Audits the ledgers of a lost partition up to the loss, and goes on with new ones. */
+  /** Audits the ledgers of a lost partition up to the loss, and replaces them. */
   #replaceAudits(partition: number): void {
     const { world } = this;
     for (const audit of this.active.filter(({ key }) => partitionOf(key) === partition)) {

@@ -13,7 +13,7 @@ import { CommittedChanges } from "../store/committed_changes.ts";
 
 const keys = keysOf("", "simulated");
 
-/** Members without disks persist a store, and now and then a queue or jobs, in a model of PostgreSQL. */
+/** Diskless members persist a store, and sometimes a queue or jobs, in a model of PostgreSQL. */
 export const scenario: Scenario = {
   diskChance: 0,
   workloads(world) {

@@ -29,7 +29,7 @@ export const scenario: Scenario = {
     ),
     bug(
       "claims-forgotten",
-      "A new leader takes active tasks for waiting ones.",
+      "A new leader treats active tasks as waiting.",
       [
         "jobs/queue/core/load.ts",
         'if (state.claim !== undefined) task.status = "active";',
@@ -38,12 +38,12 @@ export const scenario: Scenario = {
     ),
     bug(
       "order-forgotten",
-      "A new leader numbers tasks from 0, and reorders a key's.",
+      "A new leader restarts sequence numbers at 0, which reorders a key's tasks.",
       ["jobs/queue/core/load.ts", "Math.max(queues.lastSequence, task.sequence)", "0"],
     ),
     bug(
       "adds-overtake",
-      "The adds of one key are sent at once, so a retry may pass another.",
+      "The adds of one key are sent concurrently, so retries can reorder them.",
       ["jobs/queue/client.ts", "isOrdered: key !== undefined", "isOrdered: false"],
     ),
     bug(
@@ -93,7 +93,7 @@ export const scenario: Scenario = {
     ),
     bug(
       "backlog-forgotten",
-      "A worker forgets the tasks that its claim left.",
+      "A worker forgets the backlog that remains after a claim.",
       [WORKER, "this.#backlogs.add(partition, remaining);", ""],
     ),
   ],

@@ -58,10 +58,14 @@ export const scenario: Scenario = {
       "now.wallMs + MAX_SKEW_MS",
       "now.wallMs",
     ]),
-    bug("skewed-follower-reads", "A follower trusts its clock against most members'.", [
-      READS,
-      " || !this.#expiryClock.agrees(now)",
-      "",
-    ]),
+    bug(
+      "skewed-follower-reads",
+      "A follower trusts its clock although most members disagree with it.",
+      [
+        READS,
+        " || !this.#expiryClock.agrees(now)",
+        "",
+      ],
+    ),
   ],
 };

@@ -36,7 +36,7 @@ export const scenario: Scenario = {
     },
     {
       name: "epochs-reused",
-      what: "A restored cluster issues the epochs again that it has forgotten.",
+      what: "A restored cluster reissues the epochs that it has forgotten.",
       patches: [{
         file: "coordination/raft/group.ts",
         search: "if (isResumed && levelOf",
@@ -45,8 +45,8 @@ export const scenario: Scenario = {
     },
     {
       name: "resumed-state-diverges",
-      what: "A member that resumed from its disk computes another state than the rest.",
-      trips: "has another state",
+      what: "A member that resumed from its disk diverges from its peers.",
+      trips: "has a different state",
       patches: [{
         file: "coordination/raft/group.ts",
         search: "strategyOptions.changed(state);",
@@ -56,7 +56,7 @@ export const scenario: Scenario = {
     },
     {
       name: "stale-raft-log-kept",
-      what: "A member keeps a Raft log from another moment than the cluster's.",
+      what: "A member keeps a restored Raft log that conflicts with the cluster's.",
       patches: [{
         file: "coordination/raft/raft_strategy.ts",
         search: "if (!hasHalted && !this.holdsLease) return;",

@@ -8,7 +8,7 @@ import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
 
-/** Clients of a store on every member, mostly with disks, and now and then beside hooks. */
+/** Store clients on every member, usually with persistence and sometimes with application hooks. */
 export const scenario: Scenario = {
   diskChance: 0.6,
   workloads(world) {

@@ -122,7 +122,7 @@ export class Budget implements Workload {
       if (draw < 0.1) this.#kept.delete(key);
       const value = await (draw < 0.1 ? keptOn(process).take(key) : keptOn(process).get(key));
       const isTaken = draw >= 0.1 && !this.#kept.has(key);
-      // Once calm, the store is cleared.
+      // The store may be cleared after the fault phase.
       return expect(value === valueOf(key) || isTaken || this.#isCalm, `entry ${key} was lost`);
     }
     const store = draw < 0.55 ? cacheOn(process) : keptOn(process);
@@ -137,7 +137,7 @@ export class Budget implements Workload {
     else expect((value ?? valueOf(key)) === valueOf(key), "a read has a wrong value");
   }
 
-  /** Does what health tells an operator to do: deletes data, and synchronizes the clock. */
+  /** Applies the remedies that health recommends: deletes data and synchronizes the clock. */
   async #repair(process: Process): Promise<void> {
     const { sim } = process;
     const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
@@ -147,7 +147,7 @@ export class Budget implements Workload {
   }
 }
 
-/** A cache takes any amount, and is evicted down to each member's budget. */
+/** Checks that a cache accepts all writes and is evicted down to each member's budget. */
 async function checkEviction(processes: readonly Process[]): Promise<string | undefined> {
   const first = processes[0]!;
   for (let i = 0; i < 15 * processes.length; i++) {
@@ -158,7 +158,10 @@ async function checkEviction(processes: readonly Process[]): Promise<string | un
   return above && `the cache keeps ${above.name} above its budget`;
 }
 
-/** Writes to one partition are refused once its first replica is full, not earlier or much later. The rest goes on. */
+/**
+ * Checks that a partition rejects writes soon after a replica fills, and not before, while locks
+ * and deletes keep working.
+ */
 async function checkRefusal(processes: readonly Process[]): Promise<string | undefined> {
   const first = processes[0]!;
   const store = keptOn(first);
@@ -172,7 +175,7 @@ async function checkRefusal(processes: readonly Process[]): Promise<string | und
     const error = await store.set(key, valueOf(key)).catch((error) => error);
     if (isFull(error)) break;
     if (error !== undefined) throw error;
-    if (fullest() > 1.25) return "writes go on although a replica is full";
+    if (fullest() > 1.25) return "writes are accepted although a replica is full";
     keys.push(key);
     await sleep(first, 200); // for the commit index and the pressure report to arrive
   }

@@ -24,7 +24,10 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     }],
   },
   // Leaders wait for replica recovery here, so two clusters can be active without leading one partition.
-  { ...clusterBugs.find(({ name }) => name === "successor-ignored")!, trips: "two clusters work" },
+  {
+    ...clusterBugs.find(({ name }) => name === "successor-ignored")!,
+    trips: "two clusters are active",
+  },
   bug(
     "follower-acks-unsynced",
     "A follower acknowledges before its disk has the change.",
@@ -55,7 +58,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   ),
   bug(
     "failed-batch-dropped",
-    "What a full disk refused counts as written.",
+    "A batch that failed on a full disk is acknowledged.",
     "wal/journal",
     "return this.#fail(",
     "this.#acknowledge(this.#batches.shift()!);\n      return this.#fail(",
@@ -153,7 +156,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   ),
   bug(
     "led-entries-outlive-leadership",
-    "`entries({ led: true })` goes on after the leadership has moved.",
+    "`entries({ led: true })` continues after the leadership has moved.",
     "client/scans",
     "(settled() ?? await",
     "(data.replica(partition) ?? await",
@@ -171,7 +174,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   {
     name: "survivors-ignored",
     what: "After a re-bootstrap partitions start empty, though replicas are left.",
-    trips: "given up after a re-bootstrap",
+    trips: "declared lost after a re-bootstrap",
     patches: [{
       file: "coordination/controller/replica_recovery.ts",
       search: "if (newest === undefined)",
@@ -208,7 +211,7 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   ),
   bug(
     "skew-ignored",
-    "A leader trusts its clock against most members'.",
+    "A leader trusts its clock although most members disagree with it.",
     "server/expiry_clock",
     "skewMs === 0 && ",
     "",

@@ -135,7 +135,10 @@ export class StoreClients implements Workload {
     this.#written(process);
   }
 
-  /** It may be lost with its leader. Once that leader has committed a later write, it must have taken effect. */
+  /**
+   * Writes with leader-only acknowledgement. The write is certain only after the same leader
+   * commits a later one.
+   */
   async #setOnLeader(process: Process, key: string, text: string): Promise<void> {
     const token = this.#losses.token(partitionOf(key));
     const invocation = this.#history.invoke("write", key, text);
@@ -156,7 +159,7 @@ export class StoreClients implements Workload {
     this.#written(process);
   }
 
-  /** Yields exactly the entries of the member's in-sync replicas. */
+  /** Checks that `entries()` yields exactly the entries of the member's in-sync replicas. */
   async #entries(process: Process): Promise<void> {
     const held = this.#keys.filter((key) => isInSync(process, key));
     const reads = held.map((key) => this.#history.invoke("staleRead", key));
@@ -175,7 +178,9 @@ export class StoreClients implements Workload {
     this.#count(...held);
   }
 
-  /** Yields current values, each only while the member leads its key, and omits none. */
+  /**
+   * Checks that `entries({ led })` yields all current values, each while the member leads its key.
+   */
   async #ledEntries(process: Process, workMs: number): Promise<void> {
     const { time } = this.#world;
     const startMs = time.nowMs;
@@ -199,7 +204,7 @@ export class StoreClients implements Workload {
     this.#count(...led);
   }
 
-  /** Once a run: a leader is paused beyond its lease, and reads before any of its timers fires. */
+  /** Once per run, pauses a leader beyond its lease and reads before any of its timers fires. */
   #getAfterPause(process: Process, key: string): Promise<void> {
     if (!this.#mayPause || !process.cluster.isLeader(key)) return this.#get(process, key);
     this.#mayPause = false;
@@ -230,7 +235,7 @@ export class StoreClients implements Workload {
   };
 }
 
-/** According to the member's own table. */
+/** Whether the member's own table lists it as an in-sync replica for the key. */
 function isInSync(process: Process, key: string): boolean {
   const record = runtimeOf(process)?.state.partitions[partitionOf(key)];
   return record?.synced.some(({ member }) => nameOf(member) === process.name) === true;

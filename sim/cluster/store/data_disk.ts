@@ -16,7 +16,7 @@ export class DataDisk {
     this.#disk = undefined;
   }
 
-  /** Takes a volume snapshot. @returns Puts it back. */
+  /** Takes a volume snapshot and returns a function that restores it. */
   snapshot(): () => void {
     const copy = this.#disk?.fork();
     return () => this.#disk = copy?.fork();
@@ -35,7 +35,7 @@ export class DataDisk {
   }
 }
 
-/** A process that is killed meanwhile never syncs. */
+/** Delays syncs. A sync never happens if its process is killed during the delay. */
 function withSyncLatency(files: FileSystem, clock: Clock, syncMs: number): FileSystem {
   const wait = () => new Promise<void>((resolve) => void clock.setTimer(syncMs, resolve));
   return {

@@ -9,7 +9,7 @@ import type { OperationKind } from "../../linearizability/operation.ts";
 /** An operation in flight. Until it is settled its outcome is unknown. */
 export interface Invocation {
   ok(result?: string | null): void;
-  /** It has not taken effect, and never will. */
+  /** Records that the operation did not and will not take effect. */
   fail(): void;
 }
 
@@ -34,7 +34,7 @@ export class OperationHistory {
     return this.#retired.has(key);
   }
 
-  /** Each operation is a client of its own, as the store promises no order between stale reads. */
+  /** Records each operation as a separate client, since the store does not order stale reads. */
   invoke(kind: OperationKind, key: string, argument: string | null = null): Invocation {
     const client = this.#recorder.events.length;
     const recording = this.#recorder.invoke(client, kind, key, argument, this.#nowMs());
@@ -44,7 +44,7 @@ export class OperationHistory {
     };
   }
 
-  /** Why the history is not shown to be linearizable; `undefined` if it is. */
+  /** Describes a violation or an inconclusive search. Returns `undefined` if linearizable. */
   violation(maxSteps: number = MAX_STEPS): string | undefined {
     const operations = operationsOf(this.#recorder.events);
     const { violations, exhausted } = checkLinearizable(operations, { maxSteps });

@@ -27,7 +27,7 @@ export class LocalReadChecks implements Workload {
   readonly etcd: EtcdModel | undefined;
   readonly #world: ClusterWorld;
   readonly #losses: Losses;
-  /** By partition. That of a lost partition is replaced. */
+  /** Indexed by partition. A lost partition gets a new counter. */
   readonly #counters: Counter[] = [0, 1].map((id) => ({ key: keyIn(id), floor: 0 }));
   #isOver = false;
   #isCalm = false;

@@ -14,7 +14,7 @@ export function mixedVersions(world: ClusterWorld): Workload {
   };
 }
 
-/** Does what health tells an operator to do: upgrades a member that was evicted before the level rose. */
+/** Applies the remedy that health recommends: upgrades members evicted before the level rose. */
 function upgradeRefused(world: ClusterWorld): void {
   for (const process of [...world.living.values()]) {
     if (!process.cluster.health.reasons.some((reason) => reason.includes("'maxProtocol'"))) {

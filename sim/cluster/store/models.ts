@@ -1,6 +1,6 @@
 /**
- * A model for each operation from protocol 2 on: what one client does, and what it must then see while
- * other clients do the same under faults.
+ * Models of the operations added in protocol 2. Each performs a client's calls and checks their
+ * results, under faults and concurrent clients.
  *
  * @module
  */
@@ -16,7 +16,7 @@ export const LIMIT_BYTES = 1_000;
 export interface Turn {
   readonly cluster: Cluster;
   readonly random: Prng;
-  /** Differs for each turn. */
+  /** Unique per turn. */
   readonly serial: number;
   expect(holds: boolean, violation: string): void;
   sleep(ms: number): Promise<void>;
@@ -45,12 +45,12 @@ const increments: Model = (keyOf) => {
     results.add(value);
     expect(
       Number(await store.get(keyOf(0), { from: "nearest" })) >= value,
-      "nearest misses an own write",
+      "nearest misses the member's own write",
     );
     if ("id" in options) {
       expect(
         (await store.increment(keyOf(0), 1, options)).value === value,
-        "a retry has another result",
+        "a retry returned a different result",
       );
     }
   };
@@ -96,7 +96,7 @@ const expiry: Model = (keyOf) => {
     if (await store.get(key) === undefined) expired.push(key);
     await sleep(20);
     for (const key of expired.slice(-2)) {
-      expect(await store.get(key) === undefined, "an expired entry is back");
+      expect(await store.get(key) === undefined, "an expired entry reappeared");
     }
   };
 };
@@ -232,7 +232,7 @@ const values: Model = (keyOf) => {
     const isReplica = cluster.isReplica(key);
     const local = await Array.fromAsync(store.entries(), ([key]) => key);
     if (isReplica && version === cluster.version) {
-      expect(local.includes(key), "entries() misses an own write");
+      expect(local.includes(key), "entries() misses the member's own write");
     }
     const earlier = written[Math.floor(random() * written.length)]!;
     expect(

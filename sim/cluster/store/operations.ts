@@ -10,11 +10,11 @@ import { LIMIT_BYTES, type Model, MODELS } from "./models.ts";
 
 /** Clocks differ by up to this much from the start, which the store tolerates. */
 const SKEW_MS = 2_000;
-/** Few partitions, so that clients meet. */
+/** Few partitions, to create contention. */
 const USED_PARTITIONS = 2;
 const HOUR_MS = 3_600_000;
 
-/** Runs the models on members with skewed clocks, and then checks what needs a healthy cluster. */
+/** Runs the models on members with skewed clocks, then the checks that need a healthy cluster. */
 export class Operations implements Workload {
   readonly #world: ClusterWorld;
   readonly #losses: Losses;
@@ -44,7 +44,7 @@ export class Operations implements Workload {
         this.#repair(process);
         continue;
       }
-      // As a time service does.
+      // Step the clock back, as NTP might.
       if (random() < 0.1 && sim.awake) sim.setWall(-200);
       const partition = Math.floor(random() * USED_PARTITIONS);
       const models = this.#modelsOf(partition);
@@ -90,7 +90,7 @@ export class Operations implements Workload {
     restart(this.#world, process);
   }
 
-  /** Does what health tells an operator to do: synchronizes the clock, and lifts the limit. */
+  /** Applies the remedies that health recommends: synchronizes the clock and lifts the limit. */
   #repair(process: Process): void {
     const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
       process.sim.wallMs();

@@ -12,8 +12,8 @@ import type { ClusterWorld } from "../world.ts";
 const BACKUP_MS = 1_500;
 
 /**
- * Disks go back in time: one of them, or all to different moments. A write that is acknowledged
- * afterwards is never lost, nor an earlier one if the other disks are intact, and replicas converge.
+ * Restores one disk, or all disks to different times. Replicas must converge and keep all later
+ * acknowledged writes, and earlier ones too if the other disks are intact.
  */
 export class Rollback implements Workload {
   readonly #world: ClusterWorld;
@@ -143,7 +143,7 @@ export class Rollback implements Workload {
     const process = world.living.get(addr);
     if (process === undefined) return;
     world.say(`rewinds the disk of ${process.name}`);
-    // A partition's only replica takes its latest writes with it.
+    // Rewinding a partition's only replica loses its latest writes.
     for (const [partition, { synced }] of this.#latest.partitions.entries()) {
       const [only, other] = synced.map(({ member }) => member);
       if (only === process.strategy?.member && other === undefined) this.#forget(partition);
@@ -156,7 +156,7 @@ export class Rollback implements Workload {
     world.kill(process);
     restore();
     world.restored();
-    // The disk may have confirmed writes whose acknowledgement is still on its way.
+    // The disk may have stored writes whose acknowledgement is still in flight.
     this.#rewound = { addr, keys: Array.from({ length: this.#serial }, (_, i) => `${i + 1}`) };
     world.start(process);
     if (process.weight > 0 && world.chance(0.5)) this.#drainAllBut(process.name);

@@ -186,7 +186,7 @@ export class Clients {
     if (kind === "write") return recording.ok(at);
     if (kind !== "cas" && kind !== "append") {
       this.readAt.set(recording.id, reply.at);
-      this.#group.count(`answered: ${kind}`);
+      this.#group.count(`served: ${kind}`);
     }
     recording.ok(at, reply.answer as Result);
   }

@@ -135,7 +135,7 @@ export class Group {
     if (machine.lives > 0) {
       this.count("restart");
       if (machine.snapshots.length > 0) this.count("restart with a snapshot");
-      if (machine.torn.length > 0) this.count("restart with a write under way");
+      if (machine.torn.length > 0) this.count("restart with a write in progress");
     }
     machine.disk.fault = () => undefined;
     machine.disk.capacityBytes = Infinity;

@@ -128,7 +128,7 @@ export class Mail {
     const percent = this.#latePercent;
     if (percent === 0 || (type !== "heartbeatReply" && type !== "appendReply")) return 0;
     if (this.#random() * 100 >= percent) return 0;
-    this.#who.count("late answer");
+    this.#who.count("late response");
     return Math.ceil(this.#random() * this.#latestUs);
   }
 
@@ -168,14 +168,14 @@ export class Mail {
     }
     const isOld = receiver.life !== hearer ||
       this.#who.at(slotOf(message.from))?.life !== teller;
-    if (isOld) this.#who.count("message of a former life");
+    if (isOld) this.#who.count("message of a previous incarnation");
     if (isMember(status.config, receiver.id) && !isMember(status.config, message.from)) {
-      this.#who.count("removed member talks");
+      this.#who.count("message from a removed member");
     }
     if (message.type === "append" && message.entries.length > 0) {
       const last = message.prevIndex + message.entries.length;
       const wasCut = machine.cuts.some((cut) => cut.atUs > atUs && cut.from <= last);
-      if (wasCut && issued.last >= last) this.#who.count("append from before a cut");
+      if (wasCut && issued.last >= last) this.#who.count("append from before a truncation");
     }
     receiver.feed({ type: "message", message });
   }

@@ -12,9 +12,9 @@ import type { Listener } from "./wiretap.ts";
 export const SCUTTLEBUTT_SITUATIONS: readonly string[] = Object.freeze([
   "node down, then up again",
   "node removed after its expiry",
-  "removed life returns with a new sign of life",
-  "newer life replaces an older one",
-  "own generation raised",
+  "removed generation returns with a new heartbeat",
+  "newer generation replaces an older one",
+  "local generation raised",
   "generation raised too often",
   "conflict during a partition",
   "key deleted at another node",
@@ -22,8 +22,8 @@ export const SCUTTLEBUTT_SITUATIONS: readonly string[] = Object.freeze([
   "compaction during a partition",
   "live key deleted by a compaction's marker",
   "gap refused",
-  "answer to an acknowledgement",
-  "node asked for that was unknown",
+  "response to an acknowledgement",
+  "unknown node requested",
   "page of a digest",
   "node sent in part",
   "entry too large for a packet",
@@ -48,14 +48,14 @@ export class ScuttlebuttSituations implements Watcher, Listener {
   /** See {@link Listener.packet}. */
   packet(said: Said, { from }: Packet): void {
     const counter = this.#counter;
-    if (said.type === "fin") counter.hit("answer to an acknowledgement");
+    if (said.type === "fin") counter.hit("response to an acknowledgement");
     if (said.type === "reject") return;
     if ("digest" in said) {
       const listed = said.digest.filter(({ want }) => !want).length;
       if (listed < said.known) counter.hit("page of a digest");
-      if (listed < said.digest.length) counter.hit("node asked for that was unknown");
+      if (listed < said.digest.length) counter.hit("unknown node requested");
     } else if ("wants" in said && said.wants.some(({ want }) => want)) {
-      counter.hit("node asked for that was unknown");
+      counter.hit("unknown node requested");
     }
     if (!("delta" in said)) return;
     for (const { id, more, entries } of said.delta) {
@@ -102,9 +102,9 @@ export class ScuttlebuttSituations implements Watcher, Listener {
       case "join": {
         const before = gone.get(event.id);
         if (before === event.generation) {
-          counter.hit("removed life returns with a new sign of life");
+          counter.hit("removed generation returns with a new heartbeat");
         } else if (before !== undefined && before < event.generation) {
-          counter.hit("newer life replaces an older one");
+          counter.hit("newer generation replaces an older one");
         }
         break;
       }
@@ -131,7 +131,7 @@ export class ScuttlebuttSituations implements Watcher, Listener {
         break;
       }
       case "conflict":
-        counter.hit(event.persistent ? "generation raised too often" : "own generation raised");
+        counter.hit(event.persistent ? "generation raised too often" : "local generation raised");
         if (this.#cluster.network.skies.parted) counter.hit("conflict during a partition");
         break;
       case "down":

@@ -11,12 +11,12 @@ export const SWIM_SITUATIONS: readonly string[] = Object.freeze([
   "suspicion confirmed by another",
   "indirect probe succeeds",
   "probe fails with nacks only",
-  "generation raised above another life",
-  "news of a collected name refused",
+  "generation raised above another process",
+  "update for a collected name refused",
   "stale generation refused",
   "foreign label refused",
   "checksum refused",
-  "everybody suspected by somebody",
+  "every node suspected",
   "conflict of two nodes with one name",
 ]);
 
@@ -57,7 +57,7 @@ export class SwimSituations implements Watcher {
         }
         this.#accusers.set(message.node, accusers.add(message.from));
         if (this.#accusers.size > 2 && this.#accusers.size >= this.#counter.names) {
-          this.#counter.hit("everybody suspected by somebody");
+          this.#counter.hit("every node suspected");
           this.#accusers.clear();
         }
       }
@@ -85,7 +85,7 @@ export class SwimSituations implements Watcher {
     if (effect.type === "conflict") this.#counter.hit("conflict of two nodes with one name");
     else if (effect.type === "refused") {
       const { reason } = effect.refusal;
-      if (reason === "collected") this.#counter.hit("news of a collected name refused");
+      if (reason === "collected") this.#counter.hit("update for a collected name refused");
       else if (reason === "stale") this.#counter.hit("stale generation refused");
       else if (reason === "label") this.#counter.hit("foreign label refused");
       else if (reason === "crc") this.#counter.hit("checksum refused");
@@ -100,7 +100,7 @@ export class SwimSituations implements Watcher {
     if (this.#cluster.network.skies.parted) this.#counter.hit("refutation during a partition");
     const rival = this.#counter.lastOf(life.name);
     if (rival !== undefined && rival !== life || life.generation < this.#oldest(life)) {
-      this.#counter.hit("generation raised above another life");
+      this.#counter.hit("generation raised above another process");
     }
   }
 

@@ -78,7 +78,7 @@ export class LastingFault {
 
   /** Records that the group recovered while the fault was active. */
   endured(): void {
-    if (this.#heal !== undefined) this.#group.count(`recovered beside: ${this.#kind}`);
+    if (this.#heal !== undefined) this.#group.count(`recovered despite: ${this.#kind}`);
   }
 
   #excuse(heal: () => void): void {

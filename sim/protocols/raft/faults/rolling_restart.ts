@@ -37,7 +37,7 @@ export const rollingRestart: GroupFault = {
         // Leases require the same election timeout on all nodes.
         if (leaseDrift === undefined && (election !== 1 || heartbeat !== 1)) {
           cluster.machines[slot]!.timing = { election, heartbeat };
-          cluster.count("restart with other timing");
+          cluster.count("restart with different timing");
         }
         later(numberOf(details, "downMs"), () => cluster.start(slot));
       });
