@@ -47,12 +47,12 @@ export class PacketQueue {
     this.#maxBytes = maxBytes;
   }
 
-  /** Packets waiting. */
+  /** The number of queued packets. */
   get size(): number {
     return this.#all.size;
   }
 
-  /** Bytes waiting. */
+  /** The total size of the queued packets. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -62,7 +62,7 @@ export class PacketQueue {
     return this.#lines.has(to);
   }
 
-  /** Adds a packet, or puts it in the place of the one with the same key. */
+  /** Adds a packet, or replaces the queued packet with the same key in place. */
   push(to: string, bytes: Uint8Array, key?: string): Pushed {
     const line = this.#lines.get(to);
     const known = key === undefined ? undefined : line?.byKey.get(key);
@@ -81,7 +81,7 @@ export class PacketQueue {
     return { dropped: this.#shrink(), replaced: false };
   }
 
-  /** Takes the next packets for `to`: at least one if any waits, then as many as both limits allow. */
+  /** Dequeues packets for `to` up to both limits, and at least one if any is queued. */
   take(to: string, maxPackets: number, maxBytes: number): Uint8Array[] {
     const taken: Uint8Array[] = [];
     let bytes = 0;

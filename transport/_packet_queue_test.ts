@@ -6,7 +6,7 @@ import { PacketQueue } from "./_packet_queue.ts";
 const bytes = (value: number, length = 1) => new Uint8Array(length).fill(value);
 const SEED = 20_261;
 
-/** The same by way of one array. */
+/** A reference model backed by one array. */
 class NaiveQueue {
   packets: { to: string; key: string | undefined; bytes: Uint8Array }[] = [];
   readonly maxPackets: number;
@@ -86,7 +86,7 @@ describe("PacketQueue", () => {
     assertEquals(queue.take("b", 9, 999), [bytes(4), bytes(5)]);
   });
 
-  it("push() with a key keeps the place, and the key is per address", () => {
+  it("push() with a key replaces in place, per address", () => {
     const queue = new PacketQueue({ maxPackets: 10, maxBytes: 1_000 });
     queue.push("a", bytes(1), "k");
     queue.push("a", bytes(2));
@@ -98,13 +98,13 @@ describe("PacketQueue", () => {
     assertEquals(queue.push("a", bytes(5), "k"), { dropped: 0, replaced: false });
   });
 
-  it("push() of what alone is too large drops it", () => {
+  it("push() drops a packet that exceeds the byte limit", () => {
     const queue = new PacketQueue({ maxPackets: 10, maxBytes: 10 });
     assertEquals(queue.push("a", bytes(1, 11)), { dropped: 1, replaced: false });
     assertEquals(queue.size, 0);
   });
 
-  it("clear() tells how many were dropped", () => {
+  it("clear() returns the number of dropped packets", () => {
     const queue = new PacketQueue({ maxPackets: 10, maxBytes: 10 });
     queue.push("a", bytes(1));
     queue.push("b", bytes(1));

@@ -17,7 +17,7 @@ import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link faulty}. Probabilities are 0…1 and drawn independently for each packet, dial and write. */
 export interface FaultyOptions {
-  /** Uniform in [0, 1), seeded by the caller: equal sequences of calls meet equal faults. */
+  /** A seeded generator, uniform in [0, 1). The same call sequence produces the same faults. */
   readonly random: () => number;
   /**
    * Probability that a packet is lost.
@@ -32,8 +32,8 @@ export interface FaultyOptions {
    */
   readonly duplicate?: number;
   /**
-   * Longest delay of packets and of dialling, milliseconds, uniform from 0. Delayed packets overtake each other, and `replaces` then only
-   * reaches packets delayed as long. 0 sends at once.
+   * Maximum delay of packets and dials in milliseconds, drawn uniformly from 0. Delayed packets are
+   * reordered, and `replaces` applies only after the delay. 0 sends immediately.
    *
    * @default {0}
    */

@@ -21,9 +21,9 @@ import { seeded } from "../kit/pure/_harness_seeded.ts";
 const deviations = {
   "send() keeps the order per destination": "delayed packets overtake each other",
   "send() with replaces takes the waiting packet's place":
-    "only what reaches the inner queue can be replaced",
+    "only packets in the inner queue can be replaced",
   "send() drops the oldest of 1001 packets to a peer that hangs, and others go on":
-    "the queue that is bounded lies behind the delay",
+    "packets are delayed before they reach the bounded queue",
   "packet() hands over bytes that are the receiver's": "expects an order",
 };
 
@@ -116,7 +116,7 @@ describe("faulty", () => {
     await b.close();
   });
 
-  it("unreachable cuts and heals", async () => {
+  it("unreachable creates and heals a network partition", async () => {
     let cut = true;
     const { a, b } = pair({ unreachable: (to) => cut && to === "b:1" });
     const received: number[] = [];
@@ -132,7 +132,7 @@ describe("faulty", () => {
     await b.close();
   });
 
-  it("unreachable cuts connections that are open, whichever end writes", async () => {
+  it("unreachable resets open connections, whichever end writes", async () => {
     for (const writesDialler of [true, false]) {
       let isCut = false;
       const { a, b } = pair({ unreachable: () => isCut });
@@ -152,7 +152,7 @@ describe("faulty", () => {
     }
   });
 
-  it("a leader that was cut off commits nothing, and the others go on", async () => {
+  it("a partitioned leader commits nothing while the majority makes progress", async () => {
     const network = memoryNetwork();
     let cutOff = "";
     const ids = ["a", "b", "c"];
@@ -186,7 +186,7 @@ describe("faulty", () => {
     for (const node of nodes) await node.close();
   });
 
-  it("close() drops what is delayed", async () => {
+  it("close() drops delayed packets", async () => {
     const { a, b } = pair({ delayMs: 60_000 });
     b.serve(quiet);
     a.send("b:1", Uint8Array.of(1));

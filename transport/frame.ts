@@ -13,7 +13,10 @@ const LARGE_HEADER_BYTES = 5;
 const SMALL_MAX_BYTES = 0xffff;
 const LARGE_MAX_BYTES = 0xffff_ffff;
 
-/** First allocation for a frame that arrives in pieces; it doubles as bytes arrive, so an announced length costs nothing. */
+/**
+ * Initial buffer for a fragmented frame. It doubles as data arrives, so a declared length allocates
+ * nothing.
+ */
 const FIRST_CAPACITY_BYTES = 4096;
 
 /**
@@ -27,7 +30,7 @@ const FIRST_CAPACITY_BYTES = 4096;
  * assertEquals(encodeFrame(Uint8Array.of(7)), Uint8Array.of(0xcc, 0, 1, 7));
  * ```
  *
- * @param payload Any bytes, also none; copied.
+ * @param payload The bytes to copy into the frame. May be empty.
  * @returns Header and payload in one array.
  * @throws {RangeError} When the payload is longer than 2³²−1 bytes.
  */
@@ -52,20 +55,23 @@ export function encodeFrame(payload: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** Length of what {@link encodeFrame} framed. */
+/** Returns the payload length of an encoded frame. */
 export function payloadBytes(frame: Uint8Array): number {
   return frame.length - (frame[0] === SMALL ? SMALL_HEADER_BYTES : LARGE_HEADER_BYTES);
 }
 
 /** Options of {@link FrameReader}. */
 export interface FrameReaderOptions {
-  /** Longest payload accepted, bytes, 0…2³²−1. ckit may send packets of 10 MiB and a little; 32 MiB for packets and 64 MiB for streams are safe choices. */
+  /**
+   * Maximum payload size in bytes, 0 to 2³²−1. ckit's packets can slightly exceed 10 MiB; 32 MiB
+   * for packets and 64 MiB for streams are safe choices.
+   */
   readonly maxFrameBytes: number;
 }
 
 /**
- * Cuts the bytes of one HTTP body into payloads, whatever the chunk boundaries. Takes time linear in the bytes, and memory for the
- * bytes that arrived, never for what a header announces.
+ * Decodes an HTTP body into payloads at any chunk boundaries, in linear time. Memory use depends on
+ * the bytes received, never on a declared length.
  *
  * @example Usage
  * ```ts
@@ -108,9 +114,10 @@ export class FrameReader {
   }
 
   /**
-   * Takes the next bytes of the body.
+   * Consumes the next chunk of the body.
    *
-   * Payloads that were complete before a malformed header still count: they are returned, {@link failure} is set, and the next call throws.
+   * If a malformed header follows complete payloads, they are returned, {@link failure} is set, and
+   * the next call throws.
    *
    * @param chunk Any number of bytes; not kept.
    * @returns The payloads completed by this chunk, in order, each in memory of its own.

@@ -13,7 +13,7 @@ function read(hex: string): { payloads: readonly string[]; ok: boolean } {
   try {
     payloads = reader.push(decodeHex(hex)).map(encodeHex);
   } catch {
-    // end() tells.
+    // end() reports the failure.
   }
   return { payloads, ok: reader.end() };
 }
@@ -28,7 +28,7 @@ describe("encodeFrame()", () => {
       [70_000, "cd00011170"],
     ] as const
   ) {
-    it(`encodeFrame() heads ${bytes} bytes with ${header}`, () => {
+    it(`encodeFrame() prefixes ${bytes} bytes with ${header}`, () => {
       const frame = encodeFrame(new Uint8Array(bytes).fill(7));
       const headerBytes = header.length / 2;
       assertEquals(encodeHex(frame.subarray(0, headerBytes)), header);
@@ -49,7 +49,7 @@ describe("FrameReader", () => {
     assertEquals(read("cc0001aacc0000cd00000002bbcc"), { payloads: ["aa", "", "bbcc"], ok: true });
   });
 
-  it("push() keeps what came before a malformed frame, then fails", () => {
+  it("push() returns the payloads before a malformed frame, then fails", () => {
     const reader = new FrameReader({ maxFrameBytes });
     assertEquals(reader.push(decodeHex("cc000101aa0000")).map(encodeHex), ["01"]);
     assert(reader.failure instanceof SyntaxError);
@@ -89,7 +89,7 @@ describe("FrameReader", () => {
     );
   });
 
-  it("push() allocates for what arrived, not for what is announced", () => {
+  it("push() allocates for received bytes, not for the declared length", () => {
     const readers: FrameReader[] = [];
     // 2 000 × 4 GiB would not fit anywhere.
     for (let i = 0; i < 2_000; i++) {
@@ -100,14 +100,14 @@ describe("FrameReader", () => {
     assertEquals(readers.length, 2_000);
   });
 
-  it("push() hands out memory of its own", () => {
+  it("push() returns copies of the input", () => {
     const chunk = decodeHex("cc000101");
     const [payload] = new FrameReader({ maxFrameBytes }).push(chunk);
     chunk.fill(0);
     assertEquals(payload, Uint8Array.of(1));
   });
 
-  it("push() does not care where chunks are cut", () => {
+  it("push() is independent of chunk boundaries", () => {
     fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 }),
@@ -129,7 +129,7 @@ describe("FrameReader", () => {
     );
   });
 
-  it("push() takes a large payload byte by byte in linear time", () => {
+  it("push() decodes a large payload byte by byte in linear time", () => {
     const payload = new Uint8Array(200_000).fill(3);
     const reader = new FrameReader({ maxFrameBytes });
     const read: Uint8Array[] = [];

@@ -1,5 +1,5 @@
 /**
- * Transports: the interface, HTTP/2, memory, and a decorator that loses and delays.
+ * The transport interface, its HTTP and in-memory implementations, and fault injection.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * One transport, one port, two protocols: gossip, and the streams of a Raft group.
+ * Shares one transport and port between gossip and a Raft group.
  *
  * @module
  */
@@ -7,11 +7,14 @@ import { Protocols } from "./protocols/protocols.ts";
 import type { Transport } from "./transport.ts";
 
 /**
- * The two halves of a shared transport. Each is closed on its own, which resets its connections, and opens and accepts nothing from then on.
- * The transport itself ends with the second.
+ * The two views of a shared transport. Closing one resets its connections and refuses new ones. The
+ * underlying transport closes when both are closed.
  */
 export interface SharedTransport<T extends Transport> {
-  /** Packets, and the connections of gossip. Has whatever else the transport has, such as `routes()`. */
+  /**
+   * Carries packets and gossip connections, and exposes the transport's other members, such as
+   * `routes()`.
+   */
   readonly gossip: T;
   /** The connections of Raft; sends no packets. */
   readonly raft: Transport;
@@ -52,7 +55,7 @@ export function shareTransport<T extends Transport>(transport: T): SharedTranspo
   const protocols = new Protocols(transport, { names: false, closesWithLast: true });
   const gossip = protocols.unnamed("gossip");
   return Object.freeze({
-    // Everything that the transport has beside the interface is reached through its prototype chain, with the transport as `this`.
+    // Members outside the `Transport` interface are forwarded to the underlying transport.
     gossip: new Proxy(transport, {
       get(target, name): unknown {
         const owner = name in gossip ? gossip : target;

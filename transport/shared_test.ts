@@ -5,7 +5,7 @@ import { shareTransport } from "./shared.ts";
 import { UnreachableError } from "./transport.ts";
 
 describe("shareTransport()", () => {
-  it("gives halves that open and accept nothing once they are closed, while the other goes on", async () => {
+  it("refuses traffic on a closed protocol while the other continues", async () => {
     const network = memoryNetwork();
     const peer = network.transport("b:1");
     peer.serve({ packet: () => {}, connection: (conn) => conn.close() });

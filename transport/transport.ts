@@ -6,9 +6,9 @@
  * @module
  */
 
-/** A duplex byte stream. Chunk boundaries mean nothing. */
+/** A duplex byte stream. Chunk boundaries are not preserved. */
 export interface Conn extends AsyncDisposable {
-  /** The other end, for messages only: over HTTP it is an ephemeral client port. */
+  /** The peer's address, for diagnostics only: over HTTP it has an ephemeral client port. */
   readonly remoteAddr: string;
   /**
    * The next bytes, or `undefined` at the end of the stream. One read at a time.
@@ -38,7 +38,7 @@ export interface Conn extends AsyncDisposable {
    * {@link abort} ends the wait.
    */
   close(): Promise<void>;
-  /** Resets the stream at once, both directions. Idempotent; after {@link close}, drops what was not yet sent. */
+  /** Resets both directions immediately. Idempotent. After {@link close}, it drops unsent data. */
   abort(reason?: unknown): void;
 }
 
@@ -56,7 +56,7 @@ export interface UnreachableErrorOptions extends ErrorOptions {
   readonly status?: number;
 }
 
-/** The address did not answer, refused, or timed out while dialling. */
+/** Dialling failed: the peer was unreachable, refused the connection or timed out. */
 export class UnreachableError extends Error {
   /** For `switch` across realms. */
   override readonly name = "UnreachableError";
@@ -112,7 +112,7 @@ export interface DialOptions {
 export interface TransportStats {
   /** Packets that the peer accepted. */
   readonly packetsSent: number;
-  /** Packets that arrived and were handed over. */
+  /** Packets delivered to the handler. */
   readonly packetsReceived: number;
   /** Payload bytes of the packets sent. */
   readonly bytesSent: number;
@@ -124,17 +124,17 @@ export interface TransportStats {
   readonly bytesFailed: number;
   /** Packets dropped because a queue was full. */
   readonly packetsDropped: number;
-  /** Packets that a newer one replaced while they waited. */
+  /** Queued packets that a newer one replaced. */
   readonly packetsReplaced: number;
-  /** Incoming requests refused before any packet came of them (protocol, content type, frame). */
+  /** Incoming requests rejected for their protocol, content type or framing. */
   readonly requestsRefused: number;
-  /** Packets that wait to be sent, now. */
+  /** Packets currently queued for sending. */
   readonly queuedPackets: number;
   /** Connections dialled and opened. */
   readonly connectionsOpened: number;
   /** Connections that peers opened. */
   readonly connectionsAccepted: number;
-  /** Connections open now, both kinds. */
+  /** Currently open connections, inbound and outbound. */
   readonly openConnections: number;
   /** Payload bytes written to connections. */
   readonly connectionBytesSent: number;

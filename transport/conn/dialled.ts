@@ -11,7 +11,7 @@ import { type Conn, type DialOptions, UnreachableError } from "../transport.ts";
 export interface Life {
   /** Aborts on the caller's signal, on timeout, or when the transport closes. */
   readonly signal: AbortSignal;
-  /** Lets go of the caller's signal and of the timer. */
+  /** Removes the listener from the caller's signal and clears the timer. */
   readonly release: () => void;
 }
 
@@ -56,13 +56,12 @@ export class Dialled {
     }
   }
 
-  /** Ends all of them, and dials no more. */
+  /** Aborts all connections and rejects further dials. */
   close(): void {
     this.#closed = true;
     this.abortAll(new Error("The transport is closed"));
   }
 
-  /** Ends all of them. */
   abortAll(reason: Error): void {
     for (const life of [...this.#lives]) life.abort(reason);
   }

@@ -1,6 +1,6 @@
 /**
- * A byte stream inside a body of frames: every write is one frame, or several where one would be too long; reads are the payloads one after
- * another.
+ * A byte stream over a framed body. Each write becomes one frame, or several if it exceeds the
+ * limit. Reads return the payloads in order.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { type Conn, ConnResetError } from "../transport.ts";
 
 /** Options of {@link framed}. */
 export interface FramedOptions {
-  /** Longest frame accepted, bytes; and longest sent, as the other end most likely accepts no longer ones. */
+  /** Maximum frame size in both directions, since the peer probably has the same limit. */
   readonly maxFrameBytes: number;
   /** Whether to acknowledge incoming data with an empty frame. @default {false} */
   readonly answers?: boolean;
@@ -21,7 +21,7 @@ export interface FramedOptions {
   readonly onReceived?: (bytes: number) => void;
 }
 
-/** Wraps a connection that carries a body into one that carries what its frames hold. */
+/** Wraps a raw body connection to frame its writes and decode its reads. */
 export function framed(body: Conn, options: FramedOptions): Conn {
   const { maxFrameBytes } = options;
   const reader = new FrameReader({ maxFrameBytes });
@@ -67,7 +67,7 @@ export function framed(body: Conn, options: FramedOptions): Conn {
     for (let at = 0; at < bytes.length; at += maxFrameBytes) {
       frames.push(encodeFrame(bytes.subarray(at, at + maxFrameBytes)));
     }
-    await body.write(joined(frames)); // at once: another write may follow before this one is done
+    await body.write(joined(frames)); // One write, so concurrent writes cannot interleave.
     options.onSent?.(bytes.length);
   }
 

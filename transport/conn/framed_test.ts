@@ -7,7 +7,7 @@ import { encodeFrame } from "../frame.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 
 describe("framed", () => {
-  it("read() gives what write() took, whatever the cuts on the way", async () => {
+  it("read() returns the written bytes at any chunk boundaries", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 12 }),
@@ -35,7 +35,7 @@ describe("framed", () => {
     );
   });
 
-  it("answers whatever comes in, a part of a frame too, with an empty frame where that was asked for", async () => {
+  it("optionally acknowledges each chunk, even a partial frame, with an empty frame", async () => {
     for (const answers of [true, false]) {
       const [raw, far] = memConnPair();
       const conn = framed(far, { maxFrameBytes: 100, answers });
@@ -50,14 +50,14 @@ describe("framed", () => {
     }
   });
 
-  it("write() makes one frame a call", async () => {
+  it("write() sends one frame per call", async () => {
     const [raw, far] = memConnPair();
     const conn = framed(far, { maxFrameBytes: 100 });
     await conn.write(Uint8Array.of(1, 2));
     assertEquals(await raw.read(), Uint8Array.of(0xcc, 0, 2, 1, 2));
   });
 
-  it("write() of more than a frame may hold arrives whole, and apart from the next one", async () => {
+  it("write() splits oversized data without interleaving it with the next write", async () => {
     const [near, far] = memConnPair();
     const [from, to] = [near, far].map((body) => framed(body, { maxFrameBytes: 100 })) as [
       Conn,
@@ -72,13 +72,13 @@ describe("framed", () => {
 
   for (
     const [what, bytes] of [
-      ["a frame cut short", [0xcc, 0, 5, 1]],
+      ["a truncated frame", [0xcc, 0, 5, 1]],
       ["half a header", [0xcc]],
       ["no frame at all", [0x47, 0x45, 0x54]],
       ["a frame above the cap", [0xcc, 0, 101, 1]],
     ] as const
   ) {
-    it(`read() fails on ${what}, after what came before it`, async () => {
+    it(`read() returns earlier data, then fails on ${what}`, async () => {
       const [raw, far] = memConnPair();
       const conn = framed(far, { maxFrameBytes: 100 });
       await raw.write(Uint8Array.of(0xcc, 0, 1, 9, ...bytes));

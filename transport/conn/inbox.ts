@@ -8,11 +8,11 @@ import { timeout } from "../../kit/timeout.ts";
 
 /** Options of {@link Inbox}. */
 export interface InboxOptions {
-  /** Called after a read took bytes out: time to let more in. */
+  /** Called after a read frees buffer space. */
   readonly onTaken?: () => void;
 }
 
-/** Bytes in, bytes out, one reader. */
+/** A receive buffer with a single reader. */
 export class Inbox {
   readonly #onTaken: (() => void) | undefined;
   #chunks: Uint8Array[] = [];
@@ -46,13 +46,13 @@ export class Inbox {
     this.#serve();
   }
 
-  /** No more bytes: reads get what is left, then the end. */
+  /** Ends the stream. Buffered data can still be read. */
   end(): void {
     this.#done ??= { error: undefined };
     this.#serve();
   }
 
-  /** No more bytes: reads fail at once; what was not read is gone. The first end or failure counts. */
+  /** Fails reads and discards buffered data, unless the stream has already ended or failed. */
   fail(error: Error): void {
     if (this.#done === undefined) {
       this.#done = { error };
@@ -62,7 +62,7 @@ export class Inbox {
     this.#serve();
   }
 
-  /** Fails reads even after a clean end, and forgets the deadline: the local side is done with the stream. */
+  /** Closes the local side: clears the deadline and fails reads, even after a clean end. */
   shut(error: Error): void {
     clearTimeout(this.#timer);
     this.#expired = false;
@@ -83,7 +83,7 @@ export class Inbox {
     });
   }
 
-  /** Sets or clears the deadline; a new one revives reads that the last one failed. */
+  /** Sets or clears the deadline. Either allows reading again after a timeout. */
   setDeadline(afterMs: number | undefined): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

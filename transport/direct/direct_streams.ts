@@ -37,7 +37,7 @@ export class DirectStreams {
     this.#tls = tls;
   }
 
-  /** For the listener. */
+  /** Accepts a socket that the listener identified as a direct stream. */
   readonly accept = (socket: Socket): void => {
     const conn = new SocketConn(
       socket,

@@ -11,7 +11,7 @@ import { DirectStreams } from "./direct_streams.ts";
 const pem = (name) =>
   readFileSync(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8");
 
-/** Echoes 4 MiB, and tells which way they went. */
+/** Echoes 4 MiB and returns the kind of stream used. */
 async function echo(
   { hasDirect = true, lowLatency = true, serverTls = undefined, tls = undefined },
 ) {

@@ -11,7 +11,10 @@ const SNIFF_TIMEOUT_MS = 10_000;
 /** Takes over a socket that starts with {@link PREFACE}. */
 export type DirectHandler = (socket: Socket) => void;
 
-/** Tells a client's protocol by its first bytes, which stay unread. HTTP/2 starts with `PRI ` (RFC 9113 §3.4). */
+/**
+ * Detects a client's protocol without consuming its first bytes. HTTP/2 starts with `PRI ` (RFC
+ * 9113 §3.4).
+ */
 export function sniff(
   socket: Socket,
   route: (protocol: "direct" | "http2" | "http1") => void,

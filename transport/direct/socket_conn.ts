@@ -6,7 +6,10 @@ import { type Conn, ConnResetError } from "../transport.ts";
 const READ_AHEAD_BYTES = 256 * 1024;
 const WRITTEN = Promise.resolve();
 
-/** A {@link Conn} over a socket of its own. A reader may take an abort for a clean end, which RPC treats alike. */
+/**
+ * A {@link Conn} over a dedicated socket. An abort may look like a clean end to the peer; RPC
+ * treats both alike.
+ */
 export class SocketConn implements Conn {
   readonly remoteAddr: string;
   readonly #socket: Socket;

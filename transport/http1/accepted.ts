@@ -64,7 +64,10 @@ export class Accepted {
     });
   }
 
-  /** Reads an upload, and resolves to its status. It replaces an earlier one, which the dialler has given up. */
+  /**
+   * Reads an upload and resolves to its status. It supersedes any earlier upload, which the dialler
+   * has abandoned.
+   */
   upload(c: Context): Promise<number> {
     const length = Number(c.req.header("content-length"));
     let offset = Number(c.req.header(OFFSET_HEADER));

@@ -56,7 +56,7 @@ describe("RecordReader", () => {
     );
   });
 
-  it("refuses unknown types, and judges noise alike in any split", () => {
+  it("rejects unknown types, and decodes random bytes identically in any split", () => {
     assertEquals(records(Uint8Array.of(0, PROGRESS + 1), 1).isValid, false);
     fc.assert(
       fc.property(fc.uint8Array({ max: 5 }), chunkBytes, (bytes, size) => {
@@ -94,7 +94,7 @@ describe("ResponseParser", () => {
     assert(response(chunked([..."x".repeat(20_000)])).isDone);
   });
 
-  it("refuses what is not one response", () => {
+  it("rejects input that is not exactly one response", () => {
     for (
       const text of [
         "\0",
@@ -109,7 +109,7 @@ describe("ResponseParser", () => {
     ) assertThrows(() => response(text), SyntaxError);
   });
 
-  it("throws nothing else for a damaged response", () => {
+  it("throws only SyntaxError for a corrupt response", () => {
     const valid = chunked(["one", "two"]);
     fc.assert(
       fc.property(fc.nat(valid.length), fc.string(), (at, noise) => {

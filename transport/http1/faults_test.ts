@@ -65,7 +65,7 @@ describe("the transport behind middleware", needs("net"), () => {
       },
     })
   ) {
-    it(`delivers each byte once if that ${name}`, () =>
+    it(`delivers each byte once if the middleware ${name}`, () =>
       behind(middleware, async ({ a, addr, arrivals, connect }) => {
         await exchange(await connect(), LENGTHS);
         a.send(addr, pattern(9));
@@ -85,19 +85,19 @@ describe("the transport behind middleware", needs("net"), () => {
     });
   });
 
-  it("leaves HTTP/2 when bodyLimit() holds back its streams", () =>
+  it("falls back from HTTP/2 when bodyLimit() stalls its streams", () =>
     behind(
       bodyLimit({ maxSize: 1e6 }),
       async ({ a, addr, arrivals }) => {
         await (await a.dial(addr)).write(pattern(10));
-        // The middleware may pass on the stream that was given up.
+        // The middleware may still deliver the abandoned stream.
         const read = async () => await (await arrivals.conn()).read().catch(() => undefined);
         assertEquals(await read() ?? await read(), pattern(10));
       },
       withHttp2,
     ));
 
-  it("uses HTTP/2 towards an earlier release, and asks it for HTTP/1.1 once", () => {
+  it("uses HTTP/2 with an earlier release, and tries HTTP/1.1 only once", () => {
     let asked = 0;
     const earlier = (c, next) => c.req.path === OPEN_PATH ? (asked++, c.notFound()) : next();
     return behind(earlier, async ({ connect }) => {
@@ -145,7 +145,7 @@ describe("the transport behind middleware", needs("net"), () => {
     await until(() => isDown).finally(() => a.close());
   });
 
-  it("refuses requests of browsers and reverse proxies, and uploads that do not fit", () =>
+  it("rejects requests from browsers and reverse proxies, and invalid uploads", () =>
     behind(pass, async ({ addr }) => {
       const post = (path, headers, body) =>
         fetch(`http://${addr}${path}`, {

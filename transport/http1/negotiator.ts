@@ -15,17 +15,17 @@ import type { Http1Client } from "./client.ts";
 
 /** An HTTP/2 stream without a status after this long may be held by middleware that reads bodies whole. */
 const STALL_MS = 300;
-/** How long a peer that refused HTTP/1.1 is not asked again. It may be upgraded. */
+/** Delay before retrying HTTP/1.1 with a peer that refused it and may since have been upgraded. */
 const HTTP2_ONLY_MS = 30_000;
 const MAX_PEERS = 4_096;
 
-/** What HTTP/1.1 carries to a peer, or the time until which it carries nothing. */
+/** The traffic that uses HTTP/1.1 to a peer, or the time until which HTTP/1.1 is avoided. */
 type Choice = "everything" | "connections" | number;
 
 /** Opens a connection over HTTP/2. `cancel` ends only the dialling. */
 export type Http2Dial = (to: string, life: Life, cancel: AbortSignal) => Promise<Conn>;
 
-/** See the module. */
+/** Tracks each peer's HTTP version and falls back to the other on failure. */
 export class Negotiator {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters;

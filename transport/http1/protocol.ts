@@ -7,11 +7,11 @@
  * @module
  */
 
-/** Takes packets, in the body format of ckit. */
+/** Receives packets, in ckit's body format. */
 export const PACKETS_PATH = "/api/v1/ckit/transport/h1/message";
 /** Opens a connection. The response carries the acceptor's records. */
 export const OPEN_PATH = "/api/v1/ckit/transport/h1/open";
-/** Takes the next bytes of the dialler's records. */
+/** Receives the next bytes of the dialler's records. */
 export const UPLOAD_PATH = "/api/v1/ckit/transport/h1/upload";
 
 /** The unguessable id of a connection, which the acceptor chooses. */

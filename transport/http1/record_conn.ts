@@ -9,7 +9,7 @@ import { CREDIT, DATA, encodeRecord, END, RecordReader } from "./records.ts";
 
 const WRITTEN = Promise.resolve();
 
-/** Moves the records of one end. */
+/** Sends one end's records over HTTP. */
 export interface Carrier {
   send(record: Uint8Array): void;
   /** Resolves once {@link release} would lose nothing that was sent, or has been called. */
@@ -48,12 +48,15 @@ export class RecordConn implements Conn {
     counters.openConnections++;
   }
 
-  /** For the carrier: the next bytes of the peer's records. */
+  /** Called by the carrier with the next chunk of the peer's records. */
   receive(chunk: Uint8Array): void {
     if (!this.#reader.push(chunk)) this.disconnect(new SyntaxError("A record has an unknown type"));
   }
 
-  /** For the carrier: nothing more can arrive. What preceded the peer's `END` can still be read. */
+  /**
+   * Called by the carrier when no more data can arrive. Data before the peer's `END` stays
+   * readable.
+   */
   disconnect(cause?: unknown): void {
     if (this.#isReleased) return;
     this.#isReleased = true;

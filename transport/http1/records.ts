@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 
-/** A single byte that means nothing. It fills an upload, and keeps a response from being idle. */
+/** A single ignored byte, which pads an upload or keeps a response alive. */
 export const PADDING = 0;
 /** The number is the length of the bytes that follow. */
 export const DATA = 1;

@@ -4,7 +4,7 @@ import { isNodeEnv } from "../http2/http_version.ts";
 
 const READ_BYTES = 64 * 1024;
 
-/** Takes a chunk, which is valid only during the call. Returns whether to go on. */
+/** Consumes a chunk, which is valid only during the call. Returns whether to continue. */
 type Consumer = (chunk: Uint8Array) => boolean;
 
 /** Reads a request's body as it arrives, in the way that is cheapest on its server. */

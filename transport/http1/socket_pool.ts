@@ -15,7 +15,7 @@ import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { UnreachableError } from "../transport.ts";
 import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
 
-/** Less than the 5 s after which Node's server closes an idle socket, which a request could cross. */
+/** Below Node's 5 s keep-alive timeout, so that a request cannot race with the server's close. */
 const MAX_IDLE_MS = 3_500;
 const MAX_IDLE_SOCKETS = 8;
 
@@ -27,7 +27,7 @@ export interface PostOptions extends Partial<ResponseHandlers> {
   /** The beginning of the body. */
   readonly chunks: readonly Uint8Array[];
   readonly length: number;
-  /** How long the peer may take to send a status and, unless `body` is given, the whole response. */
+  /** Timeout for the status and, unless `body` is given, for the whole response. */
   readonly timeoutMs: number;
   /** Called once: with the status, at once if that is not 200; or with the failure. */
   readonly end: (outcome: number | Error) => void;
@@ -48,7 +48,7 @@ interface Pooled {
   onClose: (error: Error) => void;
 }
 
-/** See the module. */
+/** A pool of keep-alive sockets per address. */
 export class SocketPool {
   readonly #options: ResolvedHttp2Options;
   readonly #connect: Connector;

@@ -29,7 +29,7 @@ export interface PlannedUpload {
   readonly probe: number;
 }
 
-/** See the module. */
+/** Plans one connection's uploads from its recent writes and failures. */
 export class UploadPlan {
   #period = { startMs: -Infinity, writes: 0, bytes: 0 };
   /** The bytes of the previous period, if that was busy. */

@@ -27,7 +27,7 @@ describe("UploadPlan", () => {
     assertEquals(after(plan, 8, 1_000).probe, 2);
   });
 
-  it("probes a server that buffers bodies ever more rarely", () => {
+  it("backs off probing a server that buffers bodies", () => {
     const plan = new UploadPlan();
     const times = Array.from({ length: 16 }, (_, i) => 250 * i);
     assertEquals(times.filter((nowMs) => after(plan, 8, nowMs).probe > 0), [

@@ -39,7 +39,7 @@ export interface AcceptorOptions {
   readonly options: ResolvedHttp2Options;
 }
 
-/** Checks requests in ckit's order, hands packets and connections over. */
+/** Validates requests in ckit's order and dispatches packets and connections to the handlers. */
 export class Acceptor {
   readonly #counters: Counters;
   readonly #options: ResolvedHttp2Options;
@@ -54,7 +54,7 @@ export class Acceptor {
     this.#options = options;
   }
 
-  /** Begins to accept. */
+  /** Starts accepting requests. */
   open(handlers: TransportHandlers): void {
     this.#handlers = handlers;
   }
@@ -70,7 +70,7 @@ export class Acceptor {
     for (const conn of [...this.#conns]) conn.abort(reason);
   }
 
-  /** The routes. Any method will do, as with ckit. */
+  /** Creates the routes. As in ckit, the HTTP/2 endpoints accept any method. */
   routes(): Hono {
     const app = new Hono();
     app.all(MESSAGE_PATH, (c) => this.#message(c, this.#refusal(c)));
@@ -196,7 +196,7 @@ export class Acceptor {
     if (body instanceof FetchConn) {
       return new Response(body.response, { headers: { etag: '"stream"' } });
     }
-    // node-server takes a returned answer as licence to destroy a request that was not read to its end.
+    // Once the handler returns, node-server destroys a request that was not fully read.
     return gone.promise.then(alreadySent);
   }
 }
@@ -220,10 +220,10 @@ function alreadySent(): Response {
 function respond(stream: ServerHttp2Stream, status: number, endStream: boolean): void {
   if (stream.destroyed || stream.closed || stream.headersSent) return;
   try {
-    // Without a date and a length every answer after the first is a single byte of headers.
+    // Without a date or length, HPACK encodes each later response's headers in one byte.
     stream.respond({ ":status": status }, { endStream, sendDate: false } as object);
   } catch {
-    // Reset in this very turn; "close" follows.
+    // The stream was just reset; "close" follows.
   }
 }
 
@@ -236,7 +236,7 @@ function receiveFromNode(stream: ServerHttp2Stream, intake: Intake): Promise<num
       answered = true;
       clearTimeout(timer);
       respond(stream, status, true);
-      // In a later turn: Node 22 would send the reset alone.
+      // Deferred, or Node 22 would send the reset without the response.
       if (status !== 200) setTimeout(() => stream.close(0), 0);
       resolve(status);
     };

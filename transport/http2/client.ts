@@ -1,15 +1,18 @@
 /**
- * The seam between sessions and what carries them: `node:http2` on Node and Bun, `fetch` on Deno.
+ * The interface between sessions and HTTP/2 clients: `node:http2` on Node and Bun, `fetch` on Deno.
  *
  * @module
  */
 import type { Conn, UnreachableError } from "../transport.ts";
 import type { TlsCredentials } from "./options.ts";
 
-/** A peer that answers 200 with a body is not ckit; this much of it is skipped, then the stream is reset. */
+/** ckit's responses have no body. An unexpected body is discarded up to this size, then reset. */
 export const MAX_SKIPPED_BYTES: number = 64 * 1024;
 
-/** MB a session may hold; Node's default of 10 is less than one large state exchange beside a few connections. */
+/**
+ * Session memory limit. Node's default of 10 MB cannot hold a large state exchange and a few
+ * connections.
+ */
 export const SESSION_MEMORY_MB = 256;
 
 /** The outcome of a request. */
@@ -20,13 +23,13 @@ export interface Answer {
   readonly refused: boolean;
   /** Without a status: it ended because the local side cancelled it. */
   readonly cancelled: boolean;
-  /** Without a status: the link itself is of no more use. */
+  /** Without a status: the link is unusable. */
   readonly lost: boolean;
   /** Without a status: connecting failed. Lazy links only; others fail in `connect()`. */
   readonly unconnected?: UnreachableError;
   /** Without a status: the request that was connecting was cancelled. Lazy links only. */
   readonly unsent?: boolean;
-  /** Why there is no status. */
+  /** Without a status: the underlying error. */
   readonly cause?: unknown;
 }
 
@@ -46,7 +49,7 @@ export interface Called {
   readonly closed: Promise<boolean>;
   /** Resets the stream. */
   cancel(): void;
-  /** The body of both directions. Once, after a status of 200. */
+  /** Wraps the request and response bodies as a connection. Call once, after status 200. */
   conn(options: CalledConnOptions): Conn;
 }
 
@@ -62,19 +65,19 @@ export interface CalledConnOptions {
 export interface LinkEvents {
   /** Data arrived from the peer. */
   readonly onHeard: () => void;
-  /** The peer takes no more requests (GOAWAY). */
+  /** The peer accepts no more requests (GOAWAY). */
   readonly onRetired: () => void;
-  /** The link is gone. Once. */
+  /** Called once, when the link has closed. */
   readonly onClosed: () => void;
 }
 
-/** One HTTP/2 connection to a peer, or what behaves like one. */
+/** One HTTP/2 connection to a peer, or an emulation of one. */
 export interface Link {
   /** Whether the connection is only made by the first request. */
   readonly lazy: boolean;
   /** Whether it is closing or closed. */
   readonly ended: boolean;
-  /** Streams that the peer takes at a time. */
+  /** The peer's concurrent stream limit. */
   readonly maxStreams: number;
   /** Registers the callbacks. Call once, in the turn in which the link was obtained. */
   listen(events: LinkEvents): void;
@@ -92,16 +95,16 @@ export interface Link {
   call(path: string): Called;
   /** Resolves with whether the peer responded. May never settle, and never rejects. */
   ping(): Promise<boolean>;
-  /** Closes once the streams that are open are done. */
+  /** Closes after the open streams finish. */
   close(): void;
-  /** Resets what is open and closes. */
+  /** Resets open streams and closes. */
   destroy(): void;
 }
 
-/** Makes links. */
+/** A factory of links. */
 export interface Client {
   /**
-   * Connects.
+   * Opens a link to an address.
    *
    * @throws {UnreachableError} When connecting fails or times out.
    */

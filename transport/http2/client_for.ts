@@ -1,7 +1,7 @@
 import type { Client } from "./client.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
 
-/** The client for the runtime at hand. */
+/** Loads the client for the current runtime. */
 export async function clientFor(options: ResolvedHttp2Options): Promise<Client> {
   // node:http2 on Deno crashes on GOAWAY (denoland/deno#36788), but fetch cannot skip certificate
   // verification.

@@ -16,7 +16,10 @@ const REFUSED = /\(os error (111|61|10061)\)/;
 /** Finds the addresses of a host name. */
 export type Lookup = (hostname: string) => Promise<readonly { readonly address: string }[]>;
 
-/** Makes the error of an address that could not be connected to. Where a name has several addresses, all must refuse to count as refused. */
+/**
+ * Creates the error for a failed connection attempt. A host name counts as refused only if all its
+ * addresses refuse.
+ */
 export async function connectFailure(
   address: string,
   cause: unknown,
@@ -43,7 +46,7 @@ export function mayLackHttp2(error: unknown): boolean {
     (error.status === 505 || /application.?protocol|h2 is not supported/i.test(error.message)));
 }
 
-/** Makes the error of a server that responded without opening a connection. */
+/** Creates the error for a server that responded without opening a connection. */
 export function statusFailure(address: string, status: number): UnreachableError {
   const message = `${address} answered ${status}${hintOf(status)}`;
   return new UnreachableError(address, message, { status });

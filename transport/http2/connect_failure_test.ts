@@ -9,7 +9,7 @@ import { connectFailure } from "./connect_failure.ts";
 const error = (code: string) => Object.assign(new Error(`connect ${code}`), { code });
 
 describe("connectFailure()", needs("net"), () => {
-  it("takes a name for refused only if all its addresses refuse", async () => {
+  it("reports a host name as refused only if all its addresses refuse", async () => {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
     const { port } = server.address() as AddressInfo;
@@ -21,14 +21,14 @@ describe("connectFailure()", needs("net"), () => {
       };
       return (await connectFailure(`peers:${port}`, error("ECONNREFUSED"), lookup)).refused;
     };
-    assertEquals(await refused("::1"), true); // the one that was tried
-    assertEquals(await refused("::1", "127.0.0.1"), false); // somebody is there
+    assertEquals(await refused("::1"), true); // the address already tried
+    assertEquals(await refused("::1", "127.0.0.1"), false); // one address has a listener
     await new Promise<void>((resolve) => server.close(() => resolve()));
     assertEquals(await refused("::1", "127.0.0.1"), true);
     assertEquals(addresses, ["peers", "peers", "peers"]);
   });
 
-  it("takes silence for silence", async () => {
+  it("does not report a timeout as refused", async () => {
     const all = async (...codes: string[]) => {
       const cause = new AggregateError(codes.map(error));
       return (await connectFailure("peers:1", cause)).refused;
@@ -40,13 +40,13 @@ describe("connectFailure()", needs("net"), () => {
 });
 
 describe("dialling", needs("net"), () => {
-  it("a closed port is refused also where TLS expects another name", async () => {
+  it("reports a closed port as refused when TLS uses serverName", async () => {
     await using transport = http2({ tls: { serverName: "node" } });
     const error = await assertRejects(() => transport.dial("127.0.0.1:1"), UnreachableError);
     assert(error.refused);
   });
 
-  it("a peer that says nothing did not refuse", async () => {
+  it("does not report an unresponsive peer as refused", async () => {
     await using transport = http2({
       settingsTimeoutMs: 300,
       connectTimeoutMs: 200,

@@ -1,8 +1,9 @@
 /**
- * Links over Deno's `fetch`: one `Deno.HttpClient` each, which speaks nothing but HTTP/2 and keeps one connection.
+ * Links over Deno's `fetch`. Each has an HTTP/2-only `Deno.HttpClient` with one connection.
  *
- * `node:http2` is no choice on Deno: a GOAWAY from the peer corrupts its memory and ends the process (denoland/deno#36788). What `fetch`
- * does not show (SETTINGS, GOAWAY, PING) is made up for: it reconnects by itself after a GOAWAY, and a small request is the PING.
+ * On Deno, a peer's GOAWAY corrupts memory in `node:http2` and crashes the process
+ * (denoland/deno#36788). `fetch` does not expose SETTINGS, GOAWAY or PING, but it reconnects after
+ * a GOAWAY, and a small request replaces PING.
  *
  * @module
  */
@@ -23,10 +24,15 @@ import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
 import { ANSWER_HEADER, CONTENT_TYPE, LINGER_MS, PING_PATH, TORN_FRAME } from "./protocol.ts";
 import { type Tunnel, tunnel } from "./tunnel.ts";
 
-/** A little less than the 100 that RFC 9113 §6.5.2 asks every peer to take: `fetch` does not show the true number. */
+/**
+ * `fetch` hides the peer's limit, so stay below the minimum of 100 that RFC 9113 §6.5.2 recommends.
+ */
 const MAX_STREAMS = 96;
 
-/** Ports above 1023 that `fetch` refuses in a URL (https://fetch.spec.whatwg.org/#port-blocking). Of those below, none is ever named but 80 and 443. */
+/**
+ * Ports above 1023 that `fetch` blocks (https://fetch.spec.whatwg.org/#port-blocking). All lower
+ * ports except 80 and 443 are treated as blocked.
+ */
 const BLOCKED_PORTS: ReadonlySet<number> = new Set(
   [1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566]
     .concat([6665, 6666, 6667, 6668, 6669, 6679, 6697, 10080]),
@@ -56,7 +62,7 @@ interface DenoRuntime {
   };
 }
 
-/** Headers that `fetch` adds by itself, as short as they can be made. */
+/** Overrides the default headers of `fetch` with the shortest possible values. */
 const HEADERS = {
   "accept": "",
   "accept-encoding": "identity",
@@ -65,7 +71,7 @@ const HEADERS = {
   "content-type": CONTENT_TYPE,
 };
 
-/** Makes links without connecting: the first request does. */
+/** Creates lazy links, which connect on their first request. */
 export class FetchClient implements Client {
   readonly #options: ResolvedHttp2Options;
 
@@ -284,13 +290,13 @@ class FetchLink implements Link {
   async #unanswered(cause: unknown, stream: AbortController): Promise<Answer> {
     const cancelled = stream.signal.aborted;
     const reason = String((cause as Error).cause ?? "");
-    // RST_STREAM and GOAWAY are signs of life.
+    // RST_STREAM and GOAWAY prove that the peer is alive.
     if (reason.includes("error received")) this.#events?.onHeard();
     const answer = {
       status: 0,
       refused: REFUSED.test(reason),
       cancelled,
-      // Only RST_STREAM leaves the connection whole.
+      // Only RST_STREAM leaves the connection usable.
       lost: !cancelled && !reason.includes("stream error"),
       cause,
     };
@@ -310,7 +316,7 @@ function answered(status: number): Answer {
   return { status, refused: false, cancelled: false, lost: false };
 }
 
-/** Takes a body to its end, or to where it gets too long. */
+/** Discards a body, and cancels it if it exceeds the limit. */
 async function skip(response: Response): Promise<void> {
   if (response.body === null) return;
   const reader = response.body.getReader();
@@ -323,7 +329,7 @@ async function skip(response: Response): Promise<void> {
       if (skippedBytes > MAX_SKIPPED_BYTES) return await reader.cancel();
     }
   } catch {
-    // The status is what counts.
+    // Only the status matters.
   }
 }
 

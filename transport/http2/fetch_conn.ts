@@ -21,7 +21,7 @@ export interface FetchConnOptions {
   readonly remoteAddr: string;
   /** Time after {@link FetchConn.close} that the peer may neither read nor close. */
   readonly lingerMs: number;
-  /** Called once, when the stream is gone, with whether it did not end cleanly. */
+  /** Called once when the stream closes, with whether it was reset. */
   readonly onGone: (reset: boolean) => void;
   /** Sent before anything else. */
   readonly preamble?: Uint8Array;
@@ -29,7 +29,7 @@ export interface FetchConnOptions {
   readonly torn: Uint8Array;
   /** Called whenever something arrives. */
   readonly onHeard?: () => void;
-  /** Resets the stream, if there is another way than to drop the bodies. */
+  /** Resets the stream explicitly. Without it, the bodies are only cancelled. */
   readonly reset?: () => void;
 }
 
@@ -47,12 +47,12 @@ export class FetchConn implements Conn {
   #linger: ReturnType<typeof setTimeout> | undefined;
   #closed = false;
   #reset = false;
-  /** A client's: whether the server takes no more of the request. */
+  /** Client side only: whether the server has stopped reading the request. */
   #unheard = false;
   #requestDone = false;
   #gone = false;
 
-  /** `undefined`: the body to read is not there yet; see {@link receive}. */
+  /** If `body` is `undefined`, supply it later with {@link receive}. */
   constructor(body: ReadableStream<Uint8Array> | null | undefined, options: FetchConnOptions) {
     this.#options = options;
     this.remoteAddr = options.remoteAddr;
@@ -67,7 +67,8 @@ export class FetchConn implements Conn {
         this.#room = undefined;
       },
       cancel: () => {
-        // A server that has answered in full may stop a request with NO_ERROR (RFC 9113 §8.1), as ckit's does: the answer still counts.
+        // After a complete response a server may stop the request with NO_ERROR (RFC 9113 §8.1), as
+        // ckit does. The response remains valid.
         if (options.reset === undefined) return this.#lost();
         this.#unheard = true;
         this.#failWriter();
@@ -76,7 +77,7 @@ export class FetchConn implements Conn {
     if (body !== undefined) this.receive(body);
   }
 
-  /** Begins to read this body. Once. */
+  /** Starts reading the incoming body. Call once. */
   receive(body: ReadableStream<Uint8Array> | null): void {
     if (this.#gone) {
       body?.cancel().catch(() => {});
@@ -127,7 +128,8 @@ export class FetchConn implements Conn {
     this.#inbox.shut(error);
     this.#failWriter();
     try {
-      // An error would reset the stream, but both runtimes also print it to the console: only where much waits that must be dropped.
+      // An error resets the stream, but both runtimes also print it. Use one only to discard a full
+      // write buffer.
       if ((this.#controller.desiredSize ?? 0) > 0) {
         this.#controller.enqueue(this.#options.torn);
         this.#controller.close();
@@ -135,7 +137,7 @@ export class FetchConn implements Conn {
         this.#controller.error(error);
       }
     } catch {
-      // Closed before: what was not yet taken is dropped with the request.
+      // Already closed: unsent data is dropped with the request.
     }
     this.#finish();
   }
@@ -146,7 +148,7 @@ export class FetchConn implements Conn {
 
   /** Waits for buffered data to drain, as long as the peer makes progress. */
   #awaitEnd(): void {
-    const before = this.#controller.desiredSize; // changes with every piece taken, and last when all are
+    const before = this.#controller.desiredSize; // Changes as each chunk is consumed.
     this.#linger = setTimeout(() => {
       if (this.#controller.desiredSize === before) this.#finish();
       else this.#awaitEnd();
@@ -201,7 +203,7 @@ export class FetchConn implements Conn {
     if (reset !== undefined) {
       const timer = setTimeout(() => {
         reset();
-        // A body that may go on, or that the peer does not take, would keep the socket open permanently (Deno 2.9.6).
+        // An unfinished or unread body would leak the socket (Deno 2.9.6).
         this.#controller.error(new ConnResetError("The stream is gone"));
       }, clean ? RELEASE_MS : 0);
       unref(timer);

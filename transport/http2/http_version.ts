@@ -1,5 +1,5 @@
 /**
- * Which HTTP version a request came by. Fetch's `Request` does not say, so this reads the traces each server leaves.
+ * Infers a request's HTTP version from server-specific details, since `Request` does not expose it.
  *
  * @module
  */
@@ -20,12 +20,12 @@ export function isNodeEnv(env: unknown): env is NodeEnv {
 }
 
 /**
- * The major version.
+ * Returns the major HTTP version.
  *
- * - `@hono/node-server`, on any runtime: what `node:http` and `node:http2` say.
- * - `Deno.serve`: HTTP/1.1 demands a `host` header, HTTP/2 has `:authority` in its place, and Deno shows both as they are.
- * - `Bun.serve`: shows `:authority` as `host`, but after the other well-known headers, while HTTP/1 clients send `host` first
- *   (RFC 9112 §3.2). A request with no other header than that is taken for HTTP/2.
+ * - `@hono/node-server`, on any runtime, exposes the version from `node:http` or `node:http2`.
+ * - `Deno.serve` has a `host` header only for HTTP/1.1, since HTTP/2 uses `:authority`.
+ * - `Bun.serve` exposes `:authority` as `host` after the other well-known headers, while HTTP/1
+ *   clients send `host` first (RFC 9112 §3.2). A request with only that header counts as HTTP/2.
  */
 export function httpVersionMajor(request: Request, env: unknown): number {
   if (isNodeEnv(env)) return env.incoming.httpVersionMajor;
@@ -41,7 +41,7 @@ export function httpVersionMajor(request: Request, env: unknown): number {
   return names[0] === "host" && names.length > 1 ? 1 : 2;
 }
 
-/** Where a request came from, for messages: `host:port`, or `unknown`. */
+/** Returns the client's address for diagnostics: `host:port`, or `unknown`. */
 export function remoteAddrOf(request: Request, env: unknown): string {
   if (isNodeEnv(env)) {
     const { remoteAddress, remotePort } = env.incoming.socket ?? {};

@@ -15,11 +15,11 @@ export interface IntakeOptions {
   readonly receiving: { bytes: number };
   /** The limit on `receiving.bytes`. */
   readonly maxReceivingBytes: number;
-  /** Takes one packet. */
+  /** Receives each packet. */
   readonly packet: (bytes: Uint8Array) => void;
 }
 
-/** Hands over each packet as soon as it is complete, also when the body turns out malformed later. */
+/** Delivers each packet as soon as it is complete, even if the rest of the body is malformed. */
 export class Intake {
   readonly #options: IntakeOptions;
   readonly #reader: FrameReader;
@@ -49,7 +49,7 @@ export class Intake {
     return this.#reader.failure === undefined ? undefined : 400;
   }
 
-  /** The answer to a body that ended here. */
+  /** Returns the response status at the end of the body. */
   end(): 200 | 400 {
     return this.#reader.end() ? 200 : 400;
   }

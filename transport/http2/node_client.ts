@@ -37,7 +37,8 @@ export class NodeClient implements Client {
   connect(address: string, credentials: TlsCredentials | undefined): Promise<Link> {
     const { promise, resolve, reject } = Promise.withResolvers<Link>();
     const { tls, connectTimeoutMs } = this.#options;
-    // To destroy a session is not enough: its socket would go on trying for the two minutes that the system allows.
+    // Destroying the session would leave its socket connecting until the kernel's two-minute
+    // timeout.
     const attempt = new AbortController();
     let h2: ClientHttp2Session;
     try {
@@ -45,7 +46,7 @@ export class NodeClient implements Client {
         settings: { enablePush: false },
         maxSessionMemory: SESSION_MEMORY_MB,
         ...tlsOptions(tls, credentials),
-        ...{ signal: attempt.signal }, // for the socket: the types do not know it
+        ...{ signal: attempt.signal }, // Passed to the socket, but missing from the types.
       });
     } catch (cause) {
       return Promise.reject(new UnreachableError(address, `Cannot dial ${address}`, { cause }));
@@ -57,7 +58,7 @@ export class NodeClient implements Client {
       reject(silent(address, connectTimeoutMs));
       attempt.abort();
     });
-    // Stays for the session's life: an error without a listener would end the process.
+    // Never removed: an error without a listener would crash the process.
     let failure: Promise<void> | undefined;
     h2.on("error", (cause) => {
       if (!connected) failure ??= connectFailure(address, cause).then(reject);
@@ -208,7 +209,7 @@ class NodeLink implements Link {
 }
 
 function answerOf(stream: ClientHttp2Stream, status: number, cause: unknown): Answer {
-  // After a billion streams there is no number left for another one. The session stays open all the same.
+  // Stream ids run out after a billion streams, but the session stays open.
   const isSpent = (cause as { code?: unknown } | undefined)?.code === "ERR_HTTP2_OUT_OF_STREAMS";
   return {
     status,
@@ -220,8 +221,8 @@ function answerOf(stream: ClientHttp2Stream, status: number, cause: unknown): An
 }
 
 /**
- * Says why a certificate is not that of the dialled host. Node itself takes no IPv6 address for one (22.23.0 to 22.23.1, 24.17.0 to 24.18.0:
- * nodejs/node#64144).
+ * Verifies that a certificate matches the dialled host. Node 22.23.0 to 22.23.1 and 24.17.0 to
+ * 24.18.0 fail to match IPv6 addresses (nodejs/node#64144).
  */
 function identityFault(host: string, certificate: PeerCertificate): Error | undefined {
   const isNamed = isIP(host) === 6 &&

@@ -10,7 +10,7 @@ import { CANCEL } from "./protocol.ts";
 
 const NO_ERROR = 0;
 
-/** Bytes taken in ahead of the reader before the window is let run dry. */
+/** Unread bytes buffered before the stream pauses and flow control applies. */
 const READ_AHEAD_BYTES = 64 * 1024;
 
 /** Options of {@link NodeStreamConn}. */
@@ -23,8 +23,10 @@ export interface NodeStreamConnOptions {
   /** Final bytes sent by {@link NodeStreamConn.abort}, which readers see as a truncated body. */
   readonly torn: Uint8Array;
   /**
-   * Whether the peer is the server: that may stop a request with NO_ERROR once it has answered in full (RFC 9113 §8.1), as `Bun.serve` does,
-   * and the answer is whole, however much of it still waits to be read. @default {false}
+   * Whether the peer is the server. After a complete response a server may stop the request with
+   * NO_ERROR (RFC 9113 §8.1), as `Bun.serve` does. Unread response data remains valid.
+   *
+   * @default {false}
    */
   readonly answered?: boolean;
   /** Called once, when the stream is gone. */
@@ -53,7 +55,7 @@ export class NodeStreamConn implements Conn {
         if (this.#inbox.bufferedBytes <= READ_AHEAD_BYTES) stream.resume();
       },
     });
-    const { session } = stream; // it has none once it is closed
+    const { session } = stream; // Unset once the stream closes.
     stream.on("data", (chunk: Uint8Array) => {
       options.onHeard?.();
       // A Buffer's slice() shares memory; a Uint8Array's copies.
@@ -68,7 +70,7 @@ export class NodeStreamConn implements Conn {
     stream.on("drain", () => this.#settleWriters());
     let isAnswered = false;
     stream.on("aborted", () => {
-      // A session that is destroyed has no other code for its streams.
+      // Streams of a destroyed session also report NO_ERROR.
       isAnswered = options.answered === true && session?.destroyed === false;
       this.#failWriters();
     });
@@ -77,7 +79,8 @@ export class NodeStreamConn implements Conn {
       if (this.#gone) return;
       this.#gone = true;
       clearTimeout(this.#linger);
-      // Bun tells of no "end" when a server resets with NO_ERROR after a whole answer, as RFC 9113 §8.1 lets it; a lost socket has another code.
+      // Bun emits no "end" when a server resets with NO_ERROR after a complete response (RFC 9113
+      // §8.1). A lost socket has a different code.
       const isWhole = stream.readableEnded || stream.rstCode === NO_ERROR;
       if (isWhole && stream.readableLength === 0 && (stream.rstCode ?? NO_ERROR) === NO_ERROR) {
         this.#inbox.end();
@@ -140,8 +143,8 @@ export class NodeStreamConn implements Conn {
       if (stream.destroyed) return;
       const { lingerCode, lingerMs } = this.#options;
       const release = () => stream.close(lingerCode);
-      stream.setTimeout(lingerMs, release); // Counts from the last byte that moved.
-      // Bun sets the session's timeout: a session may outlive a million streams.
+      stream.setTimeout(lingerMs, release); // An inactivity timeout.
+      // Bun adds the listener to the long-lived session, where it would leak.
       const { session } = stream;
       stream.once("close", () => session?.off("timeout", release));
       stream.end(() => {

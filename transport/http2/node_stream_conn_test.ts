@@ -7,7 +7,7 @@ import { readAll } from "../tests/_harness_conformance.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 
 describe("a connection over node:http2", needs("net"), () => {
-  it("leaves nothing behind on its session", async () => {
+  it("leaks no listeners on its session", async () => {
     const server = createServer();
     server.on("stream", (stream) => {
       stream.respond({ ":status": 200 });
@@ -32,13 +32,13 @@ describe("a connection over node:http2", needs("net"), () => {
       await conn.close();
       await gone.promise;
     }
-    await new Promise((resolve) => setImmediate(resolve)); // all have heard of the end
+    await new Promise((resolve) => setImmediate(resolve)); // lets all close listeners run
     assertEquals(listening(), before);
     session.destroy();
     await new Promise((resolve) => server.close(resolve));
   });
 
-  it("reads an answer to its end whose server wants no more of the request", async () => {
+  it("reads the whole response after the server stops the request", async () => {
     const server = createServer();
     server.on("stream", (stream) => {
       stream.respond({ ":status": 200 });

@@ -10,9 +10,11 @@ import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Keys and certificates as PEM text. Replace the object to renew them, never change it. */
 export interface TlsCredentials {
-  /** Authorities that peers are checked against, PEM, one or many. Default: those of the runtime; clients on Deno trust those as well. */
+  /**
+   * Trusted CA certificates, PEM. Default: the runtime's, which clients on Deno always trust too.
+   */
   readonly ca?: string;
-  /** Own certificate chain, PEM. A client needs it for mutual TLS only, a server always. */
+  /** The local certificate chain, PEM. Required for servers, and for clients with mutual TLS. */
   readonly cert?: string;
   /** Private key of {@link cert}, PEM. */
   readonly key?: string;
@@ -29,8 +31,8 @@ export interface ClientTlsOptions extends TlsCredentials {
   /** The name to expect in every peer's certificate. Default: the dialled host, so certificates need IP addresses among their names. */
   readonly serverName?: string;
   /**
-   * Whether a certificate that does not verify ends the connection. `false` makes the client on Deno `node:http2`, which does not survive
-   * a peer's GOAWAY (denoland/deno#36788).
+   * Whether to reject certificates that fail verification. On Deno, `false` selects `node:http2`,
+   * where a peer's GOAWAY may crash the process (denoland/deno#36788).
    *
    * @default {true}
    */
@@ -64,13 +66,13 @@ export interface Http2Options {
    */
   readonly settingsTimeoutMs?: number;
   /**
-   * Packets waiting, over all addresses; above it the oldest is dropped. 1 or more.
+   * Maximum queued packets across all addresses, at least 1. The oldest is dropped beyond it.
    *
    * @default {1000}
    */
   readonly maxQueuedPackets?: number;
   /**
-   * Bytes waiting, over all addresses; above it the oldest packets are dropped.
+   * Maximum queued bytes across all addresses. The oldest packets are dropped beyond it.
    *
    * @default {67108864}
    */
@@ -89,19 +91,19 @@ export interface Http2Options {
    */
   readonly maxBatchBytes?: number;
   /**
-   * Longest packet accepted. ckit may send 10 MiB and a little.
+   * Maximum size of an incoming packet. ckit's packets can slightly exceed 10 MiB.
    *
    * @default {33554432}
    */
   readonly maxPacketBytes?: number;
   /**
-   * Longest request body of packets accepted, frame headers included.
+   * Maximum body size of a packet request, including frame headers.
    *
    * @default {67108864}
    */
   readonly maxBodyBytes?: number;
   /**
-   * Bytes of all request bodies of packets in progress; above it peers get 503.
+   * Maximum total size of the packet requests being received. Peers get 503 beyond it.
    *
    * @default {268435456}
    */
@@ -113,7 +115,7 @@ export interface Http2Options {
    */
   readonly maxFrameBytes?: number;
   /**
-   * Accepted connections open at a time; above it dialling peers get 503.
+   * Maximum concurrent inbound connections. Peers get 503 beyond it.
    *
    * @default {256}
    */
@@ -121,7 +123,7 @@ export interface Http2Options {
   /** Called when a peer is refused because of `maxConnections`. @default {undefined} */
   readonly onConnectionLimit?: () => void;
   /**
-   * Requests with packets being received at a time; above it peers get 503.
+   * Maximum concurrent inbound packet requests. Peers get 503 beyond it.
    *
    * @default {1024}
    */
@@ -160,8 +162,9 @@ export interface Http2Options {
    */
   readonly maxBackoffMs?: number;
   /**
-   * Tells the major HTTP version of a request, for servers where it cannot be seen. Default: `env.incoming.httpVersionMajor` under
-   * `@hono/node-server`, else the headers (see `docs/modules/transport.md`).
+   * Returns a request's major HTTP version, for servers where it cannot be inferred. Default:
+   * `env.incoming.httpVersionMajor` under `@hono/node-server`, otherwise inferred from the headers
+   * (see `docs/modules/transport.md`).
    */
   readonly httpVersion?: (request: Request, env: unknown) => number;
 }
@@ -199,7 +202,7 @@ const DEFAULTS = {
 /**
  * Fills in the defaults.
  *
- * @throws {RangeError} When a number is not positive, or a count no integer.
+ * @throws {RangeError} When a number is not positive, or a count is not an integer.
  * @throws {TypeError} When an option is unknown, or a key or certificate is invalid.
  */
 export function resolveHttp2Options(options: Http2Options): ResolvedHttp2Options {

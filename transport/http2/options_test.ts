@@ -4,12 +4,12 @@ import { http2 } from "../http2.ts";
 import { type Http2Options, resolveHttp2Options } from "./options.ts";
 
 describe("resolveHttp2Options()", () => {
-  it("fills in defaults, and keeps what is given", () => {
+  it("applies defaults and keeps explicit values", () => {
     const { packetTimeoutMs, maxConnections } = resolveHttp2Options({ maxConnections: 3 });
     assertEquals([packetTimeoutMs, maxConnections], [5_000, 3]);
   });
 
-  it("refuses an option that does not exist, by name", () => {
+  it("rejects an unknown option and names it", () => {
     const mistyped = { maxConnection: 3 } as Http2Options;
     assertThrows(() => http2(mistyped), TypeError, "'maxConnection': known are connectTimeoutMs,");
   });

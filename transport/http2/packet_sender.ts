@@ -47,7 +47,7 @@ export class PacketSender {
     });
   }
 
-  /** Packets that wait. */
+  /** The number of queued packets. */
   get queued(): number {
     return this.#queue.size;
   }
@@ -60,11 +60,11 @@ export class PacketSender {
     if (replaced) this.#counters.packetsReplaced++;
     if (this.#sending.has(to) || !this.#queue.has(to)) return;
     this.#sending.add(to);
-    // Not at once: packets of one turn for one address then share a request.
+    // Deferred so that one turn's packets for an address share a request.
     queueMicrotask(() => void this.#drain(to));
   }
 
-  /** Drops what waits. */
+  /** Drops the queued packets and ignores later ones. */
   close(): void {
     this.#closed = true;
     this.#counters.packetsDropped += this.#queue.clear();
@@ -115,7 +115,7 @@ export class PacketSender {
     for (const frame of frames) this.#counters.bytesFailed += payloadBytes(frame);
   }
 
-  /** One POST. Settles when its stream is closed, or its time is over. Never rejects. */
+  /** Sends one POST. Resolves when its stream closes or times out, and never rejects. */
   async #post(
     session: Session,
     body: Uint8Array,

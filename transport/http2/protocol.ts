@@ -7,13 +7,13 @@
 /** The prefix of all transport routes. */
 export const BASE_PATH = "/api/v1/ckit/transport/";
 
-/** Takes packets. */
+/** Receives packets. */
 export const MESSAGE_PATH = "/api/v1/ckit/transport/message";
 
 /** Opens a connection. */
 export const STREAM_PATH = "/api/v1/ckit/transport/stream";
 
-/** Answered with 404 by every peer: a sign of life where there is no PING. */
+/** Every peer responds with 404, which serves as a liveness check where PING is unavailable. */
 export const PING_PATH = "/api/v1/ckit/transport/ping";
 
 /** Compared exactly, as ckit does. */
@@ -28,16 +28,16 @@ export const CONTENT_TYPE = "application/x.ckit";
  */
 export const ANSWER_HEADER = "x-ck-answer";
 
-/** No payload: readers skip it, ckit's as well. */
+/** A frame without payload. All readers skip it, including ckit's. */
 export const EMPTY_FRAME: Uint8Array = Uint8Array.of(0xcc, 0, 0);
 
-/** The first byte of a header that never ends: readers fail on it, ckit's as well. */
+/** A truncated frame header. All readers fail on it, including ckit's. */
 export const TORN_FRAME: Uint8Array = Uint8Array.of(0xcc);
 
 /** RFC 9113 §7: "the stream is no longer needed". */
 export const CANCEL = 0x8;
 
-/** RFC 9113 §7: the stream was not looked at, so trying again is safe. */
+/** RFC 9113 §7: the stream was not processed, so a retry is safe. */
 export const REFUSED_STREAM = 0x7;
 
 /**

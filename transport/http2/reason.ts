@@ -1,10 +1,10 @@
 /**
- * Why a connection failed, for a message.
+ * Formats the cause of a connection failure.
  *
  * @module
  */
 
-/** The innermost cause on one line, without what runtimes and OpenSSL put around it. */
+/** Returns the innermost cause on one line, without runtime and OpenSSL prefixes. */
 export function reasonOf(error: unknown): string {
   let inner = error;
   while (inner instanceof Error && inner.cause !== undefined) inner = inner.cause;

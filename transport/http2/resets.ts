@@ -1,8 +1,9 @@
 /**
- * Streams that were reset on one session, as its server counts them.
+ * Client-side rate limiting of a session's stream resets.
  *
- * Servers on Node and Bun end the whole session of a client that resets streams faster than this, as an attacker would (CVE-2023-44487), and with
- * it every other connection that it carries. So the next stream goes over another session while there is no room on this one.
+ * To mitigate Rapid Reset (CVE-2023-44487), Node and Bun servers terminate a session that resets
+ * streams too fast, along with all its connections. New streams therefore use another session while
+ * this one's budget is exhausted.
  *
  * @module
  */
@@ -18,13 +19,13 @@ export class Resets {
   #level = 0;
   #at = 0;
 
-  /** Notes one. `now` is monotonic, in milliseconds. */
+  /** Records a reset. `now` is monotonic, in milliseconds. */
   add(now: number): void {
     this.#drain(now);
     this.#level++;
   }
 
-  /** Whether as many as this could still be reset now. */
+  /** Whether the budget allows resetting this many streams now. */
   allow(streams: number, now: number): boolean {
     this.#drain(now);
     return this.#level + streams <= MAX_AT_ONCE;

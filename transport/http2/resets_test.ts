@@ -6,7 +6,7 @@ import { http2 } from "../http2.ts";
 import { Resets } from "./resets.ts";
 
 describe("http2()", needs("net"), () => {
-  it("spreads aborted connections, so that no session is ended for them", async () => {
+  it("spreads resets across sessions so that the server terminates none", async () => {
     const server = await rawServer((stream) => stream.respond({ ":status": 200 }));
     const transport = http2();
     const aborted = async () => (await transport.dial(server.addr)).abort();
@@ -20,7 +20,7 @@ describe("http2()", needs("net"), () => {
 });
 
 describe("Resets", () => {
-  it("never allows what nghttp2 would end the session for: 1,000 at once, 33 a second", () => {
+  it("stays within nghttp2's limits of 1,000 per burst and 33 per second", () => {
     const resets = new Resets();
     let [allowed, tokens, at] = [0, 1_000, 0];
     for (let now = 0; now < 600_000; now += 5) {
@@ -31,10 +31,10 @@ describe("Resets", () => {
       allowed++;
       assert(--tokens > 0, `after ${allowed} in ${now} ms`);
     }
-    assert(allowed > 18_000); // and does not stand still
+    assert(allowed > 18_000); // still makes progress
   });
 
-  it("keeps room for the streams that are open", () => {
+  it("reserves budget for open streams", () => {
     const resets = new Resets();
     assertEquals([resets.allow(800, 0), resets.allow(801, 0)], [true, false]);
     for (let i = 0; i < 300; i++) resets.add(0);

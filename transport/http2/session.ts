@@ -1,5 +1,5 @@
 /**
- * One client session and what runs over it.
+ * One client session and its streams.
  *
  * @module
  */
@@ -19,19 +19,19 @@ export interface SessionOptions {
   readonly pingTimeoutMs: number;
   /** Timeout for the peer's first frame, from connecting or from a lazy link's first request. */
   readonly firstFrameTimeoutMs: number;
-  /** Called once, when it is gone. */
+  /** Called once, when the session has closed. */
   readonly onGone: () => void;
   /** Called once, before `onGone`, if the session failed before the peer sent anything. */
   readonly onFailed: () => void;
-  /** Called once, when it takes no more requests but may still finish some. */
+  /** Called once, when the session stops accepting requests and starts draining. */
   readonly onRetired: () => void;
 }
 
-/** A connected session. It retires when the peer says so (GOAWAY), and closes once its last stream is done. */
+/** A connected session. It retires on GOAWAY, and closes after its last stream. */
 export class Session {
   /** `performance.now()` when it last carried a request. */
   lastUsedAt: number = performance.now();
-  /** `performance.now()` when the peer was last heard. */
+  /** `performance.now()` when data last arrived from the peer. */
   lastHeardAt: number = performance.now();
   /** Whether the peer has sent anything. An accepted socket alone does not prove liveness. */
   heard = false;
@@ -55,7 +55,7 @@ export class Session {
     this.#options = options;
   }
 
-  /** Begins to follow the link. Once, after the owner has taken note of the session. */
+  /** Subscribes to the link's events. Call once, after the pool has registered the session. */
   start(): void {
     this.#link.listen({
       onHeard: () => this.sawPeer(),
@@ -88,7 +88,7 @@ export class Session {
       this.#resets.allow(this.#active + 1, performance.now());
   }
 
-  /** Notes a sign of life. */
+  /** Records that the peer is alive. */
   sawPeer(): void {
     this.heard = true;
     this.lastHeardAt = performance.now();
@@ -140,7 +140,7 @@ export class Session {
     });
   }
 
-  /** Takes no more requests; closes when the last one is done, or after half a minute. */
+  /** Stops accepting requests, and closes after the last one or the drain timeout. */
   retire(): void {
     if (this.#retired) return;
     this.#retired = true;
@@ -150,7 +150,7 @@ export class Session {
     else this.#later(DRAIN_TIMEOUT_MS, () => this.destroy());
   }
 
-  /** Resets what it carries and closes the socket. */
+  /** Resets all streams and closes the socket. */
   destroy(): void {
     this.retire();
     this.#link.destroy();

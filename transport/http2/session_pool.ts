@@ -33,7 +33,7 @@ const FORGET_FAILURES_MS = 60_000;
 export class SessionPool {
   readonly #options: ResolvedHttp2Options;
   readonly #entries = new Map<string, Entry>();
-  /** All that hold a socket, the retired ones too. */
+  /** All sessions with an open socket, including retired ones. */
   readonly #open = new Set<Session>();
   #client: Promise<Client> | undefined;
   #reaper: ReturnType<typeof setInterval> | undefined;
@@ -43,15 +43,15 @@ export class SessionPool {
     this.#options = options;
   }
 
-  /** Addresses of which something is remembered. */
+  /** The number of tracked addresses. */
   get size(): number {
     return this.#entries.size;
   }
 
   /**
-   * A session with room for a request.
+   * Returns a session with capacity for a request, connecting if necessary.
    *
-   * @throws {UnreachableError} When none can be had in time.
+   * @throws {UnreachableError} When connecting fails or times out.
    */
   async acquire(address: string, options: AcquireOptions = {}): Promise<Session> {
     if (this.#closed) throw new UnreachableError(address, "The transport is closed");
@@ -69,7 +69,7 @@ export class SessionPool {
     entry.connecting ??= this.#connect(address, entry, credentials).finally(() => {
       entry.connecting = undefined;
     });
-    entry.connecting.catch(() => {}); // All who wait may have left.
+    entry.connecting.catch(() => {}); // Every waiter may have been cancelled.
     const { signal } = options;
     return await (signal === undefined ? entry.connecting : abortable(entry.connecting, signal));
   }

@@ -5,8 +5,8 @@ import { nobody, until } from "../tests/_harness.ts";
 import { resolveHttp2Options } from "./options.ts";
 import { SessionPool } from "./session_pool.ts";
 
-describe("sessions by address", needs("net"), () => {
-  it("forget addresses where nobody was, also while there is no session at all", async () => {
+describe("SessionPool", needs("net"), () => {
+  it("evicts unreachable addresses even when no session is open", async () => {
     const pool = new SessionPool(resolveHttp2Options({ pingAfterMs: 40 }));
     const address = await nobody();
     const { now } = performance;

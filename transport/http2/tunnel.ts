@@ -6,7 +6,7 @@
 import { createServer, type IncomingMessage } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 
-/** Where a {@link Tunnel} leads. */
+/** The destination of a {@link Tunnel}. */
 export interface TunnelTarget {
   /** Host, without brackets. */
   readonly hostname: string;
@@ -15,17 +15,17 @@ export interface TunnelTarget {
 
 /** A proxy that listens on loopback. */
 export interface Tunnel {
-  /** Of the proxy. */
+  /** The proxy's URL. */
   readonly url: string;
   /** Credentials that keep other programs from using the proxy. */
   readonly basicAuth: { readonly username: string; readonly password: string };
-  /** Why the last connection could not be made, if it could not. */
+  /** The error of the last failed connection attempt, if any. */
   readonly failure: Error | undefined;
-  /** Stops listening; what is open goes on. */
+  /** Stops listening. Open connections continue. */
   close(): void;
 }
 
-/** Opens a tunnel. TLS passes through it unseen. */
+/** Opens a tunnel, which does not terminate TLS. */
 export async function tunnel(target: TunnelTarget): Promise<Tunnel> {
   const basicAuth = { username: "peer", password: crypto.randomUUID() };
   const expected = `Basic ${btoa(`${basicAuth.username}:${basicAuth.password}`)}`;

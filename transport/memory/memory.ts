@@ -24,25 +24,25 @@ import {
 /** Options of {@link MemoryNetwork.transport}. All sizes in bytes. */
 export interface MemoryTransportOptions {
   /**
-   * Packets waiting, over all addresses; above it the oldest is dropped.
+   * Maximum queued packets across all addresses. The oldest is dropped beyond it.
    *
    * @default {1000}
    */
   readonly maxQueuedPackets?: number;
   /**
-   * Longest packet and longest frame of a connection accepted.
+   * Maximum size of an incoming packet or connection frame.
    *
    * @default {67108864}
    */
   readonly maxFrameBytes?: number;
   /**
-   * Accepted connections open at a time; above it dialling fails.
+   * Maximum concurrent inbound connections. Dialling fails beyond it.
    *
    * @default {256}
    */
   readonly maxConnections?: number;
   /**
-   * Bytes a direction of a connection holds before writes wait.
+   * Bytes buffered in each direction of a connection before writes block.
    *
    * @default {65536}
    */
@@ -59,12 +59,13 @@ export interface MemoryNetwork {
   transport(address: string, options?: MemoryTransportOptions): Transport;
   /** Stalls an address: packets and dials to it wait until it is released. */
   hold(address: string): void;
-  /** Ends {@link hold}: what waited is delivered. */
+  /** Ends {@link hold} and delivers the pending traffic. */
   release(address: string): void;
 }
 
 /**
- * Creates a network in memory. Packets arrive in a later microtask, in order; nothing is lost but to closed and full transports.
+ * Creates an in-memory network. Packets arrive in order, in a later microtask. They are lost only
+ * if a transport is closed or full.
  *
  * @example Usage
  * ```ts
@@ -180,7 +181,7 @@ class MemoryTransport implements Transport {
     }
   }
 
-  /** Takes one body of frames, as the HTTP endpoint would. */
+  /** Receives one body of frames, like the HTTP endpoint. */
   receive(body: Uint8Array, from: string): boolean {
     if (this.#handlers === undefined) {
       this.#counters.requestsRefused++;
@@ -244,7 +245,7 @@ class MemoryTransport implements Transport {
     });
   }
 
-  /** Takes the other end of a dialled connection, or does not. */
+  /** Accepts an inbound connection, or returns `false` to refuse it. */
   accept(body: Conn): boolean {
     const handlers = this.#handlers;
     if (handlers === undefined || this.#accepted >= this.#options.maxConnections) {

@@ -11,7 +11,7 @@ import { assertRange } from "../../kit/pure/arguments.ts";
 /** Options of {@link memConnPair}. */
 export interface MemConnOptions {
   /**
-   * Bytes a direction holds before writes wait for the reader. 1 or more.
+   * Bytes buffered in each direction before writes block, at least 1.
    *
    * @default {65536}
    */
@@ -27,8 +27,9 @@ export interface MemConnOptions {
 /** One end of a connection in memory: a {@link Conn} whose writes have a deadline too. */
 export interface MemConn extends Conn {
   /**
-   * Sets the instant (milliseconds from now; `undefined`: never) after which writes fail with a `TimeoutError`, also those that wait. A
-   * write that waited was taken over whole and still arrives; later ones send nothing. A new deadline revives writing.
+   * Sets the deadline, in milliseconds from now, after which blocked and new writes fail with a
+   * `TimeoutError`. `undefined` clears it. A blocked write is already buffered and still arrives;
+   * later writes send nothing until the deadline is changed.
    */
   setWriteDeadline(afterMs: number | undefined): void;
   /** Sets both deadlines. */

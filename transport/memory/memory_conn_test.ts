@@ -15,12 +15,12 @@ describe("memConnPair", () => {
     assertEquals(await a.read(), Uint8Array.of(3));
   });
 
-  it("names the other end", () => {
+  it("reports the peer's address", () => {
     const [a, b] = memConnPair({ addrs: ["x:1", "y:2"] });
     assertEquals([a.remoteAddr, b.remoteAddr], ["y:2", "x:1"]);
   });
 
-  it("write() waits while the buffer is full, and goes on when it is read", async () => {
+  it("write() blocks on a full buffer and resumes after a read", async () => {
     const [a, b] = memConnPair({ maxBufferBytes: 4 });
     let done = 0;
     await a.write(new Uint8Array(3));
@@ -32,7 +32,7 @@ describe("memConnPair", () => {
     assertEquals(done, 1);
   });
 
-  it("close() lets the other end read what is left, then the end", async () => {
+  it("close() lets the peer read buffered data before the end of the stream", async () => {
     const [a, b] = memConnPair();
     await a.write(Uint8Array.of(1));
     await a.close();
@@ -45,7 +45,7 @@ describe("memConnPair", () => {
     await assertRejects(() => a.write(Uint8Array.of(1)), ConnResetError);
   });
 
-  it("close() and abort() release writers that wait, on both ends", async () => {
+  it("close() and abort() unblock writers on both ends", async () => {
     for (const end of ["close", "abort"] as const) {
       for (const who of [0, 1] as const) {
         const pair = memConnPair({ maxBufferBytes: 1 });
@@ -56,7 +56,7 @@ describe("memConnPair", () => {
     }
   });
 
-  it("abort() drops what was not read, on both ends", async () => {
+  it("abort() drops unread data on both ends", async () => {
     const [a, b] = memConnPair();
     await a.write(Uint8Array.of(1));
     await b.write(Uint8Array.of(1));
@@ -67,7 +67,7 @@ describe("memConnPair", () => {
     b.abort();
   });
 
-  it("setReadDeadline() fails reads before data, until it is lifted", async () => {
+  it("setReadDeadline() fails reads, even with buffered data, until it is cleared", async () => {
     const [a, b] = memConnPair();
     await a.write(Uint8Array.of(1));
     b.setReadDeadline(0);
@@ -80,14 +80,14 @@ describe("memConnPair", () => {
     await reading;
   });
 
-  it("setWriteDeadline() fails writes that wait and later ones, until it is lifted", async () => {
+  it("setWriteDeadline() fails blocked and later writes until it is cleared", async () => {
     const [a, b] = memConnPair({ maxBufferBytes: 2 });
     const waiting = assertRejects(() => a.write(Uint8Array.of(1, 2)), DOMException, "deadline");
     a.setWriteDeadline(1);
     await waiting;
     const error = await assertRejects(() => a.write(Uint8Array.of(3)), DOMException);
     assertEquals(error.name, "TimeoutError");
-    assertEquals(await b.read(), Uint8Array.of(1, 2)); // what waited was taken over
+    assertEquals(await b.read(), Uint8Array.of(1, 2)); // the blocked write was already buffered
     a.setWriteDeadline(undefined);
     await a.write(Uint8Array.of(4));
     assertEquals(await b.read(), Uint8Array.of(4));
@@ -95,7 +95,7 @@ describe("memConnPair", () => {
     assertEquals(await a.read(), Uint8Array.of(5));
   });
 
-  it("setWriteDeadline() of more than 25 days is not over at once", async () => {
+  it("setWriteDeadline() of more than 25 days does not overflow the timer", async () => {
     const [a, b] = memConnPair({ maxBufferBytes: 1 });
     a.setWriteDeadline(2 ** 31);
     const writing = a.write(Uint8Array.of(1));
@@ -105,7 +105,7 @@ describe("memConnPair", () => {
     await a.close();
   });
 
-  it("setDeadline() sets both, and closing ends them", async () => {
+  it("setDeadline() sets both deadlines, and closing clears them", async () => {
     const [a, b] = memConnPair();
     a.setDeadline(0);
     await assertRejects(() => a.read(), DOMException, "read deadline");
@@ -118,7 +118,7 @@ describe("memConnPair", () => {
     await b.close();
   });
 
-  it("read() is one at a time", async () => {
+  it("read() rejects a concurrent read", async () => {
     const [a, b] = memConnPair();
     const first = b.read();
     await assertRejects(() => b.read(), Error, "another read is under way");

@@ -24,7 +24,7 @@ transportConformance("memory", {
 });
 
 describe("memory", () => {
-  it("transport() refuses an address that is taken, and gives it again after close()", async () => {
+  it("transport() rejects an address in use until it is closed", async () => {
     const network = memoryNetwork();
     const a = network.transport("a:1");
     assertThrows(() => network.transport("a:1"), Error, "must be free");
@@ -32,7 +32,7 @@ describe("memory", () => {
     await network.transport("a:1").close();
   });
 
-  it("release() delivers what waited, in order", async () => {
+  it("release() delivers pending packets in order", async () => {
     const network = memoryNetwork();
     const a = network.transport("a:1");
     const b = network.transport("b:1");

@@ -1,5 +1,5 @@
 /**
- * A connection whose beginning was read already.
+ * A connection whose first bytes have already been read.
  *
  * @module
  */

@@ -44,7 +44,7 @@ export interface Begun<Bytes> {
   readonly bytes: Bytes;
 }
 
-/** Puts a protocol's name before its bytes. */
+/** Prefixes bytes with a protocol's name. */
 export function named(protocol: string, bytes: Uint8Array = new Uint8Array()): Uint8Array {
   const all = new Uint8Array(HEADER_BYTES + protocol.length + bytes.length);
   all[0] = NAMED;
@@ -54,7 +54,7 @@ export function named(protocol: string, bytes: Uint8Array = new Uint8Array()): U
   return all;
 }
 
-/** Takes the name off again. */
+/** Splits off the protocol name, if there is one. */
 export function beginningOf(bytes: Uint8Array): Begun<Uint8Array> {
   if (bytes[0] !== NAMED || bytes.length < lengthOf(bytes)) return { protocol: undefined, bytes };
   const end = lengthOf(bytes);
@@ -63,9 +63,9 @@ export function beginningOf(bytes: Uint8Array): Begun<Uint8Array> {
 }
 
 /**
- * Reads the beginning of a stream that a peer opened, and, where one may be there, the name.
+ * Reads the first bytes of an inbound stream and, if `names` is set, its protocol name.
  *
- * @throws {Error} When it does not come in time, or ends before it is whole.
+ * @throws {Error} When the read times out, or the name is truncated.
  */
 export async function greeted(conn: Conn, names: boolean): Promise<Begun<Uint8Array | undefined>> {
   conn.setReadDeadline(GREETING_TIMEOUT_MS);
@@ -82,7 +82,7 @@ export async function greeted(conn: Conn, names: boolean): Promise<Begun<Uint8Ar
 }
 
 /**
- * Names the protocol on a stream that was just opened, and waits for the answer.
+ * Sends the protocol name on a new stream and waits for the response.
  *
  * @returns The bytes that followed the response.
  * @throws {NotServedError} When the peer is not serving the protocol.

@@ -30,12 +30,11 @@ export class Service {
     this.#onClosed = onClosed;
   }
 
-  /** Whether it was closed. */
   get closed(): boolean {
     return this.#closed !== undefined;
   }
 
-  /** Hands over what a peer opened. */
+  /** Passes an inbound connection to the handler. */
   async accept(conn: Conn, first: Uint8Array | undefined): Promise<void> {
     const accepted = new BegunConn(conn, first, () => this.#accepted.delete(accepted));
     this.#accepted.add(accepted);
@@ -63,22 +62,24 @@ export interface HalfOptions {
   /** The name that prefixes streams and packets, if any. */
   readonly name: string | undefined;
   readonly sendsPackets: boolean;
-  /** Called before handlers are taken. */
+  /** Called before the handlers are registered. */
   readonly onServed: () => void;
 }
 
-/** The {@link Transport} that a protocol uses. Has no public member but those of the interface: a proxy puts it over another transport. */
+/**
+ * One protocol's {@link Transport}. It must have no other public members, because `shareTransport`
+ * overlays it on the underlying transport with a proxy.
+ */
 export class Half implements Transport {
   readonly #transport: Transport;
   readonly #options: HalfOptions;
 
-  /** Puts a protocol on a transport. */
   constructor(transport: Transport, options: HalfOptions) {
     this.#transport = transport;
     this.#options = options;
   }
 
-  /** Of the transport, so of all protocols. */
+  /** The underlying transport's totals for all protocols. */
   get stats(): TransportStats {
     return this.#transport.stats;
   }

@@ -1,5 +1,5 @@
 /**
- * One transport, one port, any number of protocols.
+ * Multiplexes protocols over one transport and port.
  *
  * @module
  */
@@ -19,15 +19,19 @@ const NAME = /^[a-z][a-z0-9-]{0,62}$/;
 
 /** Options of {@link Protocols}. */
 export interface ProtocolsOptions {
-  /** Whether what arrives may name its protocol. Without names all that is not Raft's is gossip. @default {true} */
+  /**
+   * Whether incoming traffic may have a name prefix. If not, all non-Raft traffic is gossip.
+   *
+   * @default {true}
+   */
   readonly names?: boolean;
   /** Whether the transport closes with the last protocol. @default {false} */
   readonly closesWithLast?: boolean;
 }
 
 /**
- * Shares a transport among protocols. Each gets a {@link Transport} of its own, to serve, send, dial and close; when that is closed, the next
- * one for the same protocol may follow, on the same port.
+ * Shares a transport among protocols, each of which gets its own {@link Transport}. A closed
+ * protocol can be reopened on the same port.
  *
  * @example Usage
  * ```ts ignore
@@ -35,7 +39,7 @@ export interface ProtocolsOptions {
  * const hello = protocols.transport("hello");
  * hello.serve({ packet: () => {}, connection: (conn) => answer(conn) });
  * const raft = await RaftNode.open({ transport: protocols.transport("raft"), … });
- * await raft.close(); // evicted: its streams are reset, those of others go on
+ * await raft.close(); // resets only Raft's streams
  * const next = await RaftNode.open({ transport: protocols.transport("raft"), … });
  * ```
  */
@@ -43,12 +47,12 @@ export class Protocols implements AsyncDisposable {
   readonly #transport: Transport;
   readonly #names: boolean;
   readonly #closesWithLast: boolean;
-  /** Those in use. Names of unnamed ones have a colon before them. */
+  /** The open protocols. Keys of unnamed ones start with a colon. */
   readonly #services = new Map<string, Service>();
   #served = false;
   #closed = false;
 
-  /** Takes a transport over that does not serve yet. */
+  /** Takes ownership of a transport that is not serving yet. */
   constructor(transport: Transport, options: ProtocolsOptions = {}) {
     this.#transport = transport;
     this.#names = options.names ?? true;
@@ -60,7 +64,7 @@ export class Protocols implements AsyncDisposable {
    * `NotServedError`.
    *
    * @param name 1 to 63 lower-case letters, digits and hyphens.
-   * @throws {Error} When the name is none, the protocol has a transport that is not closed, or all are closed.
+   * @throws {Error} When the name is invalid, the protocol is already open, or this is closed.
    */
   transport(name: string): Transport {
     if (!NAME.test(name)) {
@@ -71,7 +75,7 @@ export class Protocols implements AsyncDisposable {
     return this.#half(name, name);
   }
 
-  /** The transport of a protocol that is older than names, as released programs speak it. Throws as {@link transport} does. */
+  /** Like {@link transport}, but without a name prefix, for compatibility with earlier releases. */
   unnamed(protocol: Unnamed): Transport {
     return this.#half(`:${protocol}`, undefined);
   }
@@ -133,7 +137,7 @@ export class Protocols implements AsyncDisposable {
       await conn.write(NOT_SERVED);
       return await conn.close();
     }
-    if (protocol !== undefined) conn.write(SERVED).catch(() => {}); // the handler finds out
+    if (protocol !== undefined) conn.write(SERVED).catch(() => {}); // The handler sees the failure.
     await service.accept(conn, bytes);
   }
 }

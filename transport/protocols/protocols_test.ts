@@ -38,7 +38,7 @@ function memoryFixture(): Promise<Fixture> {
 }
 
 const alone = "the port stays open for other protocols";
-transportConformance("a protocol of many", {
+transportConformance("a multiplexed protocol", {
   create: async () => {
     const fixture = await memoryFixture();
     const [a, b] = [new Protocols(fixture.a), new Protocols(fixture.b)];
@@ -99,7 +99,7 @@ for (const [place, create, needed] of fixtures) {
     });
 
     criterion(
-      "refuse what is not served, and say so, until it is served again",
+      "report a protocol as not served until it is reopened",
       async (fixture) => {
         const [one, two] = [new Protocols(fixture.a), new Protocols(fixture.b)];
         new Arrivals(two.transport("other"));
@@ -127,7 +127,7 @@ for (const [place, create, needed] of fixtures) {
           assertThrows(() => new Arrivals(raft), Error, "is closed");
           await refused();
         }
-        // Nobody at all is something else.
+        // An unreachable address gives a different error.
         const error = await assertRejects(() => own.dial(fixture.nobody), UnreachableError);
         assertEquals(error instanceof NotServedError, false);
         await one.close();
@@ -135,7 +135,7 @@ for (const [place, create, needed] of fixtures) {
       },
     );
 
-    criterion("are nothing to a released program, which says so in its way", async (fixture) => {
+    criterion("fail to dial a release that predates protocol names", async (fixture) => {
       const { gossip } = shareTransport(fixture.b);
       const arrivals = new Arrivals(gossip);
       const hello = new Protocols(fixture.a).transport("hello");
@@ -149,7 +149,7 @@ for (const [place, create, needed] of fixtures) {
 }
 
 describe("protocols", () => {
-  it("take names that come in pieces, and survive those that are none", async () => {
+  it("accept fragmented names and survive invalid ones", async () => {
     const network = memoryNetwork();
     const protocols = new Protocols(network.transport("a:1"));
     const arrivals = new Arrivals(protocols.transport("hello"));
@@ -171,7 +171,7 @@ describe("protocols", () => {
     await protocols.close();
   });
 
-  it("are one transport each, of a name that can be sent", async () => {
+  it("require a valid name that is not already open", async () => {
     const protocols = new Protocols(memoryNetwork().transport("a:1"));
     const hello = protocols.transport("hello");
     assertThrows(() => protocols.transport("hello"), Error, "must be closed");

@@ -12,7 +12,7 @@ import { shareTransport } from "../shared.ts";
 import type { Transport } from "../transport.ts";
 import { Protocols } from "./protocols.ts";
 
-/** Provides the Raft half of a transport, and the next one when that is closed. */
+/** Returns a factory that opens, and later reopens, the Raft transport. */
 type Halves = (transport: Transport) => () => Transport;
 
 const ways: Readonly<Record<string, Halves>> = {
@@ -31,7 +31,7 @@ const ways: Readonly<Record<string, Halves>> = {
   },
 };
 
-/** A member that leads alone takes another one in and out, three times, always on the same transport. */
+/** A single leader adds and evicts another member three times, on the same transport. */
 async function check(
   own: readonly [Transport, string],
   other: readonly [Transport, string],
@@ -68,8 +68,8 @@ async function check(
 }
 
 for (const [name, way] of Object.entries(ways)) {
-  describe(`a member that was taken out, its Raft served ${name}`, () => {
-    it("begins anew at its address over memory", async () => {
+  describe(`an evicted member whose Raft is served ${name}`, () => {
+    it("rejoins at the same address over memory", async () => {
       const network = memoryNetwork();
       const [a, b] = [network.transport("a:1"), network.transport("b:1")];
       await check([a, "a:1"], [b, "b:1"], way);
@@ -77,7 +77,7 @@ for (const [name, way] of Object.entries(ways)) {
       await b.close();
     });
 
-    it("begins anew on its port over HTTP/2", needs("net", "sys", "env", "read"), async () => {
+    it("rejoins on the same port over HTTP/2", needs("net", "sys", "env", "read"), async () => {
       const transports = [http2(), http2()] as const;
       const listeners = await Promise.all(transports.map(({ fetch }) => listen({ fetch })));
       const [addrA, addrB] = listeners.map(({ addr }) => addr) as [string, string];

@@ -9,7 +9,9 @@ import { Outbox } from "./outbox.ts";
 
 // A message is its kind, its call id (0: no response is wanted), its method and its payload.
 const REQUEST = 0, RESPONSE = 1, FAILED = 2, NOT_SERVED = 3;
-/** Timeouts are counted in ticks: a call reads no clock, and a pause of this process is held against no peer. */
+/**
+ * Timeouts count ticks, so calls read no clock and a local process pause does not time out peers.
+ */
 const TICKS_PER_TIMEOUT = 4;
 const IDLE_MS = 60_000;
 
@@ -27,7 +29,7 @@ export interface Service<Req = unknown, Res = unknown> {
 /** Options of {@link Connection}. */
 export interface ConnectionOptions {
   readonly clock: Clock;
-  /** Everything that is sent until it calls back leaves in one write. */
+  /** Schedules a flush. Messages sent before it runs share one write. */
   readonly defer: (act: () => void) => void;
   readonly timeoutMs: number;
   readonly services: ReadonlyMap<string, Service>;

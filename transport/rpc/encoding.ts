@@ -70,7 +70,7 @@ export class Writer {
     }
   }
 
-  /** A safe integer from 0, in seven bits a byte. */
+  /** Writes a non-negative safe integer as a varint. */
   uint(value: number): void {
     this.#reserve(8);
     for (; value > 0x7f; value = Math.floor(value / 0x80)) this.#memory[this.#at++] = value | 0x80;
@@ -100,7 +100,7 @@ export class Writer {
     this.#at += 5 + bytes;
   }
 
-  /** A string that recurs. After the first time only its number travels. */
+  /** Writes an interned string. After its first use only its index is sent. */
   symbol(text: string, symbols: Map<string, number> = this.symbols): void {
     const known = symbols.get(text);
     this.uint(known ?? 0);

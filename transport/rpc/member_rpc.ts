@@ -1,6 +1,6 @@
 /**
- * Typed calls between members. All that a member sends to a peer on one lane in one turn of the
- * event loop leaves in one write.
+ * Typed RPC between members. Messages to one peer and lane are batched into one write per event
+ * loop turn.
  *
  * @module
  */

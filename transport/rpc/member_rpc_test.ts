@@ -98,7 +98,7 @@ describe("MemberRpc", () => {
     assertEquals([await a.call(ECHO, 1), a.dialled.length], [1, 2]);
   });
 
-  it("does not count its own pause against a peer", async () => {
+  it("does not time out a peer because of a local process pause", async () => {
     const { time, a, b } = pair();
     const call = a.call(HANG);
     time.at(10, () => a.process.pause(5 * TIMEOUT_MS));

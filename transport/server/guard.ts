@@ -1,5 +1,5 @@
 /**
- * Keeps the faults of a server's callbacks away from the process and from clients.
+ * Keeps errors in a server's callbacks from crashing the process or leaking to clients.
  *
  * @module
  */
@@ -47,7 +47,7 @@ function sendable(response: Response, request: Request, env: unknown): Response 
   const needsCare = assertSendable(headers);
   if (status === 101) return response;
   const isMalformed = needsCare && hasHopByHop(headers) && httpVersionMajor(request, env) === 2;
-  // Without a stream, Deno answers HEAD with `content-length: 0`.
+  // Without a stream, Deno responds to HEAD with `content-length: 0`.
   const needsStream = "Deno" in globalThis && status === 200 && request.method === "HEAD" &&
     !headers.has("content-length") && response.body === null;
   if (!isMalformed && !needsStream && !(needsCare && isDecoded(response))) return response;

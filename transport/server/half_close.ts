@@ -1,8 +1,8 @@
 /**
- * Answers HTTP/1 clients that close their sending side after the request, as `nc -N` does.
+ * Supports HTTP/1 clients that half-close after the request, as `nc -N` does.
  *
- * A client that has gone sends the same FIN. It therefore still ends a response that has begun, and
- * any request of a peer, whose failure must be noticed at once.
+ * A disconnected client sends the same FIN. A FIN therefore still ends a response that has started,
+ * and any request from a peer, whose failure must be detected immediately.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { Socket } from "node:net";
 import { BASE_PATH } from "../http2/protocol.ts";
 
 const RESPONSE_TIMEOUT_MS = 5_000;
-/** The relay does not parse responses, and takes a pause of this length for the end of one. */
+/** The relay does not parse responses, so it treats a pause this long as the end of one. */
 const QUIET_MS = 250;
 const PEER_REQUEST = `POST ${BASE_PATH}`;
 

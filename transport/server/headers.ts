@@ -1,5 +1,5 @@
 /**
- * Which headers stay valid when a message is relayed to another connection.
+ * Header filtering for messages that are relayed to another connection.
  *
  * @module
  */

@@ -63,7 +63,7 @@ for (const scheme of ["http", "https"]) {
       }
     });
 
-    it("answers a half-closed request on a members' port", SLOW, async () => {
+    it("responds to a half-closed request on a members' port", SLOW, async () => {
       await using other = await listen({ fetch: () => new Response("later") });
       await using server = await serve(
         { fetch: async () => new Response(await (await fetch(`http://${other.addr}`)).text()) },

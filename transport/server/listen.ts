@@ -43,8 +43,9 @@ interface BunServe {
 }
 
 /**
- * Listens for HTTP/1.1 and HTTP/2 on one port: `Deno.serve`, `Bun.serve({ http2: true })`, or `node:http2` beside `node:http` with the
- * first bytes of a connection telling which. With TLS it is `node:http2` (on Deno `node:tls` before `Deno.serve`), for mutual TLS and
+ * Listens for HTTP/1.1 and HTTP/2 on one port. It uses `Deno.serve`, `Bun.serve({ http2: true })`,
+ * or `node:http2` and `node:http` selected by a connection's first bytes. With TLS it uses
+ * `node:http2` (on Deno, `node:tls` in front of `Deno.serve`) to support mutual TLS and certificate
  * rotation.
  *
  * @example Usage
@@ -74,7 +75,7 @@ export async function listenWith(
 ): Promise<Listener> {
   check(options);
   options.signal?.throwIfAborted();
-  const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // as URLs have IPv6
+  const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // Strips IPv6 brackets.
   const fetch = guarded(
     limitingBodies((request, env) => options.fetch(request, env), options.maxBodyBytes),
   );
@@ -82,7 +83,7 @@ export async function listenWith(
     return await listenHere({ ...options, hostname, fetch }, member);
   } catch (cause) {
     options.signal?.throwIfAborted();
-    if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // misuse says what is wrong
+    if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // Already descriptive.
     const address = hostPort(hostname, options.port ?? 0);
     const { message } = cause as Error;
     throw new Error(`Cannot listen on ${address} as the system refuses it: ${message}`, { cause });
@@ -178,7 +179,7 @@ function listenBun(runtime: BunServe, options: Placed, keepAlive: KeepAlive | un
     },
   });
   keepAlive?.add(server);
-  const { address } = server.address; // `hostname` is as it was given
+  const { address } = server.address; // `hostname` may be an unresolved name.
   return listener(address, server.port, options.signal, () => server.stop(true));
 }
 

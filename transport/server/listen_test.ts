@@ -8,7 +8,7 @@ import { needs } from "../../tests/_needs.ts";
 import { listen, type ListenOptions } from "./listen.ts";
 
 describe("listen()", needs("net"), () => {
-  it("refuses a port that is in use, and leaves its user alone", async () => {
+  it("rejects a port in use without disturbing its listener", async () => {
     const first = await listen({ fetch: () => new Response("first") });
     try {
       const error = await assertRejects(() =>
@@ -21,7 +21,7 @@ describe("listen()", needs("net"), () => {
     }
   });
 
-  it("tells which address cannot be had, with the runtime's own error as the cause", async () => {
+  it("names the unavailable address, with the runtime's error as the cause", async () => {
     const first = await listen({ fetch: () => new Response("first") });
     try {
       const { message, cause } = await assertRejects(() =>
@@ -34,7 +34,7 @@ describe("listen()", needs("net"), () => {
     }
   });
 
-  it("refuses options that are none", async () => {
+  it("rejects unknown and invalid options", async () => {
     const fetch = () => new Response("never");
     const refused = (options: object, rule: string) =>
       assertRejects(() => listen(options as ListenOptions), TypeError, `Cannot listen as ${rule}`);
@@ -43,7 +43,7 @@ describe("listen()", needs("net"), () => {
     await refused({ fetch: { fetch } }, "'fetch' must be a function, such as app.fetch");
   });
 
-  it("tells the address of a host name, as nodes advertise it", async () => {
+  it("reports a host name's IP address, for nodes to advertise", async () => {
     const listener = await listen({ hostname: "localhost", fetch: () => new Response("here") });
     try {
       assert(["127.0.0.1", "[::1]"].some((ip) => listener.addr === `${ip}:${listener.port}`));
@@ -53,13 +53,13 @@ describe("listen()", needs("net"), () => {
     }
   });
 
-  it("takes an IPv6 address with the brackets that it has in URLs", async () => {
+  it("accepts a bracketed IPv6 address", async () => {
     const listener = await listen({ hostname: "[::1]", fetch: () => new Response("here") });
     assertEquals(listener.addr, `[::1]:${listener.port}`);
     await listener.close();
   });
 
-  it("gives the port free again after close()", async () => {
+  it("releases the port after close()", async () => {
     const first = await listen({ fetch: () => new Response("first") });
     await first.close();
     const second = await listen({ port: first.port, fetch: () => new Response("second") });
@@ -70,7 +70,7 @@ describe("listen()", needs("net"), () => {
     }
   });
 
-  it("takes bodies of any length, as connections between nodes are", async () => {
+  it("accepts unbounded bodies, which connections between nodes need", async () => {
     const listener = await listen({ fetch: () => new Response("here") });
     const client = request(`http://${listener.addr}/`, {
       method: "POST",
@@ -89,7 +89,7 @@ describe("listen()", needs("net"), () => {
     }
   });
 
-  it("gives routes a request that middleware may make another one of", async () => {
+  it("passes routes a request that middleware can copy", async () => {
     const app = new Hono();
     app.use(bodyLimit({ maxSize: 5 }));
     app.post("/text", async (c) => c.text(await new Request(c.req.raw).text()));

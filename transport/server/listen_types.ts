@@ -7,7 +7,7 @@ export interface ServerTlsOptions extends TlsCredentials {
   /** Returns the current credentials for each new connection, overriding `ca`, `cert` and `key`. */
   readonly certificates?: () => TlsCredentials;
   /**
-   * Whether clients must show a certificate that {@link TlsCredentials.ca} vouches for (mutual TLS).
+   * Whether clients must present a certificate signed by {@link TlsCredentials.ca} (mutual TLS).
    *
    * @default {false}
    */
@@ -73,10 +73,13 @@ export interface MemberPort {
 
 /** A server that listens. */
 export interface Listener extends AsyncDisposable {
-  /** IP address and port, IPv6 in brackets: for `advertiseAddr`, if not all addresses are listened on. */
+  /**
+   * The bound IP address and port, IPv6 in brackets. Usable as `advertiseAddr` unless it is a
+   * wildcard.
+   */
   readonly addr: string;
-  /** The port, also when 0 was asked for. */
+  /** The bound port, which the system chooses if 0 was requested. */
   readonly port: number;
-  /** Stops listening and hangs up on every client. Idempotent. */
+  /** Stops listening and disconnects every client. Idempotent. */
   close(): Promise<void>;
 }

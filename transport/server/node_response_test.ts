@@ -56,14 +56,14 @@ describe("a GET over HTTP/1 on Node", isNode ? needs("net") : { skip: true }, ()
     }
   });
 
-  it("gets the head before the first chunk, and cancels the body when it leaves", async () => {
+  it("gets headers before the first chunk, and cancels the body on disconnect", async () => {
     const cancelled = Promise.withResolvers();
     await using server = await listen({ fetch: () => streamOf({ cancel: cancelled.resolve }) });
     (await call(server)).on("error", () => {}).destroy();
     await cancelled.promise;
   });
 
-  it("cancels a body that is returned after it has left", async () => {
+  it("cancels a body that is returned after the client disconnects", async () => {
     const cancelled = Promise.withResolvers();
     await using server = await listen({
       async fetch({ signal }) {

@@ -47,7 +47,10 @@ const SESSION_MEMORY_MB = 256;
  */
 const BUN_RENEWAL_MS = 1_000;
 
-/** Listens with `node:http2`. Not on Deno, where it does not survive clients that say GOAWAY (denoland/deno#36788). */
+/**
+ * Listens with `node:http2`. Not for Deno, where a client's GOAWAY crashes it
+ * (denoland/deno#36788).
+ */
 export async function listenNode(
   options: ListenOptions,
   member?: MemberPort,
@@ -100,7 +103,7 @@ export async function listenNode(
   };
 }
 
-/** Whether a request goes to the routes of a transport, which read the stream below and not the request. */
+/** Whether a request is for the transport's routes, which read the underlying stream directly. */
 function isPeers(env: { readonly incoming: { readonly url?: string | undefined } }): boolean {
   return env.incoming.url?.startsWith(BASE_PATH) === true;
 }
@@ -122,7 +125,10 @@ function configured<S extends Http1Server | Http2SecureServer>(
   });
 }
 
-/** Has a server take WebSockets. A request that offers another upgrade, as `curl --http2` does, stays an ordinary one. */
+/**
+ * Enables WebSocket upgrades. Other upgrade offers, as from `curl --http2`, remain ordinary
+ * requests.
+ */
 function upgrading<S extends Server>(server: S, options: ListenOptions): S {
   if (!("shouldUpgradeCallback" in server)) return server; // before Node 24.9
   server.on("upgrade", upgrade((request, env) => options.fetch(request, env)));
@@ -150,7 +156,7 @@ function cleartext(
       if (protocol === "direct" && member !== undefined) member.onDirect(socket);
       else (protocol === "http2" ? http2 : http1).emit("connection", socket);
     }));
-  // Only a server that listens looks for requests that never end.
+  // Node enforces request timeouts only after "listening".
   server.once("listening", () => http1.emit("listening"));
   server.once("close", () => http1.close());
   return server;
@@ -169,7 +175,7 @@ function secure(answer: RequestListener, tls: ServerTlsOptions): Http2SecureServ
     reportHandshake(tls, withOwnFault(error, certificates.current.cert));
   });
   if (tls.requestClientCert) {
-    // The server's own, which begin to read requests.
+    // Node's built-in listeners start reading requests, so they must run after authorization.
     const begin = server.listeners("secureConnection");
     server.removeAllListeners("secureConnection");
     server.on("secureConnection", (socket) => {

@@ -1,8 +1,10 @@
 /**
- * A socket server in front of `Deno.serve` or `Bun.serve`. It relays HTTP to that server on loopback, which answers only the relay's sockets.
+ * A socket server that relays HTTP to `Deno.serve` or `Bun.serve` on loopback. The inner server
+ * accepts requests only from the relay.
  *
- * Neither runtime's server can hand over a socket for a direct stream. `Deno.serve` also cannot request client certificates or rotate its
- * own, and `node:http2` on Deno does not survive a client's GOAWAY (denoland/deno#36788).
+ * Neither runtime's server can hand off a socket for a direct stream. `Deno.serve` also cannot
+ * request client certificates or rotate its own, and a client's GOAWAY crashes `node:http2` on Deno
+ * (denoland/deno#36788).
  *
  * @module
  */

@@ -18,7 +18,7 @@ export function hold(socket: Socket, sockets: Set<Socket>): void {
   socket.on("close", () => sockets.delete(socket));
 }
 
-/** Starts to listen. @throws {Error} The system's refusal. */
+/** Starts listening. @throws {Error} When the address cannot be bound. */
 export async function bind(
   server: Server,
   { hostname: host = "127.0.0.1", port = 0 }: ListenOptions,

@@ -1,4 +1,4 @@
-/** Uses everything, closes everything, and must then end without being told to. */
+/** Uses and closes the transport and server. The process must then exit on its own. */
 import { http2, listen } from "../mod.ts";
 
 const a = http2();

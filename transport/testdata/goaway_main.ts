@@ -1,6 +1,6 @@
 /**
- * A client among peers that leave: 20 sessions of 30 POSTs and a connection each, then GOAWAY on all of them, again and again. Prints
- * what arrived; a runtime that does not survive GOAWAY does not get there.
+ * Repeatedly opens 20 sessions, each with 30 POSTs and a connection, and sends GOAWAY on all of
+ * them. Prints the totals unless GOAWAY crashes the runtime.
  */
 import { until } from "../tests/_harness_conformance.ts";
 import { rawServer } from "../tests/_harness_frames.ts";
@@ -10,7 +10,7 @@ const SESSIONS = 20;
 const POSTS = 30;
 const ROUNDS = 3;
 
-// Each connection to the server is a session of its own only from a transport of its own.
+// Each session needs a separate transport.
 const server = await rawServer((stream) =>
   stream.on("end", () => stream.respond({ ":status": 200 }, { endStream: true }))
 );
@@ -22,7 +22,7 @@ for (let round = 0; round < ROUNDS; round++) {
     for (const transport of transports) transport.send(server.addr, Uint8Array.of(1, 2, 3));
     await until(() => transports.every(({ stats }) => stats.packetsSent === expected));
   }
-  // As Node and Go say it: once with the largest number, then with the last stream.
+  // Like Node and Go, send GOAWAY with the maximum stream id, then with the last one.
   const leaving = server.sessions.filter((session) => !session.destroyed);
   for (const session of leaving) session.goaway(2 ** 31 - 1);
   for (const session of leaving) session.goaway(round === 0 ? 0 : undefined);

@@ -108,7 +108,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
       },
     );
 
-    criterion("send() to a transport that does not serve fails", async ({ a, b, addrB }) => {
+    criterion("send() fails if the peer is not serving", async ({ a, b, addrB }) => {
       a.send(addrB, Uint8Array.of(1));
       await until(() => a.stats.packetsFailed === 1);
       assertEquals(b.stats.requestsRefused, 1);
@@ -131,7 +131,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
   describe(`${name}: connections`, needed, () => connectionCriteria(criterion));
 
   describe(`${name}: life`, needed, () => {
-    criterion("serve() works once", async ({ b }) => {
+    criterion("serve() throws on a second call", async ({ b }) => {
       new Arrivals(b);
       assertThrows(() => new Arrivals(b), Error, "Cannot serve");
       await b.close();

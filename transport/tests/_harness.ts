@@ -31,7 +31,7 @@ export interface Answer {
   readonly body: Uint8Array;
 }
 
-/** A plain `node:http2` client that can be wrong in every way. */
+/** A raw `node:http2` client that can send invalid requests. */
 export class RawClient {
   readonly session: ClientHttp2Session;
 
@@ -40,7 +40,7 @@ export class RawClient {
     this.session.on("error", () => {});
   }
 
-  /** Opens a request; its body is the caller's to write. */
+  /** Opens a request. The caller writes the body. */
   open(
     path: string,
     headers: Record<string, string> = { "content-type": CKIT },
@@ -52,7 +52,7 @@ export class RawClient {
     return stream;
   }
 
-  /** A whole exchange, each part of the body a DATA frame of its own. */
+  /** Sends a request with one DATA frame per chunk, and reads the response. */
   async ask(
     path: string,
     parts: readonly (readonly number[])[] = [],
@@ -67,13 +67,12 @@ export class RawClient {
     return await answer;
   }
 
-  /** Hangs up. */
   close(): void {
     this.session.destroy();
   }
 }
 
-/** Status and body of an answer; status 0 when there was none. */
+/** Reads a response's status and body. The status is 0 if there was no response. */
 export function answered(stream: ClientHttp2Stream): Promise<Answer> {
   return new Promise((resolve) => {
     let status = 0;
@@ -84,21 +83,21 @@ export function answered(stream: ClientHttp2Stream): Promise<Answer> {
   });
 }
 
-/** A TCP relay that can stop relaying without hanging up. */
+/** A TCP relay that can stop forwarding without disconnecting. */
 export interface Relay {
   readonly addr: string;
   /** Connections so far. */
   readonly connections: number;
   /** Sockets open now, both sides counted. */
   readonly open: number;
-  /** While set, bytes are swallowed. */
+  /** While set, bytes are discarded. */
   blackHole: boolean;
   /** While set, bytes of new connections wait. */
   held: boolean;
   close(): void;
 }
 
-/** Relays to an address; without one, hangs up on everybody. */
+/** Relays to an address or, without one, disconnects every client. */
 export async function relay(target?: string): Promise<Relay> {
   const sockets = new Set<Socket>();
   const state = { blackHole: false, held: false, connections: 0 };
@@ -149,7 +148,7 @@ export async function relay(target?: string): Promise<Relay> {
   };
 }
 
-/** Sends raw text over TCP and reads the first line of what comes back. */
+/** Sends a raw string over TCP and reads the first line of the response. */
 export function http1(addr: string, request: string): Promise<string> {
   const at = addr.lastIndexOf(":");
   const socket = connectTcp(Number(addr.slice(at + 1)), addr.slice(0, at));
@@ -165,7 +164,7 @@ export function http1(addr: string, request: string): Promise<string> {
   });
 }
 
-/** An address nobody listens on: it was free a moment ago. */
+/** Returns a just-released address with no listener. */
 export async function nobody(): Promise<string> {
   const server = createTcpServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -12,17 +12,17 @@ import type { Conn, Transport } from "../transport.ts";
 export interface Fixture {
   readonly a: Transport;
   readonly b: Transport;
-  /** Where `b` is reached. */
+  /** The address of `b`. */
   readonly addrB: string;
-  /** Where nobody is. */
+  /** An address with no listener. */
   readonly nobody: string;
-  /** Where packets and connections are taken and never answered. */
+  /** An address that accepts traffic and never responds. */
   readonly hanging: string;
-  /** Frees everything, the transports too. */
+  /** Releases all resources, including the transports. */
   close(): Promise<void>;
 }
 
-/** Registers one thing that must hold for a fixture. */
+/** Registers one conformance test. */
 export type Criterion = (title: string, check: (fixture: Fixture) => Promise<void>) => void;
 
 /** The timeout of each test step. */
@@ -64,7 +64,7 @@ export class Arrivals {
   }
 }
 
-/** Waits until something holds, or fails. */
+/** Polls until a condition holds, or fails on timeout. */
 export async function until(condition: () => boolean): Promise<void> {
   const end = performance.now() + PATIENCE_MS;
   while (!condition()) {
@@ -73,7 +73,7 @@ export async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-/** Bytes that tell their place and the length of the whole. */
+/** Test data in which each byte depends on its offset and the total length. */
 export function pattern(length: number): Uint8Array {
   return Uint8Array.from({ length }, (_, i) => (i * 31 + length) % 251);
 }

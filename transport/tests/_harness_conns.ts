@@ -54,14 +54,14 @@ export function connectionCriteria(criterion: Criterion): void {
     await writing;
   });
 
-  criterion("write() carries nothing for no bytes", async (fixture) => {
+  criterion("write() sends nothing for empty input", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     await dialled.write(new Uint8Array());
     await dialled.write(Uint8Array.of(5));
     assertEquals(await deadline(accepted.read(), PATIENCE_MS), Uint8Array.of(5));
   });
 
-  criterion("write() waits for a reader that does not read", async (fixture) => {
+  criterion("write() blocks on a stalled reader", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const chunk = pattern(65_536);
     const chunks = 256; // 16 MiB: more than any buffer on the way.
@@ -74,7 +74,7 @@ export function connectionCriteria(criterion: Criterion): void {
       before = written;
       await delay(100);
     }
-    assertLess(written, chunks, "Nothing held the writer back");
+    assertLess(written, chunks, "The writer saw no back-pressure");
     const all = await readAll(accepted);
     await writing;
     assertEquals(all.length, chunks * chunk.length);
@@ -104,8 +104,8 @@ export function connectionCriteria(criterion: Criterion): void {
     await accepted.close();
   });
 
-  criterion("close() loses nothing of what a slow reader has not read", async (fixture) => {
-    // More than is read ahead, less than the windows: all of it is sent, and some of it not yet taken.
+  criterion("close() delivers all data to a slow reader", async (fixture) => {
+    // Above the read-ahead and below the flow-control windows: all is sent, but some is unread.
     const lengths = [60_000, 100_000, 262_144];
     const arrivals = new Arrivals(fixture.b);
     const pairs: (readonly [from: Conn, to: Conn, length: number])[] = [];
@@ -145,7 +145,7 @@ export function connectionCriteria(criterion: Criterion): void {
     dialled.abort();
   });
 
-  criterion("close() lets go of both ends", async (fixture) => {
+  criterion("close() releases both ends", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     assertEquals(fixture.a.stats.openConnections, 1);
     assertEquals(fixture.b.stats.openConnections, 1);
@@ -178,7 +178,7 @@ export function connectionCriteria(criterion: Criterion): void {
     await assertRejects(() => accepted.read(), ConnResetError);
   });
 
-  criterion("abort() releases a writer that waits", async (fixture) => {
+  criterion("abort() unblocks a writer", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const writing = assertRejects(async () => {
       for (;;) await dialled.write(new Uint8Array(65_536));
@@ -188,7 +188,7 @@ export function connectionCriteria(criterion: Criterion): void {
     await deadline(writing, PATIENCE_MS);
   });
 
-  criterion("close() releases a writer that waits", async (fixture) => {
+  criterion("close() unblocks a writer", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const writing = assertRejects(async () => {
       for (;;) await dialled.write(new Uint8Array(65_536));
@@ -200,12 +200,12 @@ export function connectionCriteria(criterion: Criterion): void {
     await deadline(closed, PATIENCE_MS);
   });
 
-  criterion("connection() resets what it throws at, now or later", async ({ a, b, addrB }) => {
+  criterion("connection() resets the connection if it throws or rejects", async ({ a, b, addrB }) => {
     let accepted = 0;
     b.serve({
       packet: () => {},
       connection: () => {
-        const error = new Error("a fault of the handler's");
+        const error = new Error("handler failure");
         if (accepted++ === 0) throw error;
         return Promise.reject(error);
       },
@@ -217,7 +217,7 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(accepted, 2);
   });
 
-  criterion("setReadDeadline() ends a read under way, and can be lifted", async (fixture) => {
+  criterion("setReadDeadline() fails a pending read and can be cleared", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const reading = assertRejects(
       () => deadline(accepted.read(), PATIENCE_MS),
@@ -233,13 +233,13 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(await readExactly(accepted, 1), Uint8Array.of(9));
   });
 
-  criterion("dial() limits the life of the connection", async (fixture) => {
+  criterion("dial() with timeoutMs limits the connection's lifetime", async (fixture) => {
     const [dialled, accepted] = await connected(fixture, { timeoutMs: 200 });
     await assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
     await assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
   });
 
-  criterion("limits of more than 25 days do not end anything at once", async (fixture) => {
+  criterion("timeouts of more than 25 days do not overflow the timer", async (fixture) => {
     const [dialled, accepted] = await connected(fixture, { timeoutMs: 2 ** 31 });
     accepted.setReadDeadline(2 ** 31);
     const reading = readExactly(accepted, 1);
@@ -256,11 +256,11 @@ export function connectionCriteria(criterion: Criterion): void {
     await assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
   });
 
-  criterion("dial() to nobody rejects", async ({ a, nobody }) => {
+  criterion("dial() rejects if the address has no listener", async ({ a, nobody }) => {
     const error = await assertRejects(() => a.dial(nobody), UnreachableError);
     assertEquals([error.address, error.refused], [nobody, true]);
     assertEquals(error.message, `Cannot connect to ${nobody}: connection refused`);
-    // Whoever else asks at the same time hears the same, and so does whoever comes during the pause that follows.
+    // Concurrent dials, and dials during the backoff, get the same error.
     a.send(nobody, Uint8Array.of(1));
     const dial = () => assertRejects(() => a.dial(nobody), UnreachableError);
     for (const again of await Promise.all(Array.from({ length: 10 }, dial))) {
@@ -274,7 +274,7 @@ export function connectionCriteria(criterion: Criterion): void {
       () => deadline(a.dial(hanging, { timeoutMs: 100 }), PATIENCE_MS),
       UnreachableError,
     );
-    assertEquals(refused, false); // silence proves nothing
+    assertEquals(refused, false); // a timeout does not prove that the peer is down
   });
 
   criterion("dial() rejects with the signal's reason", async ({ a, hanging }) => {
@@ -285,7 +285,7 @@ export function connectionCriteria(criterion: Criterion): void {
     await assertRejects(() => a.dial(hanging, { signal: abort.signal }), RangeError);
   });
 
-  criterion("dial() to a transport that does not serve rejects", async ({ a, addrB }) => {
+  criterion("dial() rejects if the peer is not serving", async ({ a, addrB }) => {
     const dial = () => deadline(a.dial(addrB), PATIENCE_MS);
     assertEquals((await assertRejects(dial, UnreachableError)).refused, false);
   });

@@ -1,6 +1,6 @@
 /**
- * HTTP/2 frame by frame (RFC 9113), for peers that no library would play: it does what it is told, right or wrong. Independent of
- * `node:http2`, whose server on Deno does not survive clients that say GOAWAY.
+ * Frame-level HTTP/2 (RFC 9113) for scripting peers that violate the protocol. It avoids
+ * `node:http2`, whose server crashes on Deno when a client sends GOAWAY.
  *
  * @module
  */
@@ -59,7 +59,7 @@ export function fields(headers: Readonly<Record<string, string>>): number[] {
   return Object.entries(headers).flatMap(([name, value]) => [0, ...text(name), ...text(value)]);
 }
 
-/** Both ends' socket, cut into frames. */
+/** A client or server socket that reads and writes frames. */
 export class FrameSocket {
   readonly socket: Socket;
   /** Incoming traffic. */
@@ -75,7 +75,7 @@ export class FrameSocket {
     socket.on("data", (bytes) => this.#take(new Uint8Array(bytes)));
   }
 
-  /** Writes frames as one piece. */
+  /** Sends frames in one write. */
   send(...frames: readonly Uint8Array[]): void {
     if (this.socket.destroyed) return;
     this.socket.cork();
@@ -106,7 +106,7 @@ export class FrameSocket {
   }
 }
 
-/** A client that speaks in frames; SETTINGS and PING are answered by itself. */
+/** A frame-level client that acknowledges SETTINGS and PING automatically. */
 export async function frameClient(addr: string): Promise<FrameClient> {
   const at = addr.lastIndexOf(":");
   const socket = connect(Number(addr.slice(at + 1)), addr.slice(0, at));
@@ -119,7 +119,7 @@ export async function frameClient(addr: string): Promise<FrameClient> {
 
 /** See {@link frameClient}. */
 export class FrameClient extends FrameSocket {
-  /** All that came, but for SETTINGS, PING and WINDOW_UPDATE. */
+  /** All received frames except SETTINGS, PING and WINDOW_UPDATE. */
   readonly frames: Frame[] = [];
 
   constructor(socket: Socket) {
@@ -136,7 +136,7 @@ export class FrameClient extends FrameSocket {
     this.send(PREFACE, frame(FRAME.settings, 0, 0));
   }
 
-  /** Hangs up without a word. */
+  /** Disconnects without GOAWAY. */
   close(): void {
     this.socket.destroy();
   }
@@ -174,12 +174,12 @@ export class RawStream {
     (this.#listeners[event] ??= []).push(listener);
   }
 
-  /** Tells listeners. */
+  /** Notifies listeners. */
   emit(event: Told, chunk: Uint8Array = new Uint8Array()): void {
     for (const listener of this.#listeners[event] ?? []) listener(chunk);
   }
 
-  /** The client gave room. */
+  /** Handles an increase of the flow-control window. */
   widen(by: number): void {
     this.#window += by;
     this.emit("drain");
@@ -194,7 +194,7 @@ export class RawStream {
     if (endStream) this.#session.done(this.#id);
   }
 
-  /** Whether there is room for as much again. */
+  /** Returns whether the window allows another write of this size. */
   write(chunk: Uint8Array): boolean {
     if (this.closed || chunk.length > this.#window || chunk.length > this.#session.window) {
       return false;
@@ -205,7 +205,7 @@ export class RawStream {
     return this.#window >= chunk.length && this.#session.window >= chunk.length;
   }
 
-  /** Resets it. */
+  /** Resets the stream. */
   close(code: number): void {
     if (this.closed) return;
     this.#session.send(frame(FRAME.rst, 0, this.#id, uint32(code)));
@@ -215,7 +215,7 @@ export class RawStream {
 
 /** A session as a {@link RawServer} sees it. */
 export class RawSession extends FrameSocket {
-  /** Room for DATA. */
+  /** The flow-control window for DATA. */
   window: number = WINDOW_BYTES;
   readonly #streams = new Map<number, RawStream>();
   #initialWindow = WINDOW_BYTES;
@@ -275,19 +275,19 @@ export class RawSession extends FrameSocket {
     stream.emit("close");
   }
 
-  /** Says GOAWAY, with the last stream seen or another. What comes above that is not looked at. */
+  /** Sends GOAWAY, by default with the last stream id received. Higher ids are ignored. */
   goaway(lastId: number = this.#lastId): void {
     this.#takesUpTo = lastId;
     this.send(frame(FRAME.goaway, 0, 0, [...uint32(lastId), 0, 0, 0, 0]));
   }
 
-  /** Hangs up. */
+  /** Closes the socket. */
   destroy(): void {
     this.socket.destroy();
   }
 }
 
-/** A server that does what the test says. */
+/** A server scripted by the test. */
 export interface RawServer {
   readonly addr: string;
   readonly sessions: readonly RawSession[];

@@ -19,7 +19,7 @@ import { listen } from "../server/listen.ts";
 import { UnreachableError } from "../transport.ts";
 import { Program, thisRuntime } from "../../tests/support/program.ts";
 
-/** Runs a check with a transport, and closes that and all it opened. */
+/** Runs a check with a transport, then closes the transport and the check's resources. */
 async function using(
   options: Http2Options,
   check: (transport: Http2Transport, open: Opener) => Promise<void>,
@@ -57,12 +57,12 @@ interface Numbered {
 
 const packet = Uint8Array.of(1);
 
-/** Takes every packet. */
+/** Accepts every packet. */
 const accepted: Parameters<typeof rawServer>[0] = (stream) =>
   stream.respond({ ":status": 200 }, { endStream: true });
 
 describe("http2 client", needs("net", "read", "run"), () => {
-  it("a peer that answers 500 loses the packet, nothing else", () =>
+  it("a 500 response fails only that packet", () =>
     using({}, async (transport, open) => {
       const server = await open.server((stream) =>
         stream.respond({ ":status": 500 }, { endStream: true })
@@ -72,7 +72,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       await assertRejects(() => transport.dial(server.addr), UnreachableError, "500");
     }));
 
-  it("a server that speaks HTTP/1.1 and has no routes is told apart", () =>
+  it("diagnoses an HTTP/1.1 server without the routes", () =>
     using({}, async (transport) => {
       const server = createHttp1Server((_, response) => response.end("no"));
       await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
@@ -84,7 +84,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
         server.closeAllConnections();
         await new Promise<void>((resolve) => server.close(() => resolve()));
       }
-      // Nobody is there now, which is something else.
+      // A closed port gives a different error.
       const dial = () => transport.dial(`127.0.0.1:${port}`);
       const gone = await assertRejects(
         dial,
@@ -94,9 +94,9 @@ describe("http2 client", needs("net", "read", "run"), () => {
       assert(/refused/i.test(gone.message), gone.message);
     }));
 
-  it("goes past the proxy of the environment, to IPv6 too", needs("env"), async () => {
+  it("bypasses the environment's proxy, including for IPv6", needs("env"), async () => {
     const { ALL_PROXY } = process.env;
-    process.env.ALL_PROXY = "http://127.0.0.1:9"; // nobody is there
+    process.env.ALL_PROXY = "http://127.0.0.1:9"; // no listener
     try {
       for (const hostname of ["127.0.0.1", "::1"]) {
         const [server, client] = [http2(), http2()];
@@ -116,7 +116,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
     }
   });
 
-  it("a peer that never answers loses the packet after the timeout", () =>
+  it("a packet to an unresponsive peer fails after the timeout", () =>
     using({ packetTimeoutMs: 50 }, async (transport, open) => {
       const server = await open.server(() => {});
       transport.send(server.addr, packet);
@@ -124,7 +124,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       assertEquals(server.sessions.length, 1);
     }));
 
-  it("times of Infinity are no limits", () =>
+  it("Infinity disables timeouts", () =>
     using(
       { connectTimeoutMs: Infinity, packetTimeoutMs: Infinity, pingTimeoutMs: Infinity },
       async (transport, open) => {
@@ -137,7 +137,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       },
     ));
 
-  it("an answer with a body, even without end, does not hold the next packet up", () =>
+  it("an endless response body does not block the next packet", () =>
     using({}, async (transport, open) => {
       const server = await open.server((stream) => {
         stream.respond({ ":status": 200 });
@@ -151,7 +151,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       await until(() => transport.stats.packetsSent === 1);
     }));
 
-  it("one POST at a time per address; what waits shares the next one", () =>
+  it("sends one POST at a time per address, and batches queued packets", () =>
     using({}, async (transport, open) => {
       const bodies: number[] = [];
       const answers: (() => void)[] = [];
@@ -176,7 +176,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       assertEquals(server.sessions.length, 1);
     }));
 
-  it("maxBatchPackets 1 sends one frame a POST, as ckit does", () =>
+  it("maxBatchPackets 1 sends one frame per POST, as ckit does", () =>
     using({ maxBatchPackets: 1 }, async (transport, open) => {
       const bodies: number[] = [];
       const server = await open.server((stream) => {
@@ -192,7 +192,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       assertEquals(bodies, [4, 4, 4]);
     }));
 
-  it("sends nothing but what the protocol needs", () =>
+  it("sends only the headers that the protocol needs", () =>
     using({}, async (transport, open) => {
       const seen = Promise.withResolvers<string[]>();
       const listener = await open.listen({
@@ -202,7 +202,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
         },
       });
       transport.send(listener.addr, packet);
-      // fetch adds its own, as short as it lets them be.
+      // fetch adds default headers, which are minimized.
       const own = isDeno ? ["accept", "accept-encoding", "accept-language", "user-agent"] : [];
       assertEquals(
         (await seen.promise).sort(),
@@ -219,7 +219,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       return Promise.resolve();
     }));
 
-  it("GOAWAY: what is under way ends well, what follows takes a new session", () =>
+  it("after GOAWAY, open requests complete and new ones use a new session", () =>
     using({}, async (transport, open) => {
       const answers: (() => void)[] = [];
       const server = await open.server((stream) =>
@@ -252,7 +252,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
     }));
 
   it(
-    "a session without numbers for more streams is replaced",
+    "a session that runs out of stream ids is replaced",
     { skip: isDeno },
     () =>
       using({}, async (transport, open) => {
@@ -280,7 +280,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       }),
   );
 
-  it("a black hole is found by PING after a POST timed out, and the next POST connects anew", () =>
+  it("PING detects a black hole after a POST timeout, and the next POST reconnects", () =>
     using({ packetTimeoutMs: 300, pingTimeoutMs: 300 }, async (transport, open) => {
       const server = await open.server(accepted);
       const path = await open.relay(server.addr);
@@ -297,7 +297,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
     }));
 
   it(
-    "a peer too busy to say its first word is waited for on one connection",
+    "waits for a busy peer's first frame without reconnecting",
     { skip: isDeno },
     () =>
       using({ packetTimeoutMs: 300 }, async (transport, open) => {
@@ -316,7 +316,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
   );
 
   it(
-    "settingsTimeoutMs ends that patience, whether or not more is sent",
+    "settingsTimeoutMs limits the wait for the first frame, regardless of further sends",
     { skip: isDeno },
     () =>
       using(
@@ -334,18 +334,18 @@ describe("http2 client", needs("net", "read", "run"), () => {
       ),
   );
 
-  it("a silent connection is asked by PING and reset when nobody answers", () =>
+  it("pings an idle connection and resets it if there is no response", () =>
     using({ pingAfterMs: 50, pingTimeoutMs: 500 }, async (transport, open) => {
       const server = await open.server((stream) => stream.respond({ ":status": 200 }));
       const path = await open.relay(server.addr);
       const conn = await transport.dial(path.addr);
-      await delay(200); // Answered: still alive.
+      await delay(200); // The PING was acknowledged.
       assertEquals(transport.stats.openConnections, 1);
       path.blackHole = true;
       assertEquals(await conn.read().catch((error: Error) => error.name), "ConnResetError");
     }));
 
-  it("connections that were given up keep no socket open", () =>
+  it("abandoned connections leak no sockets", () =>
     using({ pingAfterMs: 50, pingTimeoutMs: 200 }, async (transport, open) => {
       const server = await open.server((stream, index) => {
         if (index === 0) stream.respond({ ":status": 200 });
@@ -359,7 +359,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
     }));
 
   it(
-    "what does not connect in time leaves no socket that goes on trying",
+    "a connect timeout closes the connecting socket",
     { skip: isDeno },
     () =>
       using({ connectTimeoutMs: 20 }, async (transport) => {
@@ -387,7 +387,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       assertEquals(transport.stats.packetsSent, 1);
     }));
 
-  // fetch keeps the limit, but does not show it: what is above waits.
+  // fetch enforces the limit without exposing it, and queues the excess.
   it(
     "the peer's limit of concurrent streams opens another session",
     { skip: isDeno },
@@ -406,7 +406,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       }),
   );
 
-  it("a peer that hangs up is not stormed: packets heed the back-off, dialling does not", () =>
+  it("backs off packets, but not dials, to a peer that disconnects", () =>
     using({ minBackoffMs: 1_000 }, async (transport, open) => {
       const wall = await open.relay();
       for (let i = 1; i <= 5; i++) {
@@ -426,13 +426,13 @@ describe("http2 client", needs("net", "read", "run"), () => {
       for (const conn of conns) conn.abort();
     }));
 
-  it("connecting gives up in time", () =>
+  it("a connection attempt times out", () =>
     using({ connectTimeoutMs: 50 }, async (transport, open) => {
       const server = await open.server(() => {});
       const path = await open.relay(server.addr);
       path.blackHole = true;
       const from = performance.now();
-      // TCP connects, so that alone is a session; the stream's own limit ends it.
+      // The TCP connection creates a session, so the stream's timeout applies.
       await assertRejects(() => transport.dial(path.addr, { timeoutMs: 100 }), UnreachableError);
       assertLess(performance.now() - from, 2_000);
     }));
@@ -443,14 +443,14 @@ describe("http2 client", needs("net", "read", "run"), () => {
     assertThrows(() => http2({ maxBatchPackets: 1.5 }), RangeError, "'maxBatchPackets'");
   });
 
-  it("GOAWAY on 20 sessions, three times over, costs neither the process nor a packet", {
+  it("survives three rounds of GOAWAY on 20 sessions without packet loss", {
     timeout: 60_000,
   }, async () => {
     const { code, output } = await child("goaway_main.ts");
     assertEquals([code, output], [0, "sent 1800 failed 0 sessions 60\n"]);
   });
 
-  it("the process ends by itself once all is closed", { timeout: 60_000 }, async () => {
+  it("the process exits once everything is closed", { timeout: 60_000 }, async () => {
     const { code, output } = await child("exit_main.ts");
     assertEquals(code, 0);
     assert(output.startsWith("closed after "), output);

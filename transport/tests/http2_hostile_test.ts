@@ -81,7 +81,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
     for (const path of [MESSAGE, STREAM]) {
       it(`survives 1,000 resets right after the headers of ${path.split("/").at(-1)}`, () =>
         attacked(listenOn, async ({ attacker, transport, serves }) => {
-          // Servers hang up on whoever resets too much (CVE-2023-44487); so one session has only a few.
+          // Servers disconnect clients that reset too often (CVE-2023-44487), so use many sessions.
           for (let session = 0; session < 20; session++) {
             const client = await attacker();
             for (let i = 0; i < 50; i++) {
@@ -104,7 +104,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         }));
     }
 
-    it("survives 10,000 requests that never go on, and frees them when the socket closes", () =>
+    it("survives 10,000 stalled requests, and frees them when the socket closes", () =>
       attacked(listenOn, async ({ attacker, transport, serves }) => {
         const clients = await Promise.all(Array.from({ length: 50 }, () => attacker()));
         for (const client of clients) {
@@ -122,7 +122,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         await serves();
       }));
 
-    it("survives 20,000 empty DATA frames and one byte a frame", () =>
+    it("survives 20,000 empty DATA frames, and one-byte frames", () =>
       attacked(listenOn, async ({ attacker, packets, serves }) => {
         const client = await attacker();
         client.send(frame(FRAME.headers, END_HEADERS, 1, post(MESSAGE)));
@@ -134,7 +134,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         await serves();
       }));
 
-    it("survives headers without end, giant frames and plain noise", () =>
+    it("survives endless headers, oversized frames and random bytes", () =>
       attacked(listenOn, async ({ attacker, serves }) => {
         const endless = await attacker();
         endless.send(frame(FRAME.headers, 0, 1, post(MESSAGE)));
@@ -154,7 +154,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         await serves();
       }));
 
-    it("a writer waits for a peer that never reads, and is freed when it leaves", () =>
+    it("a writer blocks on a peer that never reads, until it disconnects", () =>
       attacked(listenOn, async ({ attacker, conns, transport }) => {
         const client = await attacker();
         client.send(frame(FRAME.headers, END_HEADERS, 1, post(STREAM)));
@@ -170,14 +170,14 @@ for (const [name, listenOn] of Object.entries(servers)) {
           before = written;
           await delay(100);
         }
-        // The window of 64 KiB, what the server and we hold: not what the peer asks for.
+        // Bounded by the 64 KiB window and local buffers, whatever the peer requests.
         assertLess(written, 64);
         client.close();
         assertEquals(await deadline(writing, 5_000), "ConnResetError");
         await until(() => transport.stats.openConnections === 0);
       }));
 
-    it("answers that nobody reads do not hold anything up", () =>
+    it("unread responses do not block other clients", () =>
       attacked(listenOn, async ({ attacker, packets, serves }) => {
         const client = await attacker();
         client.socket.pause();
@@ -194,7 +194,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
 }
 
 describe("http2 and its handlers", needs("net"), () => {
-  it("a handler that throws, or rejects later, loses its connection and nothing else", async () => {
+  it("a handler that throws or rejects resets only its connection", async () => {
     for (
       const connection of [
         () => {
@@ -242,7 +242,7 @@ describe("http2 among peers that fail", needs("net"), () => {
     await until(() => client.stats.packetsSent === 1);
     await server.close();
     await listener.close();
-    // Long enough for the longest pause.
+    // Long enough to reach the maximum backoff.
     for (let i = 0; i < 30; i++) {
       client.send(addr, Uint8Array.of(1));
       await delay(50);
@@ -262,7 +262,7 @@ describe("http2 among peers that fail", needs("net"), () => {
     await listener.close();
   });
 
-  it("a server that resets, refuses, floods or says nonsense costs packets only", async () => {
+  it("a server that resets, refuses, floods or sends garbage causes only packet loss", async () => {
     const client = http2({ packetTimeoutMs: 300, minBackoffMs: 1, maxBackoffMs: 1 });
     const kinds: ((stream: Parameters<Parameters<typeof rawServer>[0]>[0]) => void)[] = [
       (stream) => stream.close(8),

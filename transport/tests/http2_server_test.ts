@@ -71,27 +71,27 @@ const servers: Record<string, Listen> = {
 
 for (const [name, listenOn] of Object.entries(servers)) {
   describe(`http2 endpoints on ${name}`, needs("net"), () => {
-    it("a CD frame may be short", () =>
+    it("accepts a CD frame with a short payload", () =>
       serving(listenOn, async ({ client, packets }) => {
         const { status } = await client.ask(MESSAGE, [[0xcd, 0, 0, 0, 1, 0xff]]);
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(0xff)]);
       }));
 
-    it("an empty body is 200 and no packet", () =>
+    it("responds 200 to an empty body and delivers no packet", () =>
       serving(listenOn, async ({ client, packets }) => {
         const { status, body } = await client.ask(MESSAGE);
         assertEquals([status, body.length, packets.length], [200, 0, 0]);
       }));
 
-    it("two frames are two packets in order", () =>
+    it("delivers two frames as two packets in order", () =>
       serving(listenOn, async ({ client, packets }) => {
         const { status } = await client.ask(MESSAGE, [[...FRAME, 0xcc, 0, 1, 9]]);
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(7, 8), Uint8Array.of(9)]);
       }));
 
-    it("a good frame before a bad one counts, the answer is 400", () =>
+    it("delivers a valid frame before a malformed one, and responds 400", () =>
       serving(listenOn, async ({ client, packets, transport }) => {
         const { status } = await client.ask(MESSAGE, [[...FRAME, 0xaa, 0, 0]]);
         assertEquals(status, 400);
@@ -99,7 +99,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(transport.stats.requestsRefused, 1);
       }));
 
-    it("torn frames are 400", () =>
+    it("responds 400 to truncated frames", () =>
       serving(listenOn, async ({ client, packets }) => {
         for (const body of [[0xcc], [0xcc, 0], [0xcc, 0, 5, 1, 2]]) {
           assertEquals((await client.ask(MESSAGE, [body])).status, 400);
@@ -113,7 +113,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(packets, []);
       }));
 
-    it("another content type is 400, on both endpoints", () =>
+    it("responds 400 to a wrong content type on both endpoints", () =>
       serving(listenOn, async ({ client, packets, conns, transport }) => {
         const types = ["Application/x.ckit", "application/x.ckit; charset=utf-8", "text/plain"];
         for (const path of [MESSAGE, STREAM]) {
@@ -128,7 +128,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
       }));
 
     if (listenOn !== adaptor) {
-      it("HTTP/1.1 is 505 on the endpoints, and works on the user's own routes", () =>
+      it("responds 505 to HTTP/1.1, which still works on the user's routes", () =>
         serving(listenOn, async ({ listener, packets }) => {
           const { addr } = listener;
           for (const path of [MESSAGE, STREAM]) {
@@ -155,7 +155,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals([status, new TextDecoder().decode(body)], [200, "hi"]);
       }));
 
-    it("any method will do", () =>
+    it("accepts any method", () =>
       serving(listenOn, async ({ client }) => {
         for (const method of ["GET", "PUT"]) {
           const stream = client.session.request({
@@ -167,12 +167,12 @@ for (const [name, listenOn] of Object.entries(servers)) {
         }
       }));
 
-    it("other paths below the base are 404", () =>
+    it("responds 404 to other paths below the base path", () =>
       serving(listenOn, async ({ client }) => {
         assertEquals((await client.ask("/api/v1/ckit/transport/foo", [])).status, 404);
       }));
 
-    it("everything is 503 before serve() and after close()", async () => {
+    it("responds 503 before serve() and after close()", async () => {
       await serving(listenOn, async ({ client, transport }) => {
         await transport.close();
         for (const path of [MESSAGE, STREAM]) {
@@ -197,14 +197,14 @@ for (const [name, listenOn] of Object.entries(servers)) {
           "TimeoutError",
         );
         await conns[0]!.close();
-        // Deno.serve ends the answer, but leaves the request to the client to end.
+        // Deno.serve ends the response but leaves the request open.
         stream.on("end", () => stream.close(8));
         const { body } = await deadline(answer, 5_000);
         // Bun.serve needs one empty frame to send the status at all.
         assert(body.length === 0 || (body.length === 3 && body[1] === 0 && body[2] === 0));
       }));
 
-    it("DATA frames of one byte mean nothing", () =>
+    it("reassembles one-byte DATA frames", () =>
       serving(listenOn, async ({ client, packets }) => {
         const bytes = [...FRAME, 0xcd, 0, 0, 0, 3, 1, 2, 3];
         const { status } = await client.ask(MESSAGE, bytes.map((byte) => [byte]));
@@ -212,7 +212,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(packets, [Uint8Array.of(7, 8), Uint8Array.of(1, 2, 3)]);
       }));
 
-    it("a frame above the cap is 400, and ends a stream", () =>
+    it("rejects an oversized frame with 400, or by ending its stream", () =>
       serving(listenOn, async ({ client, packets, conns }) => {
         const huge = [0xcd, 0xff, 0xff, 0xff, 0xff, 1, 2, 3];
         assertEquals((await client.ask(MESSAGE, [huge])).status, 400);
@@ -229,14 +229,14 @@ for (const [name, listenOn] of Object.entries(servers)) {
         await deadline(answer, 5_000);
       }, { maxPacketBytes: 1_000, maxFrameBytes: 1_000 }));
 
-    it("a body above the limit is 400", () =>
+    it("responds 400 to an oversized body", () =>
       serving(listenOn, async ({ client, packets }) => {
         const frames = Array.from({ length: 4 }, () => [0xcc, 0, 30, ...new Array(30).fill(1)]);
         assertEquals((await client.ask(MESSAGE, frames)).status, 400);
         assert(packets.length <= 3);
       }, { maxBodyBytes: 100 }));
 
-    it("packets above what may be under way are 503", () =>
+    it("responds 503 beyond maxReceivingBytes", () =>
       serving(listenOn, async ({ client, packets }) => {
         const first = client.open(MESSAGE);
         const answer = answered(first);
@@ -245,11 +245,11 @@ for (const [name, listenOn] of Object.entries(servers)) {
         const frame = [0xcc, 0, 20, ...new Array(20).fill(1)];
         assertEquals((await client.ask(MESSAGE, [frame])).status, 503);
         first.end();
-        assertEquals((await answer).status, 400); // Torn, and its share is free again.
+        assertEquals((await answer).status, 400); // Truncated, which frees its byte budget.
         assertEquals((await client.ask(MESSAGE, [frame])).status, 200);
       }, { maxReceivingBytes: 100 }));
 
-    it("connections above the limit are 503, until one is done", () => {
+    it("responds 503 beyond maxConnections until a connection closes", () => {
       let refusals = 0;
       return serving(listenOn, async ({ client, conns, transport }) => {
         const first = client.open(STREAM);
@@ -267,7 +267,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
       }, { maxConnections: 1, onConnectionLimit: () => refusals++ });
     });
 
-    it("T-23 a CANCEL after the answer is a normal end", () =>
+    it("treats CANCEL after the response as a clean end", () =>
       serving(listenOn, async ({ client, conns, transport }) => {
         const stream = client.open(STREAM);
         stream.write(Uint8Array.from(FRAME));
@@ -293,7 +293,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         assertEquals(await deadline(reading, 5_000), "ConnResetError");
       }));
 
-    it("a message request that never ends is refused without harm when the client leaves", () =>
+    it("rejects an unfinished packet request when the client disconnects", () =>
       serving(listenOn, async ({ client, packets, transport }) => {
         const stream = client.open(MESSAGE);
         const answer = answered(stream);
@@ -307,9 +307,9 @@ for (const [name, listenOn] of Object.entries(servers)) {
   });
 }
 
-describe("http2 endpoints on @hono/node-server as it is by default", needs("net"), () => {
+describe("http2 endpoints on @hono/node-server with default options", needs("net"), () => {
   // Deno's node:http2 does not survive clients that say GOAWAY.
-  it("it takes the answer for sent", { skip: isDeno }, async () => {
+  it("marks the response as already sent", { skip: isDeno }, async () => {
     const { Request, Response } = globalThis;
     const { error } = console;
     const complaints: unknown[] = [];
@@ -320,7 +320,7 @@ describe("http2 endpoints on @hono/node-server as it is by default", needs("net"
       packet: () => {},
       connection: (conn) => conn.close().then(closed.resolve),
     });
-    // Puts classes of its own in the place of the global Request and Response.
+    // Replaces the global Request and Response classes.
     const server = createAdaptorServer({ fetch: transport.fetch, createServer });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
     const client = new RawClient(`127.0.0.1:${(server.address() as AddressInfo).port}`);
@@ -361,7 +361,7 @@ describe("listen", needs("net"), () => {
     assertEquals(await fetch(`http://${listener.addr}/`).catch(() => "refused"), "refused");
   });
 
-  it("close() ends although clients hold sessions and streams", async () => {
+  it("close() completes while clients hold sessions and streams", async () => {
     const transport = http2();
     const conns: Conn[] = [];
     transport.serve({ packet: () => {}, connection: (conn) => conns.push(conn) });

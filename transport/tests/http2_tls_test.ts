@@ -95,10 +95,10 @@ describe("http2 with TLS", needs("net", "read"), () => {
       }, hostname));
   }
 
-  it("refuses a certificate of another authority, unless told not to", () =>
+  it("rejects an untrusted certificate unless rejectUnauthorized is false", () =>
     secured(nodeOld, async ({ addr, received, client }) => {
       const strict = client({ ca: caNew });
-      // As runtimes word it.
+      // The wording depends on the runtime.
       assertMatch(
         await failure(() => strict.dial(addr)),
         /certificate: UnknownIssuer|first certificate|self.signed certificate/,
@@ -124,7 +124,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
       assertMatch(await failure(() => wrong.dial(addr)), /altnames|not valid for name/);
     }));
 
-  it("cleartext clients and servers do not understand TLS, and survive it", () =>
+  it("mixing cleartext and TLS fails without crashing either end", () =>
     secured(nodeOld, async ({ addr, client, received }) => {
       const plain = client(undefined);
       const hint = /as a server without HTTP does, or one with TLS/;
@@ -134,7 +134,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
       await until(() => received() === 1);
     }));
 
-  it("mutual TLS lets in who shows a certificate, and nobody else", () =>
+  it("mutual TLS admits only clients with a certificate", () =>
     secured({ ...nodeOld, ca: caOld, requestClientCert: true }, async ({ addr, client }) => {
       const known = client({ ca: caOld, ...nodeOld });
       await (await known.dial(addr)).close();
@@ -160,7 +160,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
       await until(() => received() === 2);
       assertEquals(await subjectOf(addr, { ca: bothCas, ...nodeNew }), "node-new");
 
-      // The connection over the old session goes on to its end.
+      // The connection on the old session continues.
       await old.write(Uint8Array.of(7));
       assertEquals(await old.read(), Uint8Array.of(7));
       await old.close();
@@ -168,7 +168,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
     });
   });
 
-  it("certificates() that says the same in another object changes nothing", async () => {
+  it("keeps the session when certificates() returns an equal object", async () => {
     const certificates = () => ({ ca: caOld, ...nodeOld });
     const tls = { certificates, requestClientCert: true };
     await secured(tls, async ({ addr, received, sessions, client }) => {
@@ -181,7 +181,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
     });
   });
 
-  it("has the system ask whether silent clients are there, as one whose machine is gone says no word", async () => {
+  it("enables TCP keep-alive to detect clients whose host has failed", async () => {
     const { setKeepAlive } = Socket.prototype;
     const asked: unknown[] = [];
     Socket.prototype.setKeepAlive = function (this: Socket, isAsked?: boolean, afterMs?: number) {
@@ -198,7 +198,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
     }
   });
 
-  it("HTTP/1.1 clients of the user's own routes get in on the same port", () =>
+  it("serves the user's routes over HTTP/1.1 on the same port", () =>
     secured(nodeOld, async ({ addr }) => {
       const ask = (path: string) =>
         new Promise<number>((resolve, reject) => {

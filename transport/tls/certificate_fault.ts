@@ -17,18 +17,18 @@ const USAGES = {
 const EXTENSION = [0x06, 0x03, 0x55, 0x1d, 0x25];
 const OCTETS = 0x04;
 
-/** Longest name that a message repeats. */
+/** Maximum length of a subject in an error message. */
 const MAX_NAME_LENGTH = 200;
 
-/** A certificate as messages have it, and its fault. */
+/** A certificate's display name and its problem, if any. */
 export interface Judged {
-  /** In quotes, on one line. */
+  /** The subject, quoted and on one line. */
   readonly name: string;
   /** The problem as a verb phrase, or `undefined` if none was found. */
   readonly fault: string | undefined;
 }
 
-/** Judges a certificate, PEM or DER, the first of a chain. */
+/** Checks the validity period and key usage of a PEM or DER leaf certificate. */
 export function judged(
   certificate: string | Uint8Array,
   role: "client" | "server",
@@ -46,7 +46,7 @@ export function judged(
   return { name, fault: fits ? undefined : `is not made for ${role}s (extendedKeyUsage)` };
 }
 
-/** Why a server that wants certificates does not admit a client; `undefined`: it does. */
+/** Returns the reason for rejecting a mutual TLS client, or `undefined` if it is authorized. */
 export function refusalOf(socket: TLSSocket): Error | undefined {
   if (socket.authorized) return undefined;
   const from = hostPort(socket.remoteAddress ?? "unknown", socket.remotePort ?? 0);
@@ -71,7 +71,10 @@ export function suspicionOf(own: string | undefined): string {
   return `that refuses the certificate ${name}${fault === undefined ? "" : `, which ${fault}`}`;
 }
 
-/** Adds to the error of a handshake what is wrong with the local certificate: clients that refuse it say little, or just hang up. */
+/**
+ * Adds any problem with the local certificate to a handshake error, since clients that reject it
+ * often just disconnect.
+ */
 export function withOwnFault(error: Error, own: string | undefined): Error {
   const { name, fault } = own === undefined ? judgedNone : judged(own, "server");
   if (fault === undefined) return error;

@@ -14,14 +14,14 @@ const pem = (name: string) =>
     : "";
 const trusted = { cert: pem("node"), key: pem("node-key") };
 
-describe("a certificate that is of no use", needed, () => {
+describe("certificate diagnostics", needed, () => {
   const faults = {
     "faulty-expired": "'CN=expired'|expired on 2021-01-01",
     "faulty-early": "'CN=early'|is not valid before 2110-01-01",
     "faulty-server-only": "'CN=server-only'|is not made for clients",
   };
   for (const [file, expected] of Object.entries(faults)) {
-    it(`is named at both ends, with the reason: a client's, ${file}`, async () => {
+    it(`name an invalid client certificate and the reason at both ends: ${file}`, async () => {
       const refusals: Error[] = [];
       const server = http2();
       const listener = await listen({
@@ -47,7 +47,7 @@ describe("a certificate that is of no use", needed, () => {
     });
   }
 
-  it("is named where the handshake fails for it: a server's", async () => {
+  it("name an invalid server certificate in the handshake error", async () => {
     const failures: Error[] = [];
     const listener = await listen({
       fetch: () => new Response(),
@@ -66,7 +66,7 @@ describe("a certificate that is of no use", needed, () => {
     await listener.close();
   });
 
-  it("does not let a client in that shows none", async () => {
+  it("report a client without a certificate", async () => {
     const refusals: Error[] = [];
     let asked = 0;
     const listener = await listen({

@@ -67,13 +67,13 @@ export function certificateFiles(options: CertificateFilesOptions): () => TlsCre
   let seen = stamp(options);
   let current = read(options);
   let checkedAt = now();
-  /** Why the files cannot be used, if they cannot. */
+  /** The error message of the last reload, if it failed. */
   let failure: string | undefined;
   return () => {
     const at = now();
     if (at - checkedAt < checkIntervalMs) return current;
     checkedAt = at;
-    // Taken before reading: what is written meanwhile shows as a change at the next look.
+    // Fingerprint before reading, so that the next check detects a concurrent write.
     const found = stamp(options);
     // Retry even unchanged files: permissions may have been fixed, or the disk may have recovered.
     if (found === seen && failure === undefined) return current;

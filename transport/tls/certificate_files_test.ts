@@ -51,7 +51,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("gives one object until a file changes, and looks no more often than asked", () => {
+  it("returns the same object until a file changes, and respects checkIntervalMs", () => {
     const certificates = certificateFiles(files());
     const first = certificates();
     put("node-new-cert.pem", "cert.pem");
@@ -66,7 +66,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertEquals(failures, []);
   });
 
-  it("uses nothing of a renewal that is half done, and says so once", () => {
+  it("ignores a partial renewal and reports it once", () => {
     const certificates = certificateFiles(files());
     const first = certificates();
     put("node-new-cert.pem", "cert.pem");
@@ -78,7 +78,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertNotEquals(certificates().cert, first.cert);
   });
 
-  it("keeps the former certificates when onFailure throws", () => {
+  it("keeps the previous certificates when onFailure throws", () => {
     const certificates = certificateFiles({
       ...files(),
       onFailure() {
@@ -91,7 +91,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assert(certificates() === first);
   });
 
-  it("goes on with the former ones while a file is missing or nonsense", () => {
+  it("keeps the previous certificates while a file is missing or invalid", () => {
     const certificates = certificateFiles(files());
     const first = certificates();
     rmSync(path("ca.pem"));
@@ -106,12 +106,12 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertEquals([certificates(), failures.length], [first, 2]);
   });
 
-  it("tries files that failed again, though nothing of them seems to change", () => {
+  it("retries failed files even if they appear unchanged", () => {
     const certificates = certificateFiles(files());
     const first = certificates();
     put("node-new-cert.pem", "cert.pem");
     const key = text("node-new-key.pem");
-    writeFileSync(path("key.pem"), key.replaceAll("A", "B")); // stands for one that may not be read yet
+    writeFileSync(path("key.pem"), key.replaceAll("A", "B")); // simulates an unreadable file
     utimesSync(path("key.pem"), 1, 1);
     for (now of [1000, 2000, 3000]) assertEquals(certificates() === first, true);
     assertEquals(failures.length, 1);
@@ -122,7 +122,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertEquals(failures.length, 1);
   });
 
-  it("sees a link that is swapped, as in a mounted Kubernetes secret", () => {
+  it("detects a symlink swap, as in a mounted Kubernetes secret", () => {
     symlinkSync(path("ca.pem"), path("..data"));
     const certificates = certificateFiles({ ca: path("..data"), now: () => now });
     const first = certificates();
@@ -133,7 +133,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertNotEquals(certificates().ca, first.ca);
   });
 
-  it("refuses what cannot be used, and names the file or the option", () => {
+  it("rejects invalid input and names the file or option", () => {
     const { key: _key, ...single } = files();
     assertThrows(() => certificateFiles(single), TypeError, "'cert' and 'key' belong together");
     assertThrows(() => certificateFiles({ cart: "x" } as never), TypeError, "no option 'cart'");
@@ -166,7 +166,8 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
       put("ca-new-cert.pem", "ca.pem");
       put("node-new-cert.pem", "cert.pem");
       put("node-new-key.pem", "key.pem");
-      // Bun asks for certificates once a second, and when a handshake has already begun: that one still shows the former.
+      // Bun reloads certificates every second and after a handshake starts, so that handshake still
+      // uses the old one.
       if ("Bun" in globalThis) await renewed.dial(listener.addr).catch(() => {});
       await (await renewed.dial(listener.addr)).close();
       await (await transport.dial(listener.addr)).close();

@@ -1,5 +1,5 @@
 /**
- * Checks keys and certificates where they are given, and not where the first handshake fails.
+ * Validates keys and certificates when they are configured, before any handshake.
  *
  * @module
  */
@@ -29,12 +29,12 @@ const ofServers: Kinds<ServerTlsOptions> = {
 };
 
 /**
- * Checks that PEM texts are what they should be, and that the key is the certificate's. Whether peers trust the certificate, and whether
- * it has expired, shows only in use.
+ * Checks that the PEM strings parse and that the key matches the certificate. Trust and expiry
+ * are checked only during a handshake.
  *
- * @param tls What is checked.
- * @param action What cannot be done with others.
- * @throws {TypeError} When one is not; the message names the field below `tls`.
+ * @param tls The options to validate.
+ * @param action The operation to name in the error message.
+ * @throws {TypeError} When a field is invalid; the message names it.
  */
 export function checkClientTls(tls: ClientTlsOptions, action = "create a transport"): void {
   attempt(action, () => {
@@ -43,7 +43,7 @@ export function checkClientTls(tls: ClientTlsOptions, action = "create a transpo
   });
 }
 
-/** Whether they say the same; a callback may well read its files anew each time. */
+/** Compares by content, since a callback may reread its files on every call. */
 export function sameCredentials(
   a: TlsCredentials | undefined,
   b: TlsCredentials | undefined,
@@ -58,7 +58,7 @@ export class ServerCertificates {
   #seen: TlsCredentials | undefined;
   #current: TlsCredentials;
 
-  /** @throws {TypeError} As {@link checkClientTls} does, and when there is no certificate to show. */
+  /** @throws {TypeError} Like {@link checkClientTls}, and when the certificate is missing. */
   constructor(tls: ServerTlsOptions) {
     this.#tls = tls;
     this.#current = attempt("listen", () => {
@@ -67,12 +67,15 @@ export class ServerCertificates {
     });
   }
 
-  /** The last that could be used. */
+  /** The latest valid credentials. */
   get current(): TlsCredentials {
     return this.#current;
   }
 
-  /** Asks again: at every connection, so it never throws. What cannot be used, or what `use` throws at, is told to `onHandshakeFailed`. */
+  /**
+   * Reloads the credentials. It runs on every connection and never throws: invalid credentials and
+   * errors from `use` go to `onHandshakeFailed`.
+   */
   renew(use: (credentials: TlsCredentials) => void): void {
     try {
       const next = attempt("renew the certificates", () => this.#ask());
@@ -95,7 +98,7 @@ export class ServerCertificates {
   }
 }
 
-/** A rule that does not hold, to be completed with what it keeps from being done. */
+/** A validation failure, which {@link attempt} prefixes with the failed operation. */
 class Refusal extends Error {}
 
 function attempt<T>(action: string, act: () => T): T {
@@ -118,7 +121,7 @@ function checkKinds(tls: object, kinds: Readonly<Record<string, string>>): void 
         `there is no option 'tls.${option}': known are ${Object.keys(kinds).join(", ")}`,
       );
     }
-    // A key must not show.
+    // Omit the value, which may be a private key.
     if (value !== undefined && typeof value !== kinds[option]) {
       throw new Refusal(`'tls.${option}' must be a ${kinds[option]}`);
     }

@@ -11,7 +11,7 @@ const pem = (file: string) =>
   readFileSync(new URL(`../../tests/testdata/tls/${file}.pem`, import.meta.url), "utf8");
 
 describe("http2({ tls })", needs("read"), () => {
-  it("takes what fits together", async () => {
+  it("accepts matching credentials", async () => {
     const [ca, cert, key] = [pem("ca"), pem("node"), pem("node-key")];
     for (
       const tls of [
@@ -24,7 +24,7 @@ describe("http2({ tls })", needs("read"), () => {
   });
 
   const bad: readonly (readonly [string, string, () => ClientTlsOptions])[] = [
-    ["a certificate that is none", "'tls.cert'", () => ({
+    ["an invalid certificate", "'tls.cert'", () => ({
       cert: "garbage",
       key: pem("node-key"),
     })],
@@ -32,25 +32,25 @@ describe("http2({ tls })", needs("read"), () => {
       cert: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
       key: pem("node-key"),
     })],
-    ["a key that is none", "'tls.key'", () => ({ cert: pem("node"), key: "secret" })],
+    ["an invalid key", "'tls.key'", () => ({ cert: pem("node"), key: "secret" })],
     ["another certificate's key", "'tls.key'", () => ({
       cert: pem("node"),
       key: pem("node-new-key"),
     })],
     ["a certificate without key", "'tls.key'", () => ({ cert: pem("node") })],
     ["a key without certificate", "'tls.cert'", () => ({ key: pem("node-key") })],
-    ["an authority that is none", "'tls.ca'", () => ({ ca: "garbage" })],
+    ["an invalid CA certificate", "'tls.ca'", () => ({ ca: "garbage" })],
     ["bad credentials from a callback", "'tls.certificates().ca'", () => ({
       certificates: () => ({ ca: "garbage" }),
     })],
-    ["a callback that is none", "'tls.certificates'", () => ({
+    ["a callback that is not a function", "'tls.certificates'", () => ({
       certificates: {} as () => object,
     })],
   ];
   for (const [what, option, tls] of bad) {
     it(`refuses ${what}`, () => {
       const error = assertThrows(() => http2({ tls: tls() }), TypeError, option);
-      assert(!error.message.includes("secret"), "a key must not show");
+      assert(!error.message.includes("secret"), "the message must not contain the key");
     });
   }
 });
@@ -58,12 +58,12 @@ describe("http2({ tls })", needs("read"), () => {
 describe("listen({ tls })", needs("read", "net"), () => {
   const bad: readonly (readonly [string, string, () => ServerTlsOptions])[] = [
     ["no certificate", "'tls.cert'", () => ({})],
-    ["a certificate that is none", "'tls.cert'", () => ({ cert: "x", key: pem("node-key") })],
+    ["an invalid certificate", "'tls.cert'", () => ({ cert: "x", key: pem("node-key") })],
     ["another certificate's key", "'tls.key'", () => ({
       cert: pem("node"),
       key: pem("node-new-key"),
     })],
-    ["an authority that is none", "'tls.ca'", () => ({
+    ["an invalid CA certificate", "'tls.ca'", () => ({
       ca: "x",
       cert: pem("node"),
       key: pem("node-key"),
@@ -79,7 +79,7 @@ describe("listen({ tls })", needs("read", "net"), () => {
     });
   }
 
-  it("goes on with the former certificate when the renewed one cannot be used", async () => {
+  it("keeps the previous certificate when the renewed one is invalid", async () => {
     const good = { cert: pem("node"), key: pem("node-key") };
     const renewals: (() => object)[] = [
       () => ({ cert: "x", key: "y" }),
@@ -113,7 +113,7 @@ describe("listen({ tls })", needs("read", "net"), () => {
 });
 
 describe("ServerCertificates", needs("read"), () => {
-  it("stays with the former when TLS does not take the renewed one, such as a weak key", () => {
+  it("keeps the previous certificate when TLS rejects the new one, as for a weak key", () => {
     const told: string[] = [];
     let given = { cert: pem("node"), key: pem("node-key") };
     const certificates = new ServerCertificates({

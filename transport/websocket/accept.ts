@@ -13,7 +13,7 @@ interface DenoSockets {
 /**
  * The upgrade method of the request's server, or `undefined` if the handshake is invalid.
  *
- * @throws {TypeError} When `env` is not that of a server that can.
+ * @throws {TypeError} When `env` does not come from a server that supports upgrades.
  */
 export function acceptorOf(request: Request, env: unknown): Accept | undefined {
   if (!isHandshake(request)) return undefined;

@@ -29,7 +29,10 @@ const deferred = processWide(
   () => new WeakMap<Request, { listener?: SocketListener }>(),
 );
 
-/** Wraps a handler so that the upgrade follows its response, and has its headers. Bun sends the 101 as soon as it is told to upgrade. */
+/**
+ * Defers the upgrade until the handler responds, to include its headers. Bun sends the 101 as soon
+ * as `upgrade()` is called.
+ */
 export function deferringUpgrades(handler: RequestHandler): RequestHandler {
   const respond = async (request: Request, server: BunServer) => {
     const accepted: { listener?: SocketListener } = {};

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** The server's end of a WebSocket. Nothing of it throws once the client is gone. */
+/** The server's end of a WebSocket. Its methods do not throw after the client disconnects. */
 export interface ClientSocket {
   send(data: string | Uint8Array): void;
   close(code: number, reason: string): void;
@@ -12,19 +12,19 @@ export interface ClientSocket {
   bufferedBytes(): number;
 }
 
-/** Hears what a client does. */
+/** Receives a client's WebSocket events. */
 export interface SocketListener {
   opened(client: ClientSocket): void;
-  /** Bytes are the listener's from now on. */
+  /** The listener takes ownership of binary data. */
   message(data: string | Uint8Array): void;
   /** May be called more than once, and without `opened`. */
   closed(code: number, reason: string): void;
 }
 
-/** Upgrades one request. Returns what the route has to answer. */
+/** Upgrades one request, and returns the response for the route to send. */
 export type Accept = (listener: SocketListener) => Response;
 
-/** Where an `env` has its {@link Accept}, if it brings its own. */
+/** The key of a custom {@link Accept} in an `env`. */
 export const ACCEPT: unique symbol = Symbol.for("@ck/cluster/accept");
 
 /** The required subset of `Bun.serve`. */
@@ -50,7 +50,7 @@ export function bunServerOf(env: unknown): BunServer | undefined {
   return typeof server?.requestIP === "function" ? server as BunServer : undefined;
 }
 
-/** The IP address of the connection that a request came on; empty if `env` does not tell. */
+/** Returns the client's IP address, or an empty string if `env` does not provide it. */
 export function remoteAddressOf(request: Request, env: unknown): string {
   const { remoteAddr, incoming } = (env ?? {}) as Env;
   const address = remoteAddr?.hostname ?? incoming?.socket?.remoteAddress ??

@@ -1,4 +1,4 @@
-/** Below the idle timeouts of common proxies, which are 30 to 60 s. A client has as long again to answer. */
+/** Below the idle timeouts of common proxies (30 to 60 s). A client has one interval to respond. */
 export const PING_INTERVAL_MS = 25_000;
 
 /** The socket operations that a {@link Heartbeat} needs. */
@@ -9,7 +9,7 @@ export interface Pingable {
   bufferedBytes(): number;
 }
 
-/** Pings a client, and disconnects it if it shows no sign of life between two pings. */
+/** Pings a client, and disconnects it if there is no activity between two pings. */
 export class Heartbeat {
   readonly #timer: ReturnType<typeof setInterval>;
   #wasHeard = true;
@@ -19,7 +19,6 @@ export class Heartbeat {
     this.#timer = setInterval(() => this.#check(socket), PING_INTERVAL_MS);
   }
 
-  /** Records a sign of life. */
   heard(): void {
     this.#wasHeard = true;
   }

@@ -18,7 +18,7 @@ describe("WebSocket heartbeats", needs("net", "read", "env"), () => {
   // Deno.serve pings by a timer of its own, which a test cannot advance.
   for (const kind of "Deno" in globalThis ? ["node:http"] : ["node:http", "listen()"]) {
     it(
-      `${kind} keeps a client that answers pings, and drops one that stops`,
+      `${kind} keeps a client that responds to pings, and drops one that stops`,
       { timeout: 20_000 },
       async (t) => {
         const closed = Promise.withResolvers<number>();

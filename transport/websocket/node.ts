@@ -1,5 +1,5 @@
 /**
- * WebSockets on `node:http`, by the package `ws`, which is loaded with the first of them.
+ * WebSockets on `node:http`, using the `ws` package, which is loaded on first use.
  *
  * @module
  */
@@ -51,8 +51,8 @@ const addedHeaders = new WeakMap<IncomingMessage, Headers>();
  * createServer().on("upgrade", upgrade(app.fetch));
  * ```
  *
- * @param fetch Gets each request for an upgrade, and must pass `env` on. Any answer but that of an object that took the socket is sent to
- * the client as it is.
+ * @param fetch Handles each upgrade request, and must pass `env` on. Unless an object accepts the
+ * socket, the response is sent to the client unchanged.
  * @throws {TypeError} When `fetch` is not a function.
  */
 export function upgrade(
@@ -161,7 +161,9 @@ function connect(server: WsServer, { incoming, socket, head, listener }: Handsha
   });
 }
 
-/** `undefined` for one with a body, which the server has not read, and for a host that would change the path. */
+/**
+ * Returns `undefined` if the request may have an unread body, or its host would change the path.
+ */
 function requestOf(
   { method, url = "", headers, rawHeaders, socket }: IncomingMessage,
 ): Request | undefined {
@@ -180,7 +182,7 @@ function requestOf(
   }
 }
 
-/** Answers without an upgrade. The end of the connection is the end of the body. */
+/** Responds without upgrading. Closing the connection ends the body. */
 async function respond(socket: Socket, response: Response): Promise<void> {
   const { pipeline } = await import("node:stream/promises");
   const lines = [...relayedHeaders(response)].map(([name, value]) => `${name}: ${value}\r\n`);

@@ -10,7 +10,7 @@ import { acceptorOf } from "./accept.ts";
 const pem = (name: string) =>
   readFileSync(new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url), "utf8");
 
-it("listen() takes a WebSocket under TLS", needs("net", "read", "env"), async () => {
+it("listen() accepts a WebSocket over TLS", needs("net", "read", "env"), async () => {
   await using server = await listen({
     tls: { cert: pem("node-old-cert"), key: pem("node-old-key") },
     fetch: (request, env) =>

@@ -16,7 +16,7 @@ export interface JsonRpcOptions {
   readonly clock: Clock;
   /** Handles a request. If it throws, the caller gets a `NoResponseError` without the cause. */
   readonly handle: (request: unknown, from: string) => unknown;
-  /** Everything that is sent until it calls back leaves in one frame. @default {queueMicrotask} */
+  /** Schedules a flush. Messages sent before it runs share one frame. @default {queueMicrotask} */
   readonly defer?: (act: () => void) => void;
 }
 

@@ -33,7 +33,7 @@ describe("Frames", () => {
     }));
   });
 
-  it("refuses a value that is too long before its bytes come", () => {
+  it("rejects an oversized value before its payload arrives", () => {
     const header = new Uint8Array(8).fill(255);
     let refused = false;
     try {
