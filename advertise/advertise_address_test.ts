@@ -18,7 +18,7 @@ const quiet: AdvertiseAddressOptions = {
 };
 
 describe("advertiseAddress()", () => {
-  it("takes the explicit address before everything else", async () => {
+  it("prefers the explicit address to all other sources", async () => {
     const env = { POD_IP: "10.0.0.1" };
     assertEquals(await advertiseAddress({ ...quiet, env, explicit: "10.1.1.1" }), "10.1.1.1:8080");
     assertEquals(await advertiseAddress({ ...quiet, explicit: "10.1.1.1:99" }), "10.1.1.1:99");
@@ -38,7 +38,7 @@ describe("advertiseAddress()", () => {
     await assertRejects(() => advertiseAddress({ ...quiet, routeTimeoutMs: NaN }), RangeError);
   });
 
-  it("takes the environment before a route", async () => {
+  it("prefers the environment to a route", async () => {
     const route = () => Promise.resolve("10.2.2.2");
     const seeds = ["10.0.0.2:8080"];
     const env = { POD_IP: " 10.0.0.1 ", HOST_IP: "10.3.3.3" };
@@ -54,13 +54,13 @@ describe("advertiseAddress()", () => {
     );
   });
 
-  it("takes the first fitting address of a dual-stack environment", async () => {
+  it("uses the first matching address of a dual-stack environment", async () => {
     const given = { ...quiet, env: { POD_IPS: "10.0.0.1,fd00::1" }, envNames: ["POD_IPS"] };
     assertEquals(await advertiseAddress(given), "10.0.0.1:8080");
     assertEquals(await advertiseAddress({ ...given, family: 6 }), "[fd00::1]:8080");
   });
 
-  it("takes the route to a seed before the interfaces", async () => {
+  it("prefers the route to a seed to the interfaces", async () => {
     const asked: unknown[] = [];
     const route: AdvertiseAddressOptions["route"] = (target) => {
       asked.push(target);
@@ -102,7 +102,7 @@ describe("advertiseAddress()", () => {
     }
   });
 
-  it("takes loopback only if no seed is reached otherwise", async () => {
+  it("uses loopback only if no other address reaches a seed", async () => {
     const route: AdvertiseAddressOptions["route"] = ({ host }) =>
       Promise.resolve(host === "127.0.0.1" ? "127.0.0.1" : "169.254.0.9");
     const local = { ...quiet, route, seeds: ["127.0.0.1:1"] };

@@ -17,12 +17,12 @@ describe("firstAddress()", () => {
       ["IPv4 beats an earlier IPv6", { a: ["2001:db8::2/64"], b: ["10.1.1.1/24"] }, [], "10.1.1.1"],
       ["the first IPv4 ends the search", { a: ["10.1.1.1/8"], b: ["10.2.2.2/8"] }, [], "10.1.1.1"],
       [
-        "the last of equal IPv6 interfaces",
+        "the last IPv6 interface wins a tie",
         { a: ["2001:db8::2"], b: ["2001:db8::3"] },
         [],
         "2001:db8::3",
       ],
-      ["the first of equals within one", { a: ["2001:db8::2", "2001:db8::3"] }, [], "2001:db8::2"],
+      ["an interface's first address wins a tie", { a: ["2001:db8::2", "2001:db8::3"] }, [], "2001:db8::2"],
       ["IPv4 loopback is skipped", { lo: ["127.0.0.1/8", "192.168.1.1/24"] }, [], "192.168.1.1"],
       ["all of 127/8 is loopback", { lo: ["127.9.9.9/8"], a: ["fe80::1/64"] }, [], "fe80::1"],
       ["IPv6 loopback is skipped", { lo: ["::1/128", "2001:db8::2/128"] }, [], "2001:db8::2"],
@@ -35,8 +35,8 @@ describe("firstAddress()", () => {
         [],
         "169.254.0.1",
       ],
-      ["link-local IPv4 for lack of others", { a: ["169.254.0.1/16"] }, [], "169.254.0.1"],
-      ["link-local IPv6 for lack of others", { a: ["fe80::1/64"] }, [], "fe80::1"],
+      ["link-local IPv4 is a last resort", { a: ["169.254.0.1/16"] }, [], "169.254.0.1"],
+      ["link-local IPv6 is a last resort", { a: ["fe80::1/64"] }, [], "fe80::1"],
       [
         "febf:: is link-local, fec0:: not",
         { a: ["febf::1"], b: ["fec0::1"], c: ["febf::2"] },
@@ -59,7 +59,7 @@ describe("firstAddress()", () => {
     it(criterion, () => assertEquals(firstAddress(of(interfaces), { names }), expected));
   }
 
-  it("accepts filters names", () => {
+  it("filters interface names with the accepts option", () => {
     const interfaces = of({ docker0: ["172.17.0.1/16"], eth0: ["10.0.0.1/24"] });
     const accepts = (name: string) => !name.startsWith("docker");
     assertEquals(firstAddress(interfaces, { accepts }), "10.0.0.1");
@@ -99,7 +99,7 @@ describe("firstAddress()", () => {
     assertEquals(error.candidates, [{ source: "interfaces", reason: "there are none" }]);
   });
 
-  it("never selects loopback, and always the best rank there is", () => {
+  it("selects the best-ranked address, and never loopback", () => {
     const rank = (text: string) => {
       const ip = parseIp(text);
       assert(ip !== undefined);

@@ -9,7 +9,7 @@ import type { Socket } from "node:dgram";
 import { parseIp } from "../kit/pure/ip.ts";
 import type { SrvRecord } from "./dns_resolver.ts";
 
-/** How the server treats queries. */
+/** The server's behaviour on a query. */
 export type DnsMode = "answer" | "servfail" | "silent";
 
 const TYPES: ReadonlyMap<number, "A" | "AAAA" | "SRV"> = new Map([
@@ -36,7 +36,7 @@ function encodeSrv({ priority, weight, port, name }: SrvRecord): Buffer {
 
 /** The server. Its tables and its mode may change at any time. */
 export class DnsServer {
-  /** How queries are treated from now on. */
+  /** Applies to subsequent queries. */
   mode: DnsMode = "answer";
   /** Addresses by name; a name in neither table does not exist. */
   readonly addresses: Map<string, readonly string[]> = new Map();
@@ -47,9 +47,9 @@ export class DnsServer {
   readonly #socket: Socket = createSocket("udp4");
   #onQuery: () => void = () => {};
 
-  /** Begins to serve; resolves to `127.0.0.1:port`. */
+  /** Starts the server and resolves to `127.0.0.1:port`. */
   async listen(): Promise<string> {
-    // A reply to a query that was given up comes back as ECONNREFUSED, on one runtime as an event.
+    // Replying to an abandoned query causes ECONNREFUSED, which one runtime emits as an event.
     this.#socket.on("error", () => {});
     this.#socket.on("message", (query, from) => {
       const reply = this.#reply(query);
@@ -65,7 +65,6 @@ export class DnsServer {
     return new Promise((resolve) => this.#onQuery = resolve);
   }
 
-  /** Stops. */
   close(): Promise<void> {
     return new Promise((resolve) => this.#socket.close(() => resolve()));
   }

@@ -32,7 +32,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
     server.addresses.set(name, ["10.0.0.1", "2001:db8::1", "10.0.0.2", "2001:db8::2"]);
   });
 
-  it("dnsPeers() takes all A and AAAA records", async () => {
+  it("dnsPeers() returns all A and AAAA records", async () => {
     assertEquals(await dnsPeers({ name, port: 8080, resolver }).discover(), [
       "10.0.0.1:8080",
       "10.0.0.2:8080",
@@ -42,7 +42,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals([...server.queries].sort(), ["A peers.test", "AAAA peers.test"]);
   });
 
-  it("dnsPeers() asks only for the family", async () => {
+  it("dnsPeers() queries only the requested family", async () => {
     const v4 = await dnsPeers({ name, port: 1, family: 4, resolver }).discover();
     assertEquals(v4, ["10.0.0.1:1", "10.0.0.2:1"]);
     assertEquals(server.queries, ["A peers.test"]);
@@ -141,7 +141,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals(await srvPeers({ name: "_x._tcp.test", resolver: declared }).discover(), []);
   });
 
-  it("joinedPeers() asks all at once, de-duplicates, and fails only if all do", async () => {
+  it("joinedPeers() queries concurrently, deduplicates, and fails only if all sources fail", async () => {
     const dns = dnsPeers({ name, port: 1, family: 4, resolver });
     const gone = dnsPeers({ name: "gone.test", port: 1, resolver });
     const fixed = staticPeers(["10.0.0.2:1", "10.0.0.9:1"]);
@@ -222,7 +222,7 @@ describe("resolveAll()", () => {
     ]);
   });
 
-  it("a name without addresses of the family is a failure, also by lookup", async () => {
+  it("fails if neither DNS nor lookup has an address of the family", async () => {
     const none = () => Promise.reject(new Error("ENODATA"));
     const lookup = () => Promise.resolve(["10.0.0.1"]);
     const resolver = { resolve4: none, resolve6: none, resolveSrv: none, lookup };
@@ -245,7 +245,7 @@ describe("resolveAll()", () => {
 });
 
 describe("systemResolver()", () => {
-  it("refuses a time outside its range", () => {
+  it("rejects a timeout out of range", () => {
     assertThrows(() => systemResolver({ timeoutMs: 0 }), RangeError);
     assertThrows(() => systemResolver({ timeoutMs: 60_001 }), RangeError);
   });

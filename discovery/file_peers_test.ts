@@ -23,7 +23,7 @@ describe("parsePeers()", () => {
     assertEquals(parsePeers("[]"), []);
   });
 
-  it("refuses an array of anything else", () => {
+  it("rejects an array with non-string items", () => {
     assertThrows(() => parsePeers('["a", 1]'), SyntaxError, "array of strings");
     assertThrows(() => parsePeers('["a"'), SyntaxError);
   });
@@ -67,7 +67,7 @@ describe("filePeers()", needs("read", "write", "env"), () => {
     await assertRejects(() => filePeers({ path }).discover(), AggregateError, "line 1 of");
   });
 
-  it("reads what Windows saves as Unicode", async () => {
+  it("reads UTF-16 files saved on Windows", async () => {
     await writeFile(path, Buffer.from("\ufeff10.0.0.1:1\r\n10.0.0.2:1\r\n", "utf16le"));
     assertEquals(await filePeers({ path }).discover(), ["10.0.0.1:1", "10.0.0.2:1"]);
   });

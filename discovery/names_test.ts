@@ -9,8 +9,8 @@ const none = () => Promise.reject(Object.assign(new Error("queryA ENODATA"), { c
 const silent: DnsResolver = { resolve4: never, resolve6: never, resolveSrv: never };
 const answering = (...addresses: string[]) => () => Promise.resolve(addresses);
 
-describe("names whose DNS server is silent", { timeout: 10_000 }, () => {
-  it("resolveAll() takes the family that came when the other one never answers", async () => {
+describe("an unresponsive DNS server", { timeout: 10_000 }, () => {
+  it("resolveAll() returns one family's addresses when the other query hangs", async () => {
     const v4 = { ...silent, resolve4: answering("10.0.0.1") };
     assertEquals(await resolveAll(["a.test:1"], { resolver: v4 }), ["10.0.0.1:1"]);
     const v6 = { ...silent, resolve6: answering("2001:db8::1") };
@@ -26,12 +26,12 @@ describe("names whose DNS server is silent", { timeout: 10_000 }, () => {
     }
   });
 
-  it("resolveAll() finds what the hosts file has without an answer of DNS", async () => {
+  it("resolveAll() falls back to the hosts file", async () => {
     const resolver = { ...silent, lookup: answering("10.0.0.9") };
     assertEquals(await resolveAll(["a.test:1"], { resolver }), ["10.0.0.9:1"]);
   });
 
-  it("resolveAll() ends by its signal when nothing ever answers", async () => {
+  it("resolveAll() aborts on its signal when every query hangs", async () => {
     const controller = new AbortController();
     const resolver = { ...silent, lookup: never };
     const found = resolveAll(["a.test:1"], { resolver, signal: controller.signal });

@@ -2,7 +2,7 @@ import { describe, it } from "node:test";
 import { assertEquals, assertThrows } from "@std/assert";
 import { dnsPeers, filePeers, joinedPeers, srvPeers, staticPeers } from "./mod.ts";
 
-describe("a discovery that is set up wrongly", () => {
+describe("discovery option validation", () => {
   const cases: readonly (readonly [string, () => unknown, string])[] = [
     ["no options", () => dnsPeers(undefined as never), "'options' must be an object"],
     ["a misspelt option", () => dnsPeers({ names: "a", port: 80 } as never), "no option 'names'"],

@@ -144,7 +144,7 @@ describe("memFetch", () => {
     await assertRejects(() => fetch("/", init), TypeError, "its body is a stream");
   });
 
-  it("rejects with what the handler throws", async () => {
+  it("rejects with the handler's error", async () => {
     const fetch = memFetch(() => {
       throw new SyntaxError("broken");
     });

@@ -4,7 +4,7 @@ import { ConnResetError } from "../transport/transport.ts";
 import { memListener } from "./listener.ts";
 
 describe("memListener", () => {
-  it("accept() takes connections in the order of dialling, before and after they come", async () => {
+  it("accept() returns connections in dial order, whether called before or after dial()", async () => {
     const listener = memListener({ addr: "here:1" });
     const early = listener.accept();
     const dialled = [await listener.dial(), await listener.dial(), await listener.dial()];

@@ -64,7 +64,7 @@ export function pulledHistogram(name: string, options: PulledHistogramOptions): 
   pulledHistograms(name, { ...options, read: () => [[options.labels, options.read()]] });
 }
 
-/** The same, for sets of labels that are known only when it is read. */
+/** Like {@link pulledHistogram}, for label sets that are known only at scrape time. */
 export function pulledHistograms(
   name: string,
   options: Described & { readonly read: () => readonly (readonly [Sample[0], Distribution])[] },
@@ -122,7 +122,7 @@ interface Described extends Destination {
   readonly reset?: () => void;
 }
 
-/** Registers a metric. When `lines` throws, it has none. */
+/** Registers a metric, which has no samples when `lines` throws. */
 function registered(
   type: PlainMetricOptions["type"],
   name: string,

@@ -34,7 +34,7 @@ function registered(): readonly (readonly [name: string, type: string])[] {
     observers: () => 0,
     keyValues: { stats: () => core.scuttlebuttStats, phis: () => [] },
   });
-  // The typings say that `type` is the enum's number; it is the word.
+  // `type` is declared as a numeric enum, but is a string at run time.
   return registry.getMetricsAsArray()
     .map(({ name, type }): readonly [string, string] => [name, String(type)])
     .sort(([left], [right]) => left < right ? -1 : 1);
@@ -43,7 +43,7 @@ function registered(): readonly (readonly [name: string, type: string])[] {
 const read = (path: string) => readFile(new URL(path, import.meta.url), "utf8");
 
 describe("docs/reference/node-metrics.md", needs("read"), () => {
-  it("lists exactly the metrics that there are, with their types", async () => {
+  it("lists exactly the registered metrics, with their types", async () => {
     const rows = (await read("../docs/reference/node-metrics.md"))
       .matchAll(/^\| `(cluster_[a-z_]+)` +\| (counter|gauge|histogram) /gm);
     const listed = [...rows].map((
@@ -54,7 +54,7 @@ describe("docs/reference/node-metrics.md", needs("read"), () => {
 });
 
 describe("docs/monitoring/node-alerts.yaml", needs("read"), () => {
-  it("uses only metrics that there are", async () => {
+  it("uses only registered metrics", async () => {
     const text = await read("../docs/monitoring/node-alerts.yaml");
     const names = new Set(registered().map(([name]) => name));
     const used = new Set(

@@ -11,8 +11,8 @@ import { assertRange } from "../kit/pure/arguments.ts";
 /** Options of {@link eventLoopLag}. */
 export interface EventLoopLagOptions {
   /**
-   * Pause between two samples, milliseconds, 10 to 60000. A block that is at least as long is always seen, and understated by at most
-   * this much; a shorter one is seen only if it covers the instant of a sample.
+   * The sampling interval, 10 to 60000 ms. A stall at least this long is always detected, and
+   * underestimated by at most one interval. A shorter one is detected only if it overlaps a sample.
    *
    * @default {100}
    */
@@ -31,7 +31,7 @@ export interface EventLoopLag extends AsyncDisposable {
   readonly maxMs: number;
   /** Samples so far. */
   readonly count: number;
-  /** Stops: no further sample is taken. Idempotent. */
+  /** Stops sampling. Idempotent. */
   close(): Promise<void>;
 }
 

@@ -23,7 +23,7 @@ describe("eventLoopLag()", () => {
     assertEquals([lag.lastMs, lag.maxMs, lag.count], [5, 250, 3]);
   });
 
-  it("takes an early timer for no lag", () => {
+  it("reports zero lag for an early timer", () => {
     let fire = () => {};
     const clock = {
       now: () => 0,
@@ -56,7 +56,7 @@ describe("eventLoopLag()", () => {
     }
   });
 
-  it("sees a blocked loop on the machine's own clock", async () => {
+  it("detects a blocked event loop with the system clock", async () => {
     const seen = new Promise<number>((resolve) => {
       const lag = eventLoopLag({
         intervalMs: 10,
@@ -66,7 +66,7 @@ describe("eventLoopLag()", () => {
         },
       });
     });
-    // The sampler does not keep the process alive; this timer does until it had its turn.
+    // The sampler's timer is unreferenced, so this one keeps the process alive.
     const alive = setTimeout(() => {}, 5000);
     const end = performance.now() + 60;
     while (performance.now() < end);

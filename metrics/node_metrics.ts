@@ -68,7 +68,7 @@ export interface NodeMetrics {
   broadcast(by?: number): void;
   /** Counts a refusal by its reason. */
   refused(reason: string): void;
-  /** Takes one sample of the event loop's lag, milliseconds: the `onSample` of `eventLoopLag`. */
+  /** Records an event loop lag sample in milliseconds. Pass it as `onSample` to `eventLoopLag`. */
   observeLag(lagMs: number): void;
   /**
    * Starts timing an observer's update. Call the returned function when the observer has finished.

@@ -151,7 +151,7 @@ describe("nodeMetrics()", () => {
     assertEquals((await scrape(registry)).get("cluster_transport_rx_packets_total"), 5);
   });
 
-  it("count() puts every counter where it belongs", async () => {
+  it("count() maps every counter to its metric", async () => {
     const event = (name: string) =>
       `cluster_node_gossip_received_events_total{cluster_name="prod",event="${name}"}`;
     const plain = (name: string) => `cluster_gossip_${name}_total{cluster_name="prod"}`;
@@ -180,7 +180,7 @@ describe("nodeMetrics()", () => {
     for (const [at, [, sample]] of table.entries()) assertEquals(after.get(sample), at + 2, sample);
   });
 
-  it("event() and broadcast() count what has no counter of the core", async () => {
+  it("event() and broadcast() count events without a core counter", async () => {
     const metrics = nodeMetrics(options);
     metrics.event("unknown_message", 2);
     metrics.broadcast();
@@ -263,7 +263,7 @@ describe("nodeMetrics()", () => {
         if (broken) throw problem;
         return 2;
       },
-      // No number, as a transport that is not type-checked might give.
+      // An untyped transport might return a non-number.
       transport: () => ({ ...transport, bytesSent: (broken ? "many" : 7) as number }),
       readFailed: (...failure) => {
         told.push(failure);

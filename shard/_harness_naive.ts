@@ -1,6 +1,6 @@
 /**
- * The algorithms in their plainest form, written from their descriptions with BigInt and full sorts: what the optimised ones are
- * compared with in tests. Slow on purpose.
+ * Reference implementations for testing the optimised algorithms. They follow the published
+ * descriptions directly, with BigInt and full sorts.
  */
 const MASK = (1n << 64n) - 1n;
 const P1 = 0x9e3779b185ebca87n;

@@ -1,4 +1,4 @@
-/** Makes this process's engine as at the edge: `WebAssembly.Module` throws. */
+/** Simulates an edge runtime, in which `WebAssembly.Module` throws. */
 import { assert } from "@std/assert";
 import { engine } from "./hash/_engine.ts";
 import { PlainEngine } from "./hash/_plain_engine.ts";

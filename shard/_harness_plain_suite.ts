@@ -1,4 +1,4 @@
-/** What `plain_engine_test.ts` runs in a process of its own: these tests, with the engine that needs no WebAssembly. */
+/** The tests that `plain_engine_test.ts` runs in a child process with the JavaScript engine. */
 import "./_harness_plain.ts"; // first: the others place keys while they load
 import "./hash/hash_test.ts";
 import "./key_test.ts";

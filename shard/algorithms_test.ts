@@ -23,7 +23,7 @@ describe("ring()", () => {
     assertThrows(() => ring({ cachedLists: 0 }), RangeError, "'cachedLists'");
   });
 
-  it("ring() keeps at most 12 bytes a token, also after changes", () => {
+  it("ring() uses at most 12 bytes per token, including after changes", () => {
     for (const nodes of [3, 10, 100, 300]) {
       let placement = ring().place(names(nodes));
       assertEquals(placement.tokens, nodes * 512);
@@ -34,7 +34,7 @@ describe("ring()", () => {
     }
   });
 
-  it("ring() gives the same lists whether it remembers many or one", () => {
+  it("ring() returns the same owners at any cache size", () => {
     const big = ring({ tokens: 64 }).place(names(20));
     const small = ring({ tokens: 64, cachedLists: 1 }).place(names(20));
     for (let i = 0; i < 2_000; i++) {
@@ -45,14 +45,14 @@ describe("ring()", () => {
     }
   });
 
-  it("ring().owners() shares one frozen list among lookups of the same stretch", () => {
+  it("ring().owners() shares one frozen list among lookups in the same token range", () => {
     const placement = ring().place(names(5));
     const owners = placement.owners("user:42", 3);
     assertStrictEquals(placement.owners("user:42", 3), owners);
     assertThrows(() => (owners as string[]).push("intruder"), TypeError);
   });
 
-  it("ring() places 10,000 nodes, and 70,000 whose numbers need more than 16 bits", () => {
+  it("ring() places 10,000 nodes, and 70,000 whose indexes exceed 16 bits", () => {
     const many = ring({ tokens: 4 }).place(names(10_000));
     assertEquals(new Set(many.owners("user:42", 10_000)).size, 10_000);
     const more = ring({ tokens: 1 }).place(names(70_000));
@@ -70,7 +70,7 @@ describe("rendezvous()", () => {
     assertEquals(placement.owners("user:42", 5), owners.slice(0, 5));
   });
 
-  it("rendezvous() placements take turns without disturbing each other", () => {
+  it("rendezvous() supports interleaved lookups on different placements", () => {
     const a = rendezvous().place(names(50));
     const b = rendezvous().place(names(80).slice(20));
     const c = multiprobe().place(names(60));
@@ -159,7 +159,7 @@ describe("maglev()", () => {
     assertEquals(maglev().place(names(10_000)).owners("k", 3).length, 3);
   });
 
-  it("maglev() gives every node its entries to within one per node", () => {
+  it("maglev() distributes table entries evenly, to within one per node", () => {
     const placement = maglev({ tableSize: 1_009 }).place(names(10));
     const loads = new Map<string, number>();
     for (let entry = 0n; entry < 1_009n; entry++) {

@@ -20,25 +20,28 @@ export interface BoundedOptions extends RingOptions {
   readonly caps?: ReadonlyMap<string, number>;
 }
 
-/** Where one key goes. */
+/** The node chosen for one key. */
 export interface Choice {
   /** Name of the node. */
   readonly node: string;
-  /** Whether every node was full, so that the least loaded was taken against its bound. */
+  /** Whether every node was full, so the least loaded one exceeds its bound. */
   readonly relaxed: boolean;
   /** The bound of that node, in keys. */
   readonly bound: number;
 }
 
-/** Where many keys go. */
+/** The assignment of a set of keys to nodes. */
 export interface Assignment {
   /** The node of each key; a key given twice counts once. */
   readonly owners: ReadonlyMap<Key | string, string>;
-  /** Keys of each node, idle ones included. */
+  /** The number of keys on each node, including idle nodes. */
   readonly loads: ReadonlyMap<string, number>;
   /** Bound of each node, in keys. */
   readonly bounds: ReadonlyMap<string, number>;
-  /** Keys that went to a full node because no other had room. Frozen; empty unless `caps` leave too little room. */
+  /**
+   * Keys assigned beyond a node's bound because all were full. Frozen; empty unless `caps` are too
+   * low.
+   */
   readonly relaxed: readonly (Key | string)[];
 }
 
@@ -51,11 +54,11 @@ export interface BoundedPlacement extends Placement {
   /** See {@link Placement.update}. */
   update(nodes: Iterable<Node>): BoundedPlacement;
   /**
-   * Chooses a node for one more key: the first owner on the ring that has room. Never throws for load: when all are full, it takes
-   * the one with the smallest load for its weight and says so.
+   * Chooses the first node on the ring with spare capacity for a new key. If all are full, it
+   * chooses the lowest load per weight and sets `relaxed`.
    *
    * @param key The new key.
-   * @param loads How many keys each node has now; a node that is missing has none.
+   * @param loads The current number of keys per node. Missing nodes count as 0.
    * @returns The choice, frozen.
    * @throws {NotEnoughNodesError} If there is no node.
    * @throws {RangeError} If the load of a node is negative or not a number.
@@ -72,10 +75,10 @@ export interface BoundedPlacement extends Placement {
 }
 
 /**
- * Consistent hashing with bounded loads (Mirrokni, Thorup and Zadimoghaddam 2018): a ring on which a key passes by nodes that are full. Loads
- * are the caller's: they are passed in, and no placement changes.
+ * Consistent hashing with bounded loads (Mirrokni, Thorup and Zadimoghaddam 2018): a ring on which
+ * keys skip full nodes. The caller tracks and passes in the loads; placements are immutable.
  *
- * `owners` gives the order in which nodes are tried, regardless of loads: it is the order of `ring`.
+ * `owners` ignores loads and returns the order in which nodes are tried, the same as `ring`.
  *
  * @example Usage
  * ```ts
@@ -133,7 +136,7 @@ interface Limits {
   readonly caps: ReadonlyMap<string, number>;
 }
 
-/** Orders keys of one hash: integers before strings, strings bytewise. */
+/** Breaks hash ties: integers before strings, and strings bytewise. */
 function compareKeys(a: Key | string, b: Key | string): number {
   if (typeof a === "string" && typeof b === "string") return compareNames(a, b);
   return typeof a === "string" ? 1 : -1;
@@ -199,7 +202,7 @@ class Bounded extends RosterPlacement<BoundedPlacement> implements BoundedPlacem
   #choose(key: Key | string, loads: ReadonlyMap<string, number>, keys: number): Choice {
     const have = this.nodes.length;
     if (have === 0) throw new NotEnoughNodesError(1, 0);
-    // Most keys find room at their first owners, so the order is asked for in doubling steps.
+    // Most keys fit on one of their first owners, so fetch candidates in doubling batches.
     for (let tried = 0, count = 1; tried < have; tried = count, count = Math.min(have, 2 * count)) {
       const owners = this.#ring.owners(key, count);
       for (let i = tried; i < count; i++) {

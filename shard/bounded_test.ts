@@ -41,14 +41,14 @@ describe("bounded()", () => {
     for (const key of keys) assertEquals(a.owners.get(key), b.owners.get(key));
   });
 
-  it("bounded() keys that meet no full node stay with their owner on the ring", () => {
+  it("bounded() keeps keys on their ring owner while no node is full", () => {
     const placement = bounded({ tokens: 64, loadFactor: 1_000 }).place(names(9));
     const { owners } = placement.assign(jobs(300));
     const plain = ring({ tokens: 64 }).place(names(9));
     for (const key of jobs(300)) assertEquals(owners.get(key), plain.owners(key, 1)[0]);
   });
 
-  it("bounded().choose() takes the first node on the ring with room", () => {
+  it("bounded().choose() picks the first node on the ring with spare capacity", () => {
     const placement = bounded({ tokens: 64 }).place(names(4));
     const order = placement.owners("job", 4);
     assertEquals(placement.choose("job", new Map()).node, order[0]);
@@ -56,7 +56,7 @@ describe("bounded()", () => {
     assertEquals(placement.choose("job", full), { node: order[2]!, relaxed: false, bound: 8 });
   });
 
-  it("bounded() never throws for load: it takes the least loaded node and says so", () => {
+  it("bounded() picks the least loaded node and sets relaxed when all are full", () => {
     const caps = new Map(names(3).map((name) => [name, 2]));
     const placement = bounded({ tokens: 64, caps }).place(names(3));
     const { owners, loads, relaxed } = placement.assign(jobs(9));
@@ -71,14 +71,14 @@ describe("bounded()", () => {
     assert(Object.isFrozen(choice));
   });
 
-  it("bounded() a node with cap 0 gets nothing while others have room", () => {
+  it("bounded() assigns nothing to a node with cap 0 while others have capacity", () => {
     const placement = bounded({ caps: new Map([["node-1", 0]]) }).place(names(3));
     const { loads, relaxed } = placement.assign(jobs(2));
     assertEquals(loads.get("node-1"), 0);
     assertEquals(relaxed, []);
   });
 
-  it("bounded() a node that leaves moves its own keys and few others", () => {
+  it("bounded() moves a removed node's keys and few others", () => {
     const before = bounded({ loadFactor: 1.25 }).place(names(20));
     const after = before.without("node-3");
     const keys = jobs(2_000);
@@ -88,7 +88,7 @@ describe("bounded()", () => {
     assertLess(strays.length / keys.length, 0.1);
   });
 
-  it("bounded() without nodes has no place for a key", () => {
+  it("bounded() cannot place a key without nodes", () => {
     const none = bounded().place([]);
     assertThrows(() => none.choose("job", new Map()), NotEnoughNodesError);
     assertThrows(() => none.assign(["job"]), NotEnoughNodesError);
@@ -121,7 +121,7 @@ describe("bounded()", () => {
     }
   });
 
-  it("bounded().choose() takes infinite loads and refuses those that are no numbers", () => {
+  it("bounded().choose() accepts infinite loads and rejects invalid ones", () => {
     const placement = bounded({ tokens: 8 }).place(names(2));
     const all = new Map(names(2).map((name) => [name, Infinity]));
     const { node, relaxed } = placement.choose("job", all);

@@ -15,7 +15,7 @@ const entry = new URL("./mod.ts", import.meta.url);
 
 describe("./shard alone", () => {
   it(
-    "mod.ts reaches nothing outside shard/ and kit/pure/, and no family that is not asked for",
+    "mod.ts imports only shard/ and kit/pure/, and no optional hash family",
     needs("read"),
     () => {
       const seen = new Set<string>();
@@ -42,7 +42,7 @@ describe("./shard alone", () => {
     },
   );
 
-  // Bun is the one of the three runtimes with a bundler inside; elsewhere this is reported as ignored.
+  // Only Bun has a built-in bundler API.
   const skip = bun === undefined ? "no bundler in this runtime" : false;
   it("mod.ts bundled, minified and gzipped is at most 13,650 bytes", { skip }, async () => {
     const { outputs } = await bun!.build({

@@ -1,5 +1,6 @@
 /**
- * Thrown by a lookup that asks for more owners than there are eligible nodes. Nothing changed; ask for fewer, or later.
+ * Thrown when a lookup requests more owners than there are eligible nodes. Request fewer, or retry
+ * later.
  */
 export class NotEnoughNodesError extends Error {
   /** Always `"NotEnoughNodesError"`. */
@@ -10,10 +11,10 @@ export class NotEnoughNodesError extends Error {
   readonly have: number;
 
   /**
-   * Creates the error; its text is ckit's.
+   * Creates the error with ckit's message.
    *
-   * @param need How many owners were asked for.
-   * @param have How many nodes could own the key.
+   * @param need The number of owners requested.
+   * @param have The number of eligible nodes.
    */
   constructor(need: number, have: number) {
     super(`not enough nodes: need at least ${need}, have ${have}`);

@@ -13,19 +13,24 @@ import type { HashOptions } from "./rendezvous.ts";
 /** Settings of jump hashing. */
 export interface JumpOptions extends HashOptions {
   /**
-   * In which order of their names nodes are numbered: `bytes`, in which `app-10` lies between `app-1` and `app-2`, or `natural`, in
-   * which it follows `app-9`. All members must use the same; another order moves most keys, once. @default {"bytes"}
+   * The sort order that numbers the nodes: with `bytes`, `app-10` sorts between `app-1` and
+   * `app-2`; with `natural`, it follows `app-9`. All members must use the same order, and changing
+   * it moves most keys.
+   *
+   * @default {"bytes"}
    */
   readonly order?: "bytes" | "natural";
 }
 
 /**
- * Jump consistent hash (Lamping and Veach 2014): no memory, perfect balance, O(log nodes) a lookup.
+ * Jump consistent hash (Lamping and Veach 2014): no table, perfect balance, and O(log nodes)
+ * lookups.
  *
- * Nodes are numbered in the order of their names. Movement is minimal only when nodes come and go at the **end** of that order; a node
- * in the middle renumbers all behind it. Names with numbers therefore want `order: "natural"`, or leading zeros (`shard-000`); the
- * placement's `warning` says so where it matters. Further owners are found by jumping with keys derived
- * by xorshift64*, skipping those already found; after many repeats the remaining nodes follow in order.
+ * Nodes are numbered in name order. Movement is minimal only when nodes are added or removed at the
+ * **end** of that order, since any other change renumbers the later nodes. Numbered names therefore
+ * need `order: "natural"` or leading zeros (`shard-000`); otherwise the placement has a `warning`.
+ * Further owners come from keys derived by xorshift64*, skipping duplicates. After many duplicates
+ * the remaining nodes follow in order.
  *
  * @example Usage
  * ```ts
@@ -43,7 +48,7 @@ export interface JumpOptions extends HashOptions {
  *
  * @param options Settings.
  * @returns The algorithm. Its `place` throws a `RangeError` for weights other than 1.
- * @throws {TypeError} If an option is unknown, `hash` is not a hash family, or `order` none of the two.
+ * @throws {TypeError} If an option is unknown, or `hash` or `order` is invalid.
  */
 export function jump(options: JumpOptions = {}): Algorithm {
   const action = "create jump hashing";
@@ -65,7 +70,7 @@ export function jump(options: JumpOptions = {}): Algorithm {
 class Jump extends RosterPlacement {
   readonly #keys: KeySpace;
   readonly #roster: Roster;
-  /** Number in the roster of each bucket, unless they are the same. */
+  /** Maps buckets to roster indexes, if the orders differ. */
   readonly #buckets: readonly number[] | undefined;
 
   constructor(keys: KeySpace, roster: Roster, natural: boolean) {
@@ -104,7 +109,7 @@ class Jump extends RosterPlacement {
     let low = engine.words[0]!;
     const found = new Set([engine.run.jump(high, low, nodes)]);
     for (let left = 8 + 4 * count; found.size < count && left > 0; left--) {
-      // The constant keeps key 0, the fixed point of xorshift, from deriving itself for ever.
+      // The constant avoids xorshift's fixed point at key 0.
       high = engine.run.derive(high ^ 0x9e3779b9, low) >>> 0;
       low = engine.words[0]!;
       found.add(engine.run.jump(high, low, nodes));

@@ -19,7 +19,7 @@ export type Key = bigint;
  * assertEquals(stringKey("wphd"), 0x70f1af794e2b8499n);
  * ```
  *
- * @param text The text. A lone surrogate counts as U+FFFD.
+ * @param text The string to hash. A lone surrogate counts as U+FFFD.
  * @returns The key.
  * @throws {TypeError} If it is not a string.
  */
@@ -39,7 +39,7 @@ export interface KeyBuilder {
   write(chunk: Uint8Array | string): KeyBuilder;
   /** The key of everything written since the start or the last reset; does not reset. */
   key(): Key;
-  /** Forgets everything written. Returns the builder itself. */
+  /** Discards all input. Returns the builder itself. */
   reset(): KeyBuilder;
 }
 

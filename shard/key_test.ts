@@ -10,7 +10,7 @@ import { ring } from "./ring.ts";
 const SEED = 20260102;
 
 describe("stringKey()", () => {
-  it("stringKey() equals the hash of the UTF-8 bytes for any text, lone surrogates included", () => {
+  it("stringKey() equals the hash of any string's UTF-8 bytes, including lone surrogates", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 100 }), (text) => {
         assertEquals(stringKey(text), naiveXxh64(utf8(text)));
@@ -42,7 +42,7 @@ describe("stringKey()", () => {
     assertEquals(stringKey(long), stream.key());
   });
 
-  it("a hash function of the caller's may look up owners and hash itself", () => {
+  it("a custom hash function may re-enter lookups and hashing", () => {
     const inner = ring({ tokens: 8 }).place(["x", "y"]);
     const many = rendezvous().place(Array.from({ length: 20_000 }, (_, i) => `n${i}`)); // grows the memory
     const hash = {
@@ -68,7 +68,7 @@ describe("stringKey()", () => {
     }
   });
 
-  it("stringKey() is the same after texts of other kinds and lengths", () => {
+  it("stringKey() does not depend on earlier calls", () => {
     const texts = ["", "a", "é", "abcdefgh", "京".repeat(40), "x".repeat(33), "\u0000\u007f\u0080"];
     const expected = texts.map((text) => naiveXxh64(utf8(text)));
     for (let i = 0; i < texts.length; i++) {
@@ -79,7 +79,7 @@ describe("stringKey()", () => {
     }
   });
 
-  it("stringKey() takes texts of any length", () => {
+  it("stringKey() accepts strings of any length", () => {
     for (const length of [10_921, 10_922, 10_923, 32_768, 200_000]) {
       for (const unit of ["k", "é", "京"]) {
         const text = unit.repeat(length);
@@ -90,7 +90,7 @@ describe("stringKey()", () => {
 });
 
 describe("keyBuilder()", () => {
-  it("keyBuilder().key() equals stringKey() however the text is cut", () => {
+  it("keyBuilder().key() equals stringKey() at any chunk boundaries", () => {
     fc.assert(
       fc.property(fc.array(fc.string({ unit: "grapheme", maxLength: 50 })), (chunks) => {
         const builder = keyBuilder();
@@ -109,7 +109,7 @@ describe("keyBuilder()", () => {
     assertEquals(builder.key(), stringKey(""));
   });
 
-  it("keyBuilder().write() and stringKey() refuse what is neither bytes nor text", () => {
+  it("keyBuilder().write() and stringKey() reject input of the wrong type", () => {
     const builder = keyBuilder().write("tenant-");
     for (const chunk of [7, undefined, null, 7n, new ArrayBuffer(4), [1, 2]] as never[]) {
       assertThrows(() => builder.write(chunk), TypeError, "made of bytes or a text");
@@ -118,7 +118,7 @@ describe("keyBuilder()", () => {
     assertEquals(builder.write("7").key(), stringKey("tenant-7"));
   });
 
-  it("keyBuilder().write() copies what it is given", () => {
+  it("keyBuilder().write() does not retain its input", () => {
     const chunk = utf8("mutable");
     const builder = keyBuilder().write(chunk);
     const before = builder.key();
@@ -126,7 +126,7 @@ describe("keyBuilder()", () => {
     assertEquals(builder.key(), before);
   });
 
-  it("keyBuilder() builders do not disturb each other or lookups", () => {
+  it("keyBuilder() builders are independent of each other and of lookups", () => {
     const a = keyBuilder().write("left");
     const b = keyBuilder().write("right");
     const owners = ring({ tokens: 8 }).place(["a", "b", "c"]).owners("left", 1);

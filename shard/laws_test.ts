@@ -54,7 +54,7 @@ const names = fc.array(name, { minLength: 1, maxLength: 24 });
 const key = fc.oneof(fc.bigInt({ min: 0n, max: (1n << 64n) - 1n }), fc.string({ maxLength: 40 }));
 const keys = fc.array(key, { minLength: 1, maxLength: 20 });
 
-/** Owners of a key in full. */
+/** A key's complete preference list. */
 function order(placement: Placement, sought: bigint | string): readonly string[] {
   return placement.owners(sought, placement.nodes.length);
 }
@@ -95,7 +95,7 @@ describe("optimised equals naive", () => {
     }
   });
 
-  it("ring().owners() equals naive at every token and beside it, however unevenly tokens lie", () => {
+  it("ring().owners() equals naive at and around every token, for skewed distributions", () => {
     const nodes = ["a", "b", "c", "d"];
     const families: readonly [string, (hash: bigint) => bigint][] = [
       ["even", (hash) => hash],
@@ -104,7 +104,7 @@ describe("optimised equals naive", () => {
         "pairs of high words that differ in their last bit",
         (hash) => hash & 0x1_0000_000fn | 7n << 40n,
       ],
-      ["in two heaps", (hash) => hash & 0x8000_00ff_0000_0001n],
+      ["in two clusters", (hash) => hash & 0x8000_00ff_0000_0001n],
       ["at the end", (hash) => hash | 0xffff_fff0_0000_0000n],
     ];
     for (const [called, of] of families) {
@@ -158,7 +158,7 @@ describe("optimised equals naive", () => {
   });
 });
 
-describe("laws of every algorithm", () => {
+describe("properties of every algorithm", () => {
   for (const algorithm of algorithms) {
     const called = `${algorithm.name}()`;
 
@@ -193,7 +193,7 @@ describe("laws of every algorithm", () => {
       );
     });
 
-    it(`${called} a derived placement equals one made from nothing, and the old one stays`, () => {
+    it(`${called} a derived placement equals a fresh one, and the original is unchanged`, () => {
       fc.assert(
         fc.property(names, fc.array(fc.tuple(fc.boolean(), name), { maxLength: 12 }), keys, (
           nodes,
@@ -223,7 +223,7 @@ describe("laws of every algorithm", () => {
       );
     });
 
-    it(`${called} project() gives the same owners as values of the caller's`, () => {
+    it(`${called} project() maps the same owners to caller-defined values`, () => {
       fc.assert(
         fc.property(names, keys, (nodes, lookups) => {
           const placement = algorithm.place(nodes);
@@ -268,7 +268,7 @@ describe("laws of every algorithm", () => {
       );
     });
 
-    it(`${called} refuses counts that are no counts and more owners than nodes`, () => {
+    it(`${called} rejects invalid counts and more owners than nodes`, () => {
       const placement = algorithm.place(["a", "b"]);
       for (const count of [-1, 0.5, NaN, Infinity, -Infinity]) {
         const error = assertThrows(() => placement.owners("k", count), RangeError);
@@ -287,7 +287,7 @@ describe("laws of every algorithm", () => {
       assertEquals([error.name, error.need, error.have], ["NotEnoughNodesError", 3, 2]);
     });
 
-    it(`${called} gives as many owners as there are, if that will do`, () => {
+    it(`${called} returns the available owners with atMost`, () => {
       const placement = algorithm.place(["a", "b"]);
       for (const key of ["k", 0n, "user:42"]) {
         for (const spreadZones of [false, true]) {
@@ -304,7 +304,7 @@ describe("laws of every algorithm", () => {
       assertThrows(() => placement.owners("k", 3, { atMost: false }), NotEnoughNodesError);
     });
 
-    it(`${called} works with no node at all`, () => {
+    it(`${called} supports an empty node list`, () => {
       const none = algorithm.place([]);
       assertEquals(none.nodes, []);
       assertEquals(none.owners("k", 0), []);
@@ -314,7 +314,7 @@ describe("laws of every algorithm", () => {
       assertStrictEquals(none.without("a"), none);
     });
 
-    it(`${called} takes names of any kind and length`, () => {
+    it(`${called} accepts names of any content and length`, () => {
       const odd = [
         "",
         "x",
@@ -338,7 +338,7 @@ describe("laws of every algorithm", () => {
       }
     });
 
-    it(`${called} key and text of one hash have the same owners`, () => {
+    it(`${called} a string and its hash have the same owners`, () => {
       const placement = algorithm.place(["a", "b", "c", "d", "e"]);
       for (let i = 0; i < 100; i++) {
         assertEquals(placement.owners(stringKey(`k${i}`), 5), placement.owners(`k${i}`, 5));
@@ -354,7 +354,7 @@ describe("other hash families", () => {
     hash: (bytes: Uint8Array) => BigInt(bytes.reduce((sum, byte) => sum * 31 + byte | 0, 7)),
   };
 
-  it("every algorithm takes every family, and derived placements stay equal to fresh ones", () => {
+  it("every algorithm supports every family, and derived placements equal fresh ones", () => {
     for (const hash of [md5, sha256, fnv1a, murmur3, own]) {
       const all = [
         ring({ tokens: 16, hash }),

@@ -19,9 +19,10 @@ export interface MaglevOptions extends HashOptions {
 }
 
 /**
- * Maglev hashing (Eisenbud et al. 2016, §3.4): nodes take turns to claim entries of a table, each in an order of its own, and a key
- * belongs to the node of entry `key mod tableSize`. The most even balance and the quickest lookup; a change of nodes also moves a few
- * percent of the keys between nodes that stay. Further owners are the next different nodes in the table.
+ * Maglev hashing (Eisenbud et al. 2016, §3.4): nodes take turns claiming table entries, each by its
+ * own permutation, and entry `key mod tableSize` owns a key. It has the most even balance and the
+ * fastest lookup, but a membership change also moves a few percent of the keys between unchanged
+ * nodes. Further owners are the next distinct nodes in the table.
  *
  * @example Usage
  * ```ts

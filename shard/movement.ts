@@ -14,7 +14,7 @@ export interface Flow {
   readonly share: number;
 }
 
-/** Which keys change their first owner. */
+/** The keys whose first owner changes. */
 export interface Movement {
   /** Share of the key space that changes its first owner, 0 … 1. */
   readonly share: number;
@@ -35,10 +35,11 @@ export interface MovementOptions {
 }
 
 /**
- * Computes which share of the key space changes its first owner between two placements, and between whom.
+ * Computes the share of the key space whose first owner differs between two placements, and the
+ * flows between nodes.
  *
- * For two rings of one hash family it is exact: the sum of the arcs between tokens, added as integers of 64 bits. Otherwise it is
- * an estimate from a fixed sequence of keys, so that equal arguments give equal results.
+ * For two rings with the same hash family it sums the token ranges exactly, as 64-bit integers.
+ * Otherwise it samples a fixed sequence of keys, so the estimate is deterministic.
  *
  * @example Usage
  * ```ts
@@ -49,7 +50,7 @@ export interface MovementOptions {
  * const { share, flows, exact } = movement(before, before.with("d"));
  *
  * assert(exact && Math.abs(share - 1 / 4) < 0.05);
- * assert(flows.every(({ to }) => to === "d")); // nobody but the new node takes keys
+ * assert(flows.every(({ to }) => to === "d")); // keys move only to the new node
  * ```
  *
  * @param before The old placement.
@@ -103,18 +104,18 @@ function sortNames(names: Iterable<string | undefined>): (string | undefined)[] 
 
 type Add = (from: string | undefined, to: string | undefined, share: number) => void;
 
-/** Walks both rings at once; each stretch up to the next token of either has one owner before and one after. */
+/** Walks both rings together. Each range between adjacent tokens has one old and one new owner. */
 function compareRings(before: Ring, after: Ring, add: Add): void {
   const a = Ring.reveal(before);
   const b = Ring.reveal(after);
   const columns = b.names.length + 1;
-  // Sums of high and of low words apart: up to 2^21 words of 32 bits stay exact in a double.
+  // Sum high and low words separately: a double holds the sum of 2^21 32-bit words exactly.
   const highs = new Map<number, number>();
   const lows = new Map<number, number>();
   let i = 0;
   let j = 0;
   let lastHigh = 0;
-  let lastLow = -1; // the stretch up to token 0 holds one key: 0
+  let lastLow = -1; // The range up to token 0 contains key 0.
   while (i <= a.table.size || j <= b.table.size) {
     const iHigh = i < a.table.size ? a.table.high[i]! : 0xffff_ffff;
     const iLow = i < a.table.size ? a.table.low[i]! : 0xffff_ffff;

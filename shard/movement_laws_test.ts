@@ -16,7 +16,7 @@ const KEYS = Array.from({ length: 400 }, (_, i) => `key:${i}`);
 const clusters = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,3}$/), { minLength: 2, maxLength: 14 });
 
 describe("minimal movement", () => {
-  it("jump() from ten numbered nodes to eleven: minimal in natural order, and warned of otherwise", () => {
+  it("jump() moves minimally from ten to eleven nodes in natural order, and warns otherwise", () => {
     const ten = Array.from({ length: 10 }, (_, i) => `app-${i}`);
     const moved = (algorithm: Algorithm) => {
       const before = algorithm.place(ten);
@@ -41,7 +41,7 @@ describe("minimal movement", () => {
   });
 
   for (const algorithm of [ring({ tokens: 64 }), rendezvous()]) {
-    it(`${algorithm.name}() a node that joins only takes keys, one that leaves only gives`, () => {
+    it(`${algorithm.name}() moves keys only to an added node or from a removed one`, () => {
       fc.assert(
         fc.property(clusters, (nodes) => {
           const [changed] = nodes;
@@ -62,7 +62,7 @@ describe("minimal movement", () => {
       );
     });
 
-    it(`${algorithm.name}() the runner-up inherits, for every rank`, () => {
+    it(`${algorithm.name}() promotes the next owner when a node of any rank is removed`, () => {
       fc.assert(
         fc.property(clusters, (nodes) => {
           const full = algorithm.place(nodes);
@@ -92,14 +92,15 @@ describe("minimal movement", () => {
           const [is] = full.owners(key, 1);
           if (is !== changed && is !== less.owners(key, 1)[0]) strays++;
         }
-        // Distances do not wrap around (as in ckit), so the neighbour at the seam can differ: never more than a few keys.
+        // As in ckit, distances do not wrap, so a few keys near the ends of the key space may
+        // differ.
         assertLessOrEqual(strays, KEYS.length * 0.02);
       }),
       { seed: SEED, numRuns: 40 },
     );
   });
 
-  it("jump() a node at the end of the order only takes keys", () => {
+  it("jump() moves keys only to a node that is added last in order", () => {
     const nodes = Array.from({ length: 30 }, (_, i) => `shard-${String(i).padStart(2, "0")}`);
     for (let size = 1; size < nodes.length; size++) {
       const before = jump().place(nodes.slice(0, size));
@@ -125,7 +126,10 @@ describe("minimal movement", () => {
 });
 
 describe("balance", () => {
-  /** Largest and smallest load over the fair one, of 20,000 keys on 20 nodes; the sampling alone gives about ±0.09. */
+  /**
+   * Maximum and minimum load relative to the mean, for 20,000 keys on 20 nodes. Sampling error is
+   * about ±0.09.
+   */
   function extremes(algorithm: Algorithm): { readonly low: number; readonly high: number } {
     const placement = algorithm.place(Array.from({ length: 20 }, (_, i) => `node-${i}`));
     const loads = new Map(placement.nodes.map((node) => [node, 0]));
@@ -167,14 +171,14 @@ describe("weights", () => {
       }
     });
 
-    it(`${algorithm.name}() equal weights place as no weights do`, () => {
+    it(`${algorithm.name}() equal weights give the unweighted placement`, () => {
       const nodes = Array.from({ length: 9 }, (_, i) => `n${i}`);
       const plain = algorithm.place(nodes);
       const one = algorithm.place(nodes.map((name) => ({ name, weight: 1 })));
       for (const key of KEYS) assertEquals(one.owners(key, 9), plain.owners(key, 9));
     });
 
-    it(`${algorithm.name}() a weight that grows only draws keys to its node`, () => {
+    it(`${algorithm.name}() increasing a weight moves keys only to that node`, () => {
       const nodes = Array.from({ length: 9 }, (_, i) => ({ name: `n${i}`, weight: 1 + i % 3 }));
       const before = algorithm.place(nodes);
       const after = before.with({ name: "n4", weight: 5 });
@@ -188,7 +192,7 @@ describe("weights", () => {
     });
   }
 
-  it("rendezvous() with weights keeps the order of the unweighted ones among equals", () => {
+  it("rendezvous() keeps the unweighted order among nodes of equal weight", () => {
     const nodes = Array.from({ length: 9 }, (_, i) => `n${i}`);
     const plain = rendezvous().place(nodes);
     const mixed = plain.with({ name: "big", weight: 100 });

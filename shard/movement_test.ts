@@ -8,7 +8,7 @@ const SEED = 20260107;
 const names = (count: number) => Array.from({ length: count }, (_, i) => `node-${i}`);
 const sets = fc.uniqueArray(fc.stringMatching(/^[a-e]{1,2}$/), { maxLength: 6 });
 
-/** Sum of arcs with BigInt, from the definition: the owner of each stretch between neighbouring tokens of either ring. */
+/** Reference implementation: sums the ranges between adjacent tokens of both rings with BigInt. */
 function naiveMovement(before: string[], after: string[], tokens: number): Map<string, bigint> {
   const a = naiveTokens(before, tokens);
   const b = naiveTokens(after, tokens);
@@ -68,7 +68,7 @@ describe("movement()", () => {
     });
   });
 
-  it("movement() from and to nobody is all of the key space", () => {
+  it("movement() from or to an empty placement covers the whole key space", () => {
     for (const algorithm of [ring({ tokens: 4 }), rendezvous(), jump()]) {
       const none = algorithm.place([]);
       const one = algorithm.place(["a"]);
@@ -79,7 +79,7 @@ describe("movement()", () => {
     }
   });
 
-  it("movement() of other algorithms is an estimate within its standard error, equal each time", () => {
+  it("movement() of other algorithms is a deterministic estimate within its standard error", () => {
     for (const algorithm of [rendezvous(), rendezvous({ hash: murmur3 })]) {
       const before = algorithm.place(names(9));
       const after = before.with("new");
@@ -105,14 +105,14 @@ describe("movement()", () => {
     }
   });
 
-  it("movement() of a weight that grows goes to that node only", () => {
+  it("movement() after a weight increase flows only to that node", () => {
     const before = ring().place(names(5));
     const { flows } = movement(before, before.with({ name: "node-2", weight: 2 }));
     assertEquals(flows.length, 4);
     assert(flows.every(({ to }) => to === "node-2"));
   });
 
-  it("movement() refuses a number of samples that is none", () => {
+  it("movement() rejects an invalid sample count", () => {
     const placement = rendezvous().place(["a"]);
     for (const samples of [0, -1, 0.5, NaN]) {
       assertThrows(() => movement(placement, placement, { samples }), RangeError, "'samples'");

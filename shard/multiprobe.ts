@@ -9,9 +9,10 @@ import type { Algorithm, Locator, LookupOptions, Placement } from "./placement.t
 import type { HashOptions } from "./rendezvous.ts";
 
 /**
- * Multi-probe consistent hashing (Appleton and O'Reilly 2015), the same as ckit's: one token a node, 21 probes a key, and the node
- * whose token is nearest to any probe owns it. Memory of one token a node with the balance of many; the further owners of a key are
- * the next nodes in token order, so a node's load falls to one other node when it leaves.
+ * Multi-probe consistent hashing (Appleton and O'Reilly 2015), compatible with ckit. Each node has
+ * one token and each key 21 probes; the token nearest to any probe owns the key. This balances like
+ * a ring with many tokens, in less memory. Further owners are the next nodes in token order, so a
+ * departing node's load falls to one other node.
  *
  * @example Usage
  * ```ts
@@ -59,7 +60,7 @@ class Multiprobe extends RosterPlacement {
 }
 
 interface SortedTokens {
-  /** Node number (in name order) of each token. */
+  /** The roster index of each token's node. */
   readonly nodes: Uint32Array;
   /** The engine's resident data: the tokens, low word first, then the index over their top bits. */
   readonly resident: Uint32Array;
@@ -79,7 +80,7 @@ function sortNodes(keys: KeySpace, names: readonly string[]): SortedTokens {
   const nodes = Uint32Array.from(names.keys()).sort((a, b) =>
     words[2 * a + 1]! - words[2 * b + 1]! || words[2 * a]! - words[2 * b]! || a - b
   );
-  // Four to eight buckets a token: most probes find their neighbours without a second look.
+  // With four to eight buckets per token, most probes find their neighbours in one step.
   const bits = Math.min(20, Math.ceil(Math.log2(Math.max(1, names.length))) + 3);
   const resident = new Uint32Array(2 * names.length + 2 ** bits);
   let bucket = 2 * names.length;
@@ -168,7 +169,7 @@ class ProbeLocator<T> implements Locator<T> {
     );
   }
 
-  /** Hash of a word's lowercase hexadecimal digits, stretched over 64 bits. */
+  /** Hash of a word's lowercase hexadecimal digits, scaled to 64 bits. */
   #hashDigits(high: number, low: number): number {
     const value = BigInt(high) << 32n | BigInt(low);
     return this.#keys.stretched(value.toString(16));

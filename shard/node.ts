@@ -1,4 +1,4 @@
-/** A node to place keys on, with what matters for its share. */
+/** A node with an optional weight and zone. */
 export interface NodeSpec {
   /** Unique name: the identity that is hashed. */
   readonly name: string;

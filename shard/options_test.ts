@@ -2,7 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import * as shard from "./mod.ts";
 
-/** A function of the module as a caller without types sees it. */
+/** Returns an untyped export, to pass invalid arguments. */
 const call = (name: string) =>
   shard[name as keyof typeof shard] as unknown as (...args: unknown[]) => unknown;
 const place = (name: string, node: unknown) =>
@@ -18,12 +18,12 @@ const factories: Readonly<Record<string, string>> = {
 };
 
 describe("options", () => {
-  it("jump() refuses an order that is none", () => {
+  it("jump() rejects an invalid order", () => {
     assertThrows(() => call("jump")({ order: "numbers" }), TypeError, "bytes or natural");
   });
 
   for (const [name, action] of Object.entries(factories)) {
-    it(`${name}() refuses an option that does not exist, by name, and options that are none`, () => {
+    it(`${name}() rejects unknown options by name, and invalid options`, () => {
       assertThrows(
         () => call(name)({ token: 5 }),
         TypeError,
@@ -41,7 +41,7 @@ describe("options", () => {
       }
     });
 
-    it(`${name}() refuses nodes and keys of the wrong kind`, () => {
+    it(`${name}() rejects nodes and keys of the wrong type`, () => {
       for (const node of [null, undefined, 5, {}, { name: 5 }]) {
         assertThrows(() => place(name, node), TypeError, "'name' must be a text");
       }
@@ -65,7 +65,7 @@ describe("options", () => {
     });
   }
 
-  it("numbers that are texts, missing or huge are refused", () => {
+  it("rejects strings, missing values and huge values for numeric options", () => {
     for (const value of ["5", null, NaN, 1e308, Infinity, -0.5]) {
       assertThrows(() => call("ring")({ tokens: value }), RangeError, "'tokens'");
       assertThrows(() => call("ring")({ cachedLists: value }), RangeError, "'cachedLists'");
@@ -79,7 +79,7 @@ describe("options", () => {
     }
   });
 
-  it("movement() and sharder() refuse options that do not exist", () => {
+  it("movement() and sharder() reject unknown options", () => {
     const a = shard.ring({ tokens: 1 }).place(["a"]);
     assertThrows(() => call("movement")(a, a, { sample: 5 }), TypeError, "no option 'sample'");
     const algorithm = shard.ring({ tokens: 1 });

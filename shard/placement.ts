@@ -10,8 +10,10 @@ export interface LookupOptions {
    */
   readonly spreadZones?: boolean;
   /**
-   * Whether fewer owners will do: all there are, if those are fewer than `count`, and an empty list if there is none. Otherwise that is
-   * a {@link NotEnoughNodesError}. @default {false}
+   * Whether to return all nodes, possibly none, when there are fewer than `count`, instead of
+   * throwing {@link NotEnoughNodesError}.
+   *
+   * @default {false}
    */
   readonly atMost?: boolean;
 }
@@ -19,11 +21,11 @@ export interface LookupOptions {
 /** Looks up a key's owners as caller-defined values instead of names. */
 export interface Locator<T> {
   /**
-   * The owners of a key, the first owner first.
+   * Returns a key's owners in preference order.
    *
    * @param key The key, or a string that is hashed with the placement's family.
-   * @param count How many distinct owners, a non-negative integer.
-   * @param options How they are chosen.
+   * @param count The number of distinct owners, a non-negative integer.
+   * @param options Lookup options.
    * @returns A frozen list of exactly `count` values, or fewer by `atMost`; lists may be shared between calls.
    * @throws {NotEnoughNodesError} If there are fewer nodes than `count`, without `atMost`.
    * @throws {RangeError} If `count` is negative or fractional, or `key` does not fit in 64 bits.
@@ -36,7 +38,7 @@ export interface Locator<T> {
  * regardless of the order in which nodes were listed, added or removed.
  */
 export interface Placement {
-  /** The hash family that strings and node names go through. */
+  /** The hash family for string keys and node names. */
   readonly hash: HashFamily;
   /** Names of the nodes, sorted bytewise. Frozen. */
   readonly nodes: readonly string[];
@@ -46,38 +48,41 @@ export interface Placement {
    */
   readonly warning?: string | undefined;
   /**
-   * The names of the owners of a key, the first owner first.
+   * Returns the names of a key's owners in preference order.
    *
    * @param key The key, or a string that is hashed with the placement's family.
-   * @param count How many distinct owners, a non-negative integer.
-   * @param options How they are chosen.
+   * @param count The number of distinct owners, a non-negative integer.
+   * @param options Lookup options.
    * @returns A frozen list of exactly `count` names, or fewer by `atMost`; lists may be shared between calls.
    * @throws {NotEnoughNodesError} If there are fewer nodes than `count`, without `atMost`.
    * @throws {RangeError} If `count` is negative or fractional, or `key` does not fit in 64 bits.
    */
   owners(key: Key | string, count: number, options?: LookupOptions): readonly string[];
-  /** The same placement with one node more; one of the same name is replaced. */
+  /** Returns a placement with this node added, replacing any of the same name. */
   with(node: Node): Placement;
-  /** The same placement without the node of that name; itself if there is none. */
+  /** Returns a placement without the named node, or this one if the node is absent. */
   without(name: string): Placement;
-  /** The placement of exactly these nodes, reusing what this one knows; itself if nothing changed. */
+  /**
+   * Derives a placement of exactly these nodes incrementally, or returns this one if nothing
+   * changed.
+   */
   update(nodes: Iterable<Node>): Placement;
   /**
-   * The same owners as values of the caller's, such as addresses or connections.
+   * Returns a locator that maps owners to caller-defined values, such as addresses or connections.
    *
-   * @param value Gives the value of a node; called once for each node, now.
+   * @param value Returns a node's value. Called immediately, once per node.
    */
   project<T>(value: (node: string) => T): Locator<T>;
 }
 
-/** A way to place keys on nodes. Immutable; holds settings only, no nodes. */
+/** A placement algorithm. It is immutable and holds only settings. */
 export interface Algorithm<P extends Placement = Placement> {
   /** The algorithm's name. */
   readonly name: string;
   /**
    * Places keys on nodes.
    *
-   * @param nodes The nodes, in any order; of two with one name the later counts.
+   * @param nodes The nodes, in any order. For duplicate names, the last wins.
    * @returns The placement.
    * @throws {RangeError} If a weight is out of range or not supported.
    */

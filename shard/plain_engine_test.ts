@@ -12,13 +12,13 @@ const args = "Deno" in globalThis
   ? ["test", "--timeout", "60000", suite]
   : [suite];
 
-describe("where no WebAssembly may be compiled", () => {
-  it("the vectors and all laws hold", {
+describe("without WebAssembly", () => {
+  it("the vector and property tests pass", {
     ...needs("run", "read"),
     timeout: 120_000,
   }, async () => {
     const [code, printed] = await new Promise<[unknown, string]>((resolve) => {
-      // Node's runner would take the inner tests for files of its own.
+      // Otherwise Node treats the child as part of this test run.
       const env = { ...process.env, NO_COLOR: "1", NODE_TEST_CONTEXT: undefined };
       execFile(process.execPath, args, { env }, (error, stdout, stderr) => {
         resolve([error?.code ?? 0, stdout + stderr]);

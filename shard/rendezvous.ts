@@ -51,7 +51,7 @@ export function rendezvous(options: HashOptions = {}): Algorithm {
 class Rendezvous extends RosterPlacement {
   readonly #keys: KeySpace;
   readonly #roster: Roster;
-  /** Hash of each node, low word first: what the engine keeps resident. */
+  /** The engine's resident data: each node's hash, low word first. */
   readonly #hashes: Uint32Array;
 
   constructor(keys: KeySpace, roster: Roster) {
@@ -71,7 +71,7 @@ class Rendezvous extends RosterPlacement {
     );
   }
 
-  /** A name is hashed in 0.1 µs or less, so there is nothing worth keeping. */
+  /** Rebuilds from scratch, since hashing a name takes at most 0.1 µs. */
   protected override derive(roster: Roster): Placement {
     return new Rendezvous(this.#keys, roster);
   }

@@ -33,11 +33,11 @@ export const ringDefaults: Required<RingOptions> = {
 };
 
 /**
- * Consistent hashing on a ring of tokens (Karger et al. 1997), the same ring as ckit's: each node owns the stretches of the key space
- * that end at its tokens; the further owners of a key are the next different nodes.
+ * Consistent hashing on a token ring (Karger et al. 1997), compatible with ckit. Each node owns the
+ * key ranges that end at its tokens. Further owners are the next distinct nodes.
  *
- * A lookup takes constant time on average. A placement derived from another one generates tokens for new nodes only and merges
- * or filters the sorted rest. When a node joins or leaves, only keys of that node's stretches move.
+ * A lookup takes constant time on average. A derived placement generates tokens only for new nodes,
+ * and merges or filters the rest. When a node joins or leaves, only the keys in its ranges move.
  *
  * @example Usage
  * ```ts
@@ -48,8 +48,8 @@ export const ringDefaults: Required<RingOptions> = {
  * const owners = before.owners("user:42", 3);
  * const after = before.without(owners[0]!);
  *
- * assertEquals(after.owners("user:42", 2), owners.slice(1)); // the runner-up inherits
- * assertEquals(before.nodes, ["a", "b", "c"]); // and the old placement is as it was
+ * assertEquals(after.owners("user:42", 2), owners.slice(1)); // the next owner takes over
+ * assertEquals(before.nodes, ["a", "b", "c"]); // the original is unchanged
  * ```
  *
  * @param options Settings.
@@ -63,7 +63,7 @@ export function ring(options: RingOptions = {}): Algorithm<RingPlacement> {
   assertInteger(action, "tokens", tokens, 65_536);
   assertInteger(action, "cachedLists", cachedLists, 1_048_576);
   assertFamily(hash);
-  let keys: KeySpace | undefined; // not before nodes are placed: a key space holds 5 MB, and a node that places no keys needs none
+  let keys: KeySpace | undefined; // Created lazily, since a key space uses 5 MB.
   return Object.freeze({
     name: "ring",
     place(nodes: Iterable<Node>): RingPlacement {

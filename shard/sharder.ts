@@ -8,8 +8,10 @@ import type { Algorithm, Locator, LookupOptions, Placement } from "./placement.t
 /** Settings of a sharder. */
 export interface SharderOptions {
   /**
-   * Weight and zone of a peer, for instance from a table of one's own; called once for each peer of each new sharder. All members
-   * must answer alike. @default {() => ({})}
+   * Returns a peer's weight and zone. Called once per peer for each new sharder, and must return
+   * the same on all members.
+   *
+   * @default {() => ({})}
    */
   readonly describe?: (peer: Peer) => Omit<NodeSpec, "name">;
 }
@@ -23,15 +25,15 @@ export interface Sharder {
   /** See {@link Placement.warning}. */
   readonly warning?: string | undefined;
   /**
-   * The owners of a key, the first owner first.
+   * Returns a key's owners in preference order.
    *
    * @param key The key, or a string that is hashed with the algorithm's family.
-   * @param count How many distinct owners, a non-negative integer; 0 gives an empty list.
-   * @param op `read` asks participants and terminating peers, `readWrite` participants only.
-   * @param options How owners are chosen.
+   * @param count The number of distinct owners, a non-negative integer; 0 gives an empty list.
+   * @param op `read` considers participants and terminating peers, `readWrite` only participants.
+   * @param options Lookup options.
    * @returns A frozen list of exactly `count` peers, or fewer by `atMost`; lists may be shared between calls.
    * @throws {NotEnoughNodesError} If fewer than `count` peers are eligible, without `atMost`.
-   * @throws {TypeError} If `op` is none of the two, or `key` neither integer nor text.
+   * @throws {TypeError} If `op` is invalid, or `key` is neither a bigint nor a string.
    * @throws {RangeError} If `count` is negative or fractional, or `key` does not fit in 64 bits.
    */
   lookup(
@@ -41,17 +43,18 @@ export interface Sharder {
     options?: LookupOptions,
   ): readonly Peer[];
   /**
-   * The sharder of exactly these peers, reusing what this one knows: after a few changes no tokens are made but those of new peers.
+   * Derives a sharder of exactly these peers. A small change generates tokens only for new peers.
    *
-   * @param peers All peers, in any order; of two with one name the later counts.
-   * @returns A new sharder; this one stays as it is.
+   * @param peers All peers, in any order. For duplicate names, the last wins.
+   * @returns A new sharder; this one is unchanged.
    */
   withPeers(peers: Iterable<Peer>): Sharder;
 }
 
 /**
- * Creates a sharder: places keys on peers by their state. Two placements are kept, one for reads (participants and terminating
- * peers) and one for reads with writes (participants only); they share everything while nobody is terminating.
+ * Creates a sharder, which places keys on peers by their state. It keeps one placement for reads
+ * (participants and terminating peers) and one for writes (participants only). They are shared
+ * while no peer is terminating.
  *
  * @example Usage
  * ```ts
@@ -67,11 +70,11 @@ export interface Sharder {
  * assertEquals(after.lookup("user:42", 1).map(({ name }) => name), ["a"]); // b takes no new writes
  * ```
  *
- * @param algorithm How to place keys.
+ * @param algorithm The placement algorithm.
  * @param peers The peers.
  * @param options Settings.
  * @returns The sharder.
- * @throws {TypeError} If an option is unknown, a name is not a string, or a state none of the three.
+ * @throws {TypeError} If an option is unknown, a name is not a string, or a state is invalid.
  */
 export function sharder(
   algorithm: Algorithm,
@@ -123,7 +126,8 @@ class PeerSharder implements Sharder {
     const writable = nodes.filter((_, i) => owners[i]!.state === "participant");
 
     const read = before.read.update(nodes);
-    // Either way no tokens are made: from the former placement nodes are taken away only, if it has all of them; from `read` always.
+    // Deriving from a superset generates no tokens. Use the previous placement if it is one; `read`
+    // always is.
     const known = new Set(before.readWrite.nodes);
     const had = owners.every(({ name, state }) => state !== "participant" || known.has(name));
     const readWrite = writable.length === nodes.length

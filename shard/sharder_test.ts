@@ -29,7 +29,7 @@ const peers = fc.uniqueArray(
 );
 
 describe("sharder()", () => {
-  it("sharder().lookup() asks participants and terminating peers for reads, participants for writes", () => {
+  it("sharder().lookup() includes terminating peers for reads but not for writes", () => {
     const owners = sharder(ring({ tokens: 32 }), [
       peer("a"),
       peer("b", "terminating"),
@@ -63,7 +63,7 @@ describe("sharder()", () => {
     }
   });
 
-  it("sharder() results and peers are frozen, and changing what was given changes nothing", () => {
+  it("sharder() freezes its results and copies its input", () => {
     const mine = { ...peer("a") };
     const owners = sharder(ring({ tokens: 8 }), [mine]);
     (mine as { addr: string }).addr = "elsewhere:1";
@@ -74,7 +74,7 @@ describe("sharder()", () => {
     }
   });
 
-  it("sharder().withPeers() equals a sharder made from nothing, whatever came before", () => {
+  it("sharder().withPeers() equals a fresh sharder, regardless of history", () => {
     for (const algorithm of [ring({ tokens: 16 }), rendezvous(), multiprobe()]) {
       fc.assert(
         fc.property(fc.array(peers, { minLength: 2, maxLength: 6 }), (steps) => {
@@ -103,7 +103,7 @@ describe("sharder()", () => {
     }
   });
 
-  it("sharder().withPeers() equals a sharder made from nothing after 80 changes, weights and zones included", () => {
+  it("sharder().withPeers() equals a fresh sharder after 80 changes, including weights and zones", () => {
     const change = fc.record({
       name: fc.stringMatching(/^[a-l]$/),
       what: fc.constantFrom<PeerState | "leave" | "twice">(
@@ -210,7 +210,7 @@ describe("sharder()", () => {
     assert(Math.abs(first / 1_000 - 3 / 7) < 0.1, `${first}`);
   });
 
-  it("sharder() of two peers with one name keeps the later", () => {
+  it("sharder() keeps the last of two peers with the same name", () => {
     const owners = sharder(ring({ tokens: 8 }), [peer("a", "viewer"), peer("a", "participant")]);
     assertEquals(owners.lookup("k", 1)[0]!.state, "participant");
     assertEquals(owners.withPeers([peer("a"), peer("a", "viewer")]).peers, []);

@@ -17,7 +17,7 @@ describe("the golden vectors of grafana/ckit", () => {
     });
   });
 
-  it("checkVectors() says which vector does not agree", () => {
+  it("checkVectors() names a mismatched vector", () => {
     const [first] = vectors.keys!;
     assertThrows(
       () => checkVectors({ keys: [{ text: first!.text, hash: "0000000000000000" }] }),
@@ -34,7 +34,7 @@ describe("the golden vectors of grafana/ckit", () => {
     );
   });
 
-  it("checkVectors() does not take a file without vectors for one whose vectors agree", () => {
+  it("checkVectors() rejects a file without vectors", () => {
     for (const other of [{}, [], null, 7, { name: "@ck/cluster" }, { keys: [], clusters: [] }]) {
       assertThrows(() => checkVectors(other as Vectors), TypeError, "there must be some");
     }
@@ -45,7 +45,7 @@ describe("the golden vectors of grafana/ckit", () => {
     );
   });
 
-  it("checkVectors() says which item is none, and that a cluster without lookups checks nothing", () => {
+  it("checkVectors() names an invalid item, and rejects a cluster without lookups", () => {
     for (
       const [item, rule] of [
         [

@@ -51,7 +51,7 @@ export function list(version: number, items: readonly unknown[], more: object = 
 /** The server, and the folder of an account that trusts it. */
 export class FakeApiServer {
   readonly accountDir: string = mkdtempSync(`${tmpdir()}/account-`);
-  /** Requests that no test took yet. */
+  /** Requests that the test has not consumed yet. */
   readonly asked: Asked[] = [];
   /** Called for each request. */
   heard: (asked: Asked) => void = (asked) => this.asked.push(asked);
@@ -64,7 +64,7 @@ export class FakeApiServer {
     writeFileSync(`${this.accountDir}/namespace`, "prod");
   }
 
-  /** Listens, on the port that it had before. */
+  /** Starts listening, reusing the previous port after a restart. */
   async start(): Promise<void> {
     const tls = { cert: readFileSync(pem("node")), key: readFileSync(pem("node-key")) };
     const server = this.#server = createServer(tls, ({ method = "", url, headers }, response) => {
@@ -76,7 +76,7 @@ export class FakeApiServer {
     this.port = (server.address() as AddressInfo).port;
   }
 
-  /** Cuts all connections, and refuses new ones. */
+  /** Closes all connections and refuses new ones. */
   async stop(): Promise<void> {
     this.#server!.closeAllConnections();
     await new Promise((resolve) => this.#server!.close(resolve));

@@ -16,7 +16,7 @@ async function until(what: string, holds: () => boolean | Promise<boolean>) {
   }
 }
 
-/** A pod whose clock stands still unless the test moves it. */
+/** A pod with a manual clock. */
 async function pod(options: Partial<KubernetesPeersOptions> = {}) {
   const server = new FakeApiServer();
   await server.start();
@@ -56,7 +56,7 @@ async function pod(options: Partial<KubernetesPeersOptions> = {}) {
         await peers.discover();
       }
     },
-    /** The next request, which must be a watch from a version, or without one a list. */
+    /** Returns the next request, asserting a watch from `version`, or a list if there is none. */
     async next(version?: string) {
       await until("a request", () => server.asked.length > 0);
       const asked = server.asked.shift()!;
@@ -147,7 +147,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     assertEquals(await p.peers.discover(), ["10.0.0.2:1", "10.0.0.3:1"]);
   });
 
-  it("reads long lines, and those that are cut inside a character", async () => {
+  it("reads long lines, and lines split inside a character", async () => {
     await using p = await pod();
     const watch = await p.listed();
     const added = event("ADDED", slice("é", 11, ["10.0.0.2"], { note: "x".repeat(100_000) }));
@@ -181,7 +181,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
   }
 
   for (const [code, body] of [[410, "{}"], [200, event("ERROR", status(410, "old"))]] as const) {
-    it(`replaces all that it knew when a ${code} says that its version is too old`, async () => {
+    it(`replaces its cache when a ${code} response reports an expired resource version`, async () => {
       await using p = await pod();
       (await p.listed()).writeHead(code).end(body);
       (await p.next()).response.end(list(900, []));

@@ -1,10 +1,11 @@
 /**
- * The arithmetic on 64-bit words: one small WebAssembly instance (source: `tasks/wasm/engine.as.txt`), because BigInt is ten times
- * slower and pure u32 halves three times (measured on short keys). Those stand in where nothing may be compiled.
+ * 64-bit arithmetic in a small WebAssembly instance (source: `tasks/wasm/engine.as.txt`). On short
+ * keys BigInt is ten times slower, and pairs of 32-bit words three times. The latter are the
+ * fallback where WebAssembly cannot be compiled.
  *
- * The instance is made on first use and shared by every placement. Its memory is scratch: each call writes what it reads,
- * all calls are synchronous and none calls back, so nothing a caller can observe depends on who called before. The one thing
- * kept between calls is which placement's node words lie in the resident region, and that only saves copying them again.
+ * All placements share one lazily created instance. This is safe because calls are synchronous,
+ * never call back, and initialize the scratch memory that they read. Only the resident region
+ * persists between calls, as a cache of one placement's node hashes.
  */
 import { ENGINE_HEX } from "./_engine_bytes.ts";
 import {
@@ -23,13 +24,13 @@ import { PlainEngine } from "./_plain_engine.ts";
 
 export { RESIDENT, STATE_BYTES, TOKENS_PER_CALL } from "./_engine_memory.ts";
 
-/** Functions, and the memory that they work on. */
+/** An engine's functions and memory. */
 interface Started {
   readonly run: EngineFunctions;
   readonly memory: EngineMemory;
 }
 
-/** In WebAssembly, or in JavaScript where the runtime has none or refuses to compile it, as at the edge. */
+/** Uses WebAssembly, or JavaScript if it is missing or disallowed, as in edge runtimes. */
 function start(): Started {
   try {
     const memory = new WebAssembly.Memory({ initial: 2 });
@@ -47,7 +48,7 @@ function instantiate(memory: WebAssembly.Memory): EngineFunctions {
     bytes: Uint8Array<ArrayBuffer>,
     options: { readonly builtins: string[] },
   ) => WebAssembly.Module;
-  // Without builtins every text is too long for hashAscii.
+  // Without builtins, report every string as too long for hashAscii.
   const strings = { length: () => 0x7fff_ffff, intoCharCodeArray: () => 0 };
   return new WebAssembly.Instance(new compile(bytes, { builtins: ["js-string"] }), {
     env: { memory },
@@ -56,7 +57,7 @@ function instantiate(memory: WebAssembly.Memory): EngineFunctions {
 }
 
 export class Engine {
-  /** Its functions. */
+  /** The instance's exported functions. */
   readonly run: EngineFunctions;
   /** Low and high word of the last result. */
   words!: Uint32Array;
@@ -65,9 +66,10 @@ export class Engine {
   #bytes!: Uint8Array;
   #resident: Uint32Array | undefined;
   /**
-   * XXH64 of the UTF-8 bytes of a string: returns the high word, the low word is in `words[0]`.
+   * Returns the high word of a string's XXH64 over UTF-8. The low word is in `words[0]`.
    *
-   * A function of its own, not a method: V8 then calls into the instance without a detour (up to 14 ns of 67, measured on V8 15).
+   * A closure rather than a method lets V8 call the instance directly, which saves up to 14 of 67
+   * ns on V8 15.
    */
   readonly hashText: (text: string) => number;
   readonly #pages: EngineMemory;
@@ -86,7 +88,7 @@ export class Engine {
     this.#view();
   }
 
-  /** Once more whenever the memory has grown: it is another buffer then. */
+  /** Recreates the views. Growing the memory replaces its buffer. */
   #view(): void {
     const { buffer } = this.#pages;
     this.#bytes = new Uint8Array(buffer);
@@ -94,13 +96,16 @@ export class Engine {
     this.memory = new Uint32Array(buffer);
   }
 
-  /** Through the characters in JavaScript: what is not ASCII, and everything where there are no builtins. */
+  /**
+   * The slow path, which encodes in JavaScript: for non-ASCII strings and runtimes without
+   * builtins.
+   */
   #hashAny(text: string): number {
     if (text.length * 3 > INPUT_BYTES) return this.hashBytes(this.#encoder.encode(text));
     return this.run.hash(this.#encode(text)) >>> 0;
   }
 
-  /** The last result as one number, of its high word and the low word that lies in `words[0]`. */
+  /** Combines a high word with the low word in `words[0]`. */
   join(high: number): bigint {
     return BigInt(high) << 32n | BigInt(this.words[0]!);
   }
@@ -148,9 +153,9 @@ export class Engine {
   }
 
   /**
-   * Makes `words` resident, unless they are already, and keeps `spareBytes` free behind them.
+   * Copies `words` to the resident region unless cached, and reserves `spareBytes` after them.
    *
-   * @returns The address behind the resident words, a multiple of 8.
+   * @returns The address after the resident words, a multiple of 8.
    */
   load(words: Uint32Array, spareBytes: number): number {
     const end = RESIDENT + (words.byteLength + 7 & ~7);
@@ -166,7 +171,9 @@ export class Engine {
     return end;
   }
 
-  /** Writes the UTF-8 bytes of a string to INPUT and returns their number; a lone surrogate becomes U+FFFD, as everywhere on the web. */
+  /**
+   * Writes a string to INPUT as UTF-8 and returns the byte count. Lone surrogates become U+FFFD.
+   */
   #encode(text: string): number {
     const bytes = this.#bytes;
     for (let i = 0; i < text.length; i++) {
@@ -180,7 +187,7 @@ export class Engine {
 
 let shared: Engine | undefined;
 
-/** The engine, made on first use. */
+/** Returns the shared engine, creating it on first use. */
 export function engine(): Engine {
   return shared ??= new Engine();
 }

@@ -2,7 +2,10 @@
 
 /** The functions of an engine; 64-bit arguments are passed as high and low word. */
 export interface EngineFunctions {
-  /** High word of the XXH64 of a string, or −1 if it is not all ASCII, too long, or cannot be read from in there. */
+  /**
+   * High word of a string's XXH64, or −1 if it is non-ASCII or too long, or string builtins are
+   * missing.
+   */
   hashAscii(text: string): number;
   hash(length: number): number;
   reset(): void;
@@ -40,13 +43,13 @@ export interface EngineFunctions {
   derive(high: number, low: number): number;
 }
 
-/** The memory of an engine: another buffer once it has grown. */
+/** An engine's memory. Growing it replaces `buffer`. */
 export interface EngineMemory {
   readonly buffer: ArrayBufferLike;
   grow(pages: number): void;
 }
 
-/** Size of the region at 0 that takes what is to be hashed. */
+/** Size of the input region at address 0. */
 export const INPUT_BYTES = 32_768;
 /** Low and high word of the last result. */
 export const RESULT = 32_768;
@@ -60,7 +63,7 @@ export const OUTPUT_HIGH = 36_864;
 export const OUTPUT_LOW = 49_152;
 /** Maximum tokens per `tokens()` call. */
 export const TOKENS_PER_CALL = 3_072;
-/** Where the resident region starts. */
+/** Start address of the resident region. */
 export const RESIDENT = 65_536;
 /** The increment by which memory grows. */
 export const PAGE_BYTES = 65_536;

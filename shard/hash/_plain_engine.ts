@@ -26,7 +26,7 @@ const XORSHIFT = new Word(0x2545f491, 0x4f6cdd1d);
 const JUMP = new Word(0x27bb2ee6, 0x87b0b0fd);
 const ZERO = new Word();
 const ONE = new Word(0, 1);
-/** By how much each lane is rotated in the end. */
+/** Each lane's rotation in the final merge. */
 const TURNS = [1, 7, 12, 18];
 
 /** xorshift64*. */
@@ -35,7 +35,7 @@ function mix(word: Word): Word {
   return x.xor(new Word(x.high << 25 | x.low >>> 7, x.low << 25)).fold(27).times(XORSHIFT);
 }
 
-/** Takes a word into a lane. */
+/** The XXH64 round, which mixes a word into a lane. */
 function round(lane: Word, word: Word): Word {
   return lane.plus(word.times(P2)).rotate(31).times(P1);
 }
@@ -80,7 +80,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   }
 
   tokens(from: number, count: number): void {
-    let start = this.#start(); // the lanes change once in 32 bytes only
+    let start = this.#start(); // The lanes change only every 32 bytes.
     for (let i = 0; i < count; i++) {
       if (this.#feed(from + i)) start = this.#start();
       const { high, low } = this.#finish(start, TAIL);
@@ -99,7 +99,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   ): void {
     const words = this.#words;
     const numbers = best / 4 + 2 * count;
-    const found: Word[] = []; // in the place of the scores, which nobody reads
+    const found: Word[] = []; // Replaces the scores in memory, which no caller reads.
     for (let i = 0; i < nodes; i++) {
       const score = mix(this.#load(hashes + 8 * i).xor({ high, low }));
       let at = found.length;
@@ -136,7 +136,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
     for (let k = 0; k < 21; k++) {
       let token = this.#words[buckets / 4 + (at.high >>> shift - 32)]!;
       while (token < count && this.#load(tokens + 8 * token).below(at)) token++;
-      // Of two as near, the one below comes first.
+      // On a tie, the lower token wins.
       for (const node of [(token === 0 ? count : token) - 1, token === count ? 0 : token]) {
         const length = distance(at, this.#load(tokens + 8 * node));
         if (length.below(shortest)) [shortest, winner] = [length, node];
@@ -212,7 +212,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
     return this.#finish(this.#start(), end);
   }
 
-  /** Feeds a byte to the stream; whether that filled the lanes once more. */
+  /** Feeds a byte to the stream, and returns whether it completed a 32-byte stripe. */
   #feed(byte: number): boolean {
     const length = this.#length;
     this.#bytes[TAIL + length % 32] = byte;
@@ -222,7 +222,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
     return true;
   }
 
-  /** Takes 32 bytes into the lanes. */
+  /** Mixes a 32-byte stripe into the lanes. */
   #consume(at: number): void {
     for (let i = 0; i < 32; i += 8) {
       this.#store(STATE + i, round(this.#load(STATE + i), this.#load(at + i)));
@@ -237,7 +237,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
     return lanes.reduce((hash, lane) => hash.xor(round(ZERO, lane)).times(P1).plus(P4), sum);
   }
 
-  /** Takes in the length and the last bytes, fewer than 32, and spreads every bit over the word. */
+  /** Mixes in the length and the tail of under 32 bytes, then applies the avalanche. */
   #finish(start: Word, from: number): Word {
     const end = from + this.#length % 32;
     let hash = start.plus(this.#load(LENGTH));
@@ -256,7 +256,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   }
 }
 
-/** Between two places, the short way of a line and not of a ring. */
+/** The absolute difference of two positions, without wrapping around the ring. */
 function distance(a: Word, b: Word): Word {
   return a.below(b) ? distance(b, a) : new Word(~b.high, ~b.low).plus(ONE).plus(a);
 }

@@ -1,4 +1,4 @@
-/** Two halves of 64 bits; which sign they have says nothing. */
+/** The two halves of a 64-bit integer. Their signs are ignored. */
 export interface Halves {
   readonly high: number;
   readonly low: number;
@@ -28,7 +28,7 @@ export class Word implements Halves {
     const b = this.low & 0xffff;
     const c = low >>> 16;
     const d = low & 0xffff;
-    // Schoolbook in digits of 16 bits: no sum reaches 2^32.
+    // Long multiplication in 16-bit digits, so no sum reaches 2^32.
     const middle = Math.imul(a, d) + (Math.imul(b, d) >>> 16) | 0;
     const carry = Math.imul(b, c) + (middle & 0xffff) | 0;
     const top = Math.imul(a, c) + (middle >>> 16) + (carry >>> 16) | 0;
@@ -38,13 +38,13 @@ export class Word implements Halves {
     );
   }
 
-  /** To the left, by 1 … 31 bits. */
+  /** Rotates left by 1 to 31 bits. */
   rotate(bits: number): Word {
     const { high, low } = this;
     return new Word(high << bits | low >>> 32 - bits, low << bits | high >>> 32 - bits);
   }
 
-  /** XOR with itself moved to the right by 1 … 63 bits. */
+  /** Returns `x ^ (x >>> bits)`, for 1 to 63 bits. */
   fold(bits: number): Word {
     const { high, low } = this;
     return bits < 32
@@ -52,7 +52,7 @@ export class Word implements Halves {
       : new Word(high, low ^ high >>> bits - 32);
   }
 
-  /** Whether it is smaller, both unsigned. */
+  /** Unsigned less-than. */
   below({ high, low }: Halves): boolean {
     return this.high === high ? this.low >>> 0 < low >>> 0 : this.high >>> 0 < high >>> 0;
   }

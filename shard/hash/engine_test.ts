@@ -7,7 +7,7 @@ import { PlainEngine } from "./_plain_engine.ts";
 
 const SEED = 20260104;
 
-/** An engine as a runtime has it whose `WebAssembly` is another one. */
+/** Creates an engine with a substitute for the global `WebAssembly`. */
 function engineWith(other: object | undefined): Engine {
   const of = globalThis as { WebAssembly: unknown };
   const { WebAssembly } = globalThis;
@@ -30,13 +30,16 @@ const slow = engineWith({
   Memory,
   Instance,
   Module: function (bytes: BufferSource) {
-    return new Module(bytes); // knows nothing of js-string builtins
+    return new Module(bytes); // ignores js-string builtins
   },
 });
 const scripted = engineWith(undefined);
 const skip = fast.run.hashAscii("") === -1 && "no js-string builtins in this runtime";
 
-/** What a string can be inside an engine: flat or in pieces, of one byte a unit or of two, even where one would do. */
+/**
+ * Internal string representations: flat, concatenated or sliced, with one or two bytes per code
+ * unit.
+ */
 const shapes: readonly (readonly [string, (text: string) => string])[] = [
   ["flat", (text) => JSON.parse(JSON.stringify(text))],
   ["joined", (text) => text.slice(0, text.length / 2) + text.slice(text.length / 2)],
@@ -46,7 +49,7 @@ const shapes: readonly (readonly [string, (text: string) => string])[] = [
 ];
 
 describe("the engine", () => {
-  it("Engine.hashText() without builtins goes through JavaScript", () => {
+  it("Engine.hashText() without builtins falls back to JavaScript", () => {
     assertEquals(slow.run.hashAscii("a"), -1);
     assertEquals(hashed(slow, "a"), 0xd24ec4f1a98c6e5bn);
   });
@@ -74,7 +77,7 @@ describe("the engine", () => {
     }
   });
 
-  it("Engine.hashText() notices a unit beyond ASCII at every place, and forgets it", () => {
+  it("Engine.hashText() detects non-ASCII at any position without affecting the next call", () => {
     const units = ["\u0080", "\u00ff", "\u0100", "\u0141", "\u8000", "\ud83d", "\udc00"];
     for (const length of [1, 7, 8, 9, 31, 32, 33, 47, 64, 70]) {
       const plain = "k".repeat(length);
@@ -111,12 +114,12 @@ describe("the engine in plain JavaScript", () => {
     fc.integer({ min: 0, max: 0xffff_ffff }),
     fc.constantFrom(0, 1, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff),
   );
-  /** What both leave behind after the same calls. */
+  /** Compares both engines' results after the same calls. */
   function same(of: (engine: Engine) => unknown): void {
     assertEquals(of(scripted), of(fast));
   }
 
-  it("new Engine() takes it only where there is no WebAssembly, or it refuses to compile", () => {
+  it("is used only if WebAssembly is missing or cannot be compiled", () => {
     assert(!(fast.run instanceof PlainEngine) && !(slow.run instanceof PlainEngine));
     assert(scripted.run instanceof PlainEngine);
     const refuses = function () {
@@ -125,7 +128,7 @@ describe("the engine in plain JavaScript", () => {
     assert(engineWith({ Memory, Instance, Module: refuses }).run instanceof PlainEngine);
   });
 
-  it("every function gives what its WebAssembly gives", () => {
+  it("matches WebAssembly for every function", () => {
     const hashes = fc.uint32Array({ minLength: 2, maxLength: 80 })
       .map((words) => words.length % 2 === 0 ? words : words.slice(1));
     fc.assert(
@@ -149,7 +152,7 @@ describe("the engine in plain JavaScript", () => {
     );
   });
 
-  it("streams and tokens of any length are the same", () => {
+  it("matches WebAssembly for streams and tokens of any length", () => {
     const chunks = fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 6 });
     fc.assert(
       fc.property(chunks, fc.integer({ min: 1, max: 300 }), (list, count) => {

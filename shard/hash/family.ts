@@ -2,16 +2,17 @@
 export interface HashStream {
   /** Feeds bytes; they may be changed afterwards. */
   write(bytes: Uint8Array): void;
-  /** Hash of all bytes fed so far; the stream goes on. */
+  /** Returns the hash of all bytes so far, without ending the stream. */
   digest(): bigint;
 }
 
 /**
- * A hash function with a name: every algorithm takes one, and all members of a cluster must use the same.
+ * A named hash function. Every algorithm accepts one, and all members of a cluster must use the
+ * same.
  *
- * Any deterministic function will do, as long as it spreads its results evenly over all its bits.
+ * It must be deterministic and uniformly distributed over all its bits.
  *
- * @example A function of one's own
+ * @example A custom hash function
  * ```ts
  * import { type HashFamily, rendezvous, xxh64 } from "@ck/cluster/shard";
  * import { assertEquals } from "@std/assert";
@@ -31,7 +32,7 @@ export interface HashFamily {
   readonly name: string;
   /** Number of low bits in use: 32 or 64. @default {64} */
   readonly bits?: 32 | 64;
-  /** Hash of the bytes, 0 … 2^bits − 1; a larger or negative value is cut to its low bits. */
+  /** Hashes bytes to 0 … 2^bits − 1. Other values are truncated to their low bits. */
   hash(bytes: Uint8Array): bigint;
   /** Starts an empty stream whose digest equals `hash` of everything written. Optional: it makes ring tokens cheaper. */
   stream?(): HashStream;

@@ -1,8 +1,8 @@
 import type { HashFamily } from "./family.ts";
 
 /**
- * FNV-1a with 64 bits (Fowler, Noll, Vo). Simple and widespread, but it spreads short keys badly over its top bits: take it for
- * the sake of an existing system only.
+ * 64-bit FNV-1a (Fowler, Noll, Vo). Its top bits are poorly distributed for short keys, so use it
+ * only for compatibility with an existing system.
  *
  * @example Usage
  * ```ts

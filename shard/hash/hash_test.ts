@@ -98,7 +98,7 @@ describe("every family", () => {
     }
   });
 
-  it("HashFamily.stream() gives the hash of all chunks, as often as it is asked", () => {
+  it("HashFamily.stream() returns the hash of all chunks on every digest", () => {
     for (const family of families) {
       if (family.stream === undefined) continue;
       fc.assert(
@@ -118,7 +118,7 @@ describe("every family", () => {
     }
   });
 
-  it("HashFamily.stream() keeps streams apart", () => {
+  it("HashFamily.stream() creates independent streams", () => {
     const a = xxh64.stream!();
     const b = xxh64.stream!();
     a.write(utf8("one"));

@@ -19,7 +19,7 @@ export abstract class RosterPlacement<P extends Placement = Placement> implement
 
   abstract project<T>(value: (node: string) => T): Locator<T>;
 
-  /** The placement of another roster. */
+  /** Derives the placement for a new roster. */
   protected abstract derive(roster: Roster): P;
 
   owners(key: Key | string, count: number, options?: LookupOptions): readonly string[] {

@@ -46,8 +46,8 @@ export class KeySpace {
   }
 
   /**
-   * The same, stretched over the whole 64 bits: for algorithms in which the size of a key matters. A family of 32 bits fills the
-   * high word.
+   * Like {@link high}, scaled to 64 bits for algorithms that depend on a key's magnitude. A 32-bit
+   * hash becomes the high word.
    */
   stretched(key: Key | string): number {
     const high = this.high(key);
@@ -57,7 +57,7 @@ export class KeySpace {
     return low;
   }
 
-  /** Hash of a string, cut to the bits of the family. */
+  /** Hashes a string, truncated to the family's width. */
   hash(text: string): bigint {
     return this.cut(this.family.hash(this.#encoder.encode(text)));
   }
@@ -71,7 +71,7 @@ export class KeySpace {
     return Number(value >> 32n);
   }
 
-  /** Pairs of words, low first, of the hashes of names. */
+  /** Hashes names into word pairs, low word first. */
   hashNames(names: readonly string[]): Uint32Array {
     const words = new Uint32Array(names.length * 2);
     for (const [i, name] of names.entries()) {
@@ -91,7 +91,7 @@ export function assertFamily(family: HashFamily): void {
   );
 }
 
-/** The key space of an algorithm that has a hash family for its only setting. */
+/** Creates the key space for an algorithm whose only option is `hash`. */
 export function hashOption(
   action: string,
   options: { readonly hash?: HashFamily },

@@ -3,10 +3,13 @@ import { type Roster, spread } from "./_roster.ts";
 import type { Key } from "../key.ts";
 import type { Locator, LookupOptions } from "../placement.ts";
 
-/** Numbers of the best `count` nodes of a roster for a key, the best first; `count` is 1 … number of nodes. */
+/**
+ * Returns the roster indexes of a key's top `count` nodes, best first. `count` is 1 to the number
+ * of nodes.
+ */
 export type Rank = (key: Key | string, count: number) => ArrayLike<number>;
 
-/** Lookups of an algorithm that ranks nodes anew for each key. */
+/** Lookups for algorithms that rank the nodes per key. */
 export class RankedLocator<T> implements Locator<T> {
   readonly #keys: KeySpace;
   readonly #roster: Roster;
@@ -24,7 +27,7 @@ export class RankedLocator<T> implements Locator<T> {
     const values = this.#values;
     const count = ownerCount(wanted, values.length, options);
     if (count === 0) {
-      this.#keys.high(key); // a key that is no key is refused whatever the count
+      this.#keys.high(key); // Validates the key regardless of the count.
       return Object.freeze([]);
     }
     if (options?.spreadZones === true) return this.#spread(key, count);

@@ -14,7 +14,7 @@ import type { Locator, LookupOptions, Placement } from "../placement.ts";
 export interface RingPlacement extends Placement {
   /** Number of tokens on the ring. */
   readonly tokens: number;
-  /** Bytes that the token table holds, without the remembered owner lists. */
+  /** Size of the token table in bytes, excluding cached owner lists. */
   readonly tableBytes: number;
   /** See {@link Placement.with}. Generates the tokens of that node only; see {@link RingPlacement.update} for small rings. */
   with(node: Node): RingPlacement;
@@ -37,7 +37,7 @@ export interface RingSettings {
 
 /** The nodes of a table. A node keeps its slot, so membership changes renumber no tokens. */
 interface Slots {
-  /** Name of each slot; of a free one the last name it had. */
+  /** The node name of each slot. A free slot keeps its last name. */
   readonly names: readonly string[];
   /** Tokens of each slot; 0 for a free one. */
   readonly counts: readonly number[];
@@ -109,7 +109,8 @@ export class Ring extends RosterPlacement<RingPlacement> implements RingPlacemen
     const addedCounts = tokenCounts(roster, added, tokens);
     const addedTokens = addedCounts.reduce((sum, count) => sum + count, 0);
     const keptTokens = this.#table.size - removed;
-    // Block-wise merging pays while the stretches between new tokens are long; below that the engine makes and sorts all tokens faster.
+    // Block merging is faster only while new tokens are sparse. Otherwise regenerate and sort all
+    // tokens.
     if (keys.native && addedTokens * 8 > keptTokens) return Ring.build(this.#settings, roster);
     return new Ring(
       this.#settings,
@@ -129,7 +130,7 @@ interface Layout {
   readonly table: RingTable;
 }
 
-/** Lays a ring out from nothing. */
+/** Builds a ring from scratch. */
 function layOut({ keys, tokens }: RingSettings, roster: Roster): Layout {
   const { names } = roster;
   const counts = tokenCounts(roster, names, tokens);
@@ -139,17 +140,17 @@ function layOut({ keys, tokens }: RingSettings, roster: Roster): Layout {
 }
 
 interface Change {
-  /** Slots without a node from now on, those that were free included. */
+  /** All slots that are free after the removals. */
   readonly free: readonly number[];
-  /** Tokens that those held. */
+  /** The number of tokens removed. */
   readonly removed: number;
   /** Names of new nodes. */
   readonly added: readonly string[];
-  /** Their tokens. */
+  /** The token counts of the new nodes. */
   readonly addedCounts: readonly number[];
 }
 
-/** Lays a ring out from another one. */
+/** Builds a ring incrementally from an existing one. */
 function relay({ keys }: RingSettings, before: Layout, change: Change): Layout {
   const names = [...before.slots.names];
   const counts = [...before.slots.counts];
@@ -192,7 +193,7 @@ class RingLocator<T> implements Locator<T> {
   readonly #keys: KeySpace;
   readonly #values: readonly T[];
   readonly #have: number;
-  /** Largest count of the usual case. */
+  /** Maximum owner count on the fast path. */
   readonly #plain: number;
   readonly #native: boolean;
   readonly #engine: Engine;
@@ -224,12 +225,13 @@ class RingLocator<T> implements Locator<T> {
     this.#buckets = table.buckets;
     this.#shift = table.shift;
     this.#lists = new OwnerLists(table.size, cachedLists);
-    // With fewer slots than positions there are collisions either way; from the key, the slot is fetched while the position is sought.
+    // With fewer slots than positions, collisions are unavoidable. Indexing by key lets the slot
+    // load during the token search.
     this.#byKey = keys.native && table.size > 2 ** this.#lists.bits;
     this.#listShift = 32 - this.#lists.bits;
   }
 
-  /** Written out flat for the usual case: through calls it takes a third longer (measured on V8). */
+  /** The fast path is inlined by hand: with calls it takes a third longer on V8. */
   lookup(key: Key | string, count: number, options?: LookupOptions): readonly T[] {
     if (count >>> 0 !== count || count === 0 || count > this.#plain || options !== undefined) {
       return this.#lookUp(key, count, options);
@@ -247,7 +249,7 @@ class RingLocator<T> implements Locator<T> {
       const half = high >>> 1;
       at += ((tokens[at]! >>> 1) - half >>> 31) + ((tokens[at + 1]! >>> 1) - half >>> 31) +
         ((tokens[at + 2]! >>> 1) - half >>> 31) + ((tokens[at + 3]! >>> 1) - half >>> 31);
-      // Nearly always the one now reached lies above.
+      // This token is nearly always above the key.
       if (tokens[at]! <= high) at = this.#find(high);
     } else at = this.#find(high);
     const number = (this.#byKey ? high >>> this.#listShift : at) + count * 0x9e37;
@@ -276,13 +278,15 @@ class RingLocator<T> implements Locator<T> {
       );
   }
 
-  /** Position of the first token at or above the key whose high word is given, around the ring. */
+  /** Returns the index of the first token at or above the key, wrapping around. */
   #find(high: number): number {
     const at = this.#table.find(high, this.#engine.words[0]!);
     return at === this.#high.length ? 0 : at;
   }
 
-  /** Up to three are written out: a list that need not grow is made in half the time. */
+  /**
+   * Unrolled for up to three owners, since an array literal is twice as fast as a growing array.
+   */
   #collect(at: number, count: number): T[] {
     if (count > 3) {
       const next = this.#different(at);
@@ -302,12 +306,12 @@ class RingLocator<T> implements Locator<T> {
     return [values[a]!, values[b]!, values[owner[i]!]!];
   }
 
-  /** The next token, around the ring. */
+  /** Returns the next token's index, wrapping around. */
   #after(i: number): number {
     return i + 1 === this.#high.length ? 0 : i + 1;
   }
 
-  /** Gives the slots of the different nodes from token `at` on, one a call. */
+  /** Returns an iterator function over the distinct nodes' slots, starting at token `at`. */
   #different(at: number): () => number {
     const { owner } = this.#table;
     const seen = new Uint8Array(this.#values.length);

@@ -1,13 +1,13 @@
 /**
- * Sorted tokens in three flat columns and an index over their top bits: 8 bytes of token, 2 of owner (4 beyond 65,536 nodes) and at
- * most 2 of index a token.
+ * Sorted tokens in three typed arrays, indexed by their top bits. Each token uses 8 bytes, plus 2
+ * for its owner (4 beyond 65,536 nodes) and at most 2 in the index.
  */
 export class RingTable {
   /** High words of the tokens, ascending. */
   readonly high: Uint32Array;
   /** Low words. */
   readonly low: Uint32Array;
-  /** Which node slot each token belongs to. */
+  /** The node slot of each token. */
   readonly owner: Uint16Array | Uint32Array;
   /** First token whose top bits are at least b, for each b, and the number of tokens at the end. */
   readonly buckets: Uint32Array;
@@ -32,7 +32,7 @@ export class RingTable {
     return this.high.length;
   }
 
-  /** Bytes kept. */
+  /** Memory used, in bytes. */
   get bytes(): number {
     return this.high.byteLength + this.low.byteLength + this.owner.byteLength +
       this.buckets.byteLength;
@@ -44,7 +44,7 @@ export class RingTable {
     const bucket = high >>> this.shift;
     let at = this.buckets[bucket]!;
     let end = this.buckets[bucket + 1]!;
-    // Hashes put two to four tokens into a bucket; only a family that spreads badly gets to the bisection.
+    // A bucket normally has two to four tokens. Only a skewed hash needs the binary search.
     while (end - at > 8) {
       const middle = (at + end) >>> 1;
       const token = tokens[middle]!;
@@ -72,12 +72,12 @@ function ownerColumn(size: number, slots: number): Uint16Array | Uint32Array {
 }
 
 /**
- * Sorts tokens: one scatter by the top bits, which makes the index as well, then an insertion sort of each bucket. Linear for hashes;
- * buckets of a bad family are sorted by comparison.
+ * Bucket-sorts tokens by their top bits, which also builds the index, then insertion-sorts each
+ * bucket. This is linear for uniform hashes; oversized buckets use a comparison sort.
  *
  * @param high High words in any order; not kept.
  * @param low Low words.
- * @param counts How many consecutive tokens belong to slot 0, 1, …
+ * @param counts The number of consecutive tokens that belong to each slot.
  * @param order Orders slots whose tokens are equal.
  */
 export function sortTokens(
@@ -168,8 +168,8 @@ function sortByComparison(
 }
 
 /**
- * The table with the tokens of `added` as well, whose slots are numbered as `table`'s are. Copies the stretches between the new
- * tokens as blocks: for one node of 512 tokens among 1,000 that is ten times faster than merging token by token.
+ * Merges two tables with the same slot numbering. Runs between new tokens are copied as blocks,
+ * which is ten times faster than a per-token merge when adding one 512-token node to 1,000.
  */
 export function mergeTokens(
   table: RingTable,
@@ -204,7 +204,7 @@ export function mergeTokens(
   return new RingTable(high, low, owner, moveIndex(table, added.high, { high, step: 1 }));
 }
 
-/** The table without the tokens of the slots that `dropped` marks with 1; `kept` is how many stay. */
+/** Removes the tokens of slots marked 1 in `dropped`. `kept` is the number that remain. */
 export function filterTokens(table: RingTable, dropped: Uint8Array, kept: number): RingTable {
   const high = new Uint32Array(kept);
   const low = new Uint32Array(kept);
@@ -232,7 +232,10 @@ export function filterTokens(table: RingTable, dropped: Uint8Array, kept: number
   return new RingTable(high, low, owner, moveIndex(table, gone, { high, step: -1 }));
 }
 
-/** The index of `high`, a table with the tokens `changed` (ascending) more or less: each bucket moves by those before it. */
+/**
+ * Updates the index after the sorted tokens `changed` were added or removed. Each bucket shifts by
+ * the number of changes before it.
+ */
 function moveIndex(
   table: RingTable,
   changed: Uint32Array,

@@ -2,7 +2,7 @@ import { compareNames } from "../../kit/pure/names.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { Node, NodeSpec } from "../node.ts";
 
-/** Nodes as every algorithm wants them: one for each name, sorted by name, with their weights and zones. */
+/** A normalized node list: deduplicated and sorted by name, with weights and zones. */
 export class Roster {
   readonly specs: ReadonlyMap<string, NodeSpec>;
   readonly names: readonly string[];
@@ -31,7 +31,7 @@ export class Roster {
     this.commonWeight = mixed ? undefined : common ?? 1;
   }
 
-  /** Number of the zone of each node, by name. */
+  /** Each node's zone index, by name. */
   get zones(): ReadonlyMap<string, number> {
     if (this.#zones !== undefined) return this.#zones;
     const numbers = new Map<string, number>();
@@ -66,7 +66,7 @@ export class Roster {
     return kept.delete(name) ? new Roster(kept.values()) : this;
   }
 
-  /** Throws unless all weights are 1: for the algorithms that know none. */
+  /** Throws unless all weights are 1, for algorithms without weight support. */
   assertUnweighted(algorithm: string): void {
     for (const { weight = 1 } of this.specs.values()) {
       if (weight !== 1) {
@@ -95,8 +95,8 @@ function normalise(node: NodeSpec): NodeSpec {
 }
 
 /**
- * Chooses `count` of the nodes that `next` gives in order of preference, as numbers of `names`, so that zones are used as evenly as their
- * sizes allow: each round takes the best remaining node of every zone.
+ * Chooses `count` nodes, spread as evenly as possible over zones: each round takes every zone's
+ * best remaining node. `next` returns indexes into `names` in preference order.
  */
 export function spread(
   next: () => number,

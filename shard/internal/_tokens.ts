@@ -24,8 +24,8 @@ export function tokenCounts(
 }
 
 /**
- * Makes the tokens of nodes, one node after the other: token t is the hash of the name followed by the bytes 0, 1, …, t (mod 256), so
- * a node's first tokens are the same whatever its weight.
+ * Generates each node's tokens in turn. Token t is the hash of the name followed by the bytes 0, 1,
+ * …, t (mod 256), so a node's first tokens do not depend on its weight.
  */
 export function makeTokens(
   keys: KeySpace,
@@ -84,7 +84,7 @@ function fillForeign(
   }
 }
 
-/** A stream for a family that has none: it hashes everything again for each digest. */
+/** Emulates streaming for a family without it, by rehashing all input for each digest. */
 function rehashing({ family }: KeySpace): HashStream {
   let bytes = new Uint8Array(256);
   let length = 0;

@@ -34,7 +34,9 @@ interface Scores {
   readonly roster: Roster;
 }
 
-/** Numbers of the `count` best nodes by weighted score; ties by unweighted score, then by name. */
+/**
+ * Returns the indexes of the top `count` nodes by weighted score, then unweighted score, then name.
+ */
 export function rankWeighted(memory: Uint32Array, { at, count, roster }: Scores): number[] {
   const best: number[] = [];
   const values: number[] = [];
