@@ -5,9 +5,9 @@
  */
 import { internalsOf } from "../cluster/internals.ts";
 import type { ReadOptions, StoreOptions } from "../cluster/mod.ts";
-import { assertOptions } from "../kit/pure/arguments.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { type ClusterOrPromise, isPromise } from "./_join.ts";
+import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of every adapter on the store. */
 export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" | "persist"> {
@@ -53,7 +53,5 @@ export function checkArguments(
 
 /** @throws {RangeError} Unless the option is a number above 0. */
 export function checkDuration(action: string, option: string, value: unknown): void {
-  if (typeof value !== "number" || !(value > 0)) {
-    throw new RangeError(misuse(action, `'${option}' must be a number above 0`, value));
-  }
+  assertRange(action, option, value, { type: "number", above: 0 });
 }

@@ -13,7 +13,7 @@
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { packages } from "../tasks/runtimes.ts";
-import { help, understood, usage, whole } from "../tasks/usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
 import { backup } from "./data/backup.ts";
 import type { Bench, Rows } from "./data/bench.ts";
@@ -59,7 +59,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
 ]);
 
 help(import.meta.url);
-const { values, positionals } = understood("measure", () =>
+const { values, positionals } = parseOrExit("measure", () =>
   parseArgs({
     args: Deno.args,
     allowPositionals: true,
@@ -79,12 +79,12 @@ if (!commands.has(values.runtime)) {
     `Cannot measure as 'runtime' must be node, bun or deno: current value is ${values.runtime}`,
   );
 }
-const count = whole("measure", "rounds", values.rounds, 1);
+const count = integerFlag("measure", "rounds", values.rounds, 1);
 await packages();
 const bench: Bench = {
-  callers: whole("measure", "callers", values.callers, 1),
-  ms: 1_000 * whole("measure", "seconds", values.seconds, 1),
-  megabytes: whole("measure", "megabytes", values.megabytes, 1),
+  callers: integerFlag("measure", "callers", values.callers, 1),
+  ms: 1_000 * integerFlag("measure", "seconds", values.seconds, 1),
+  megabytes: integerFlag("measure", "megabytes", values.megabytes, 1),
   command: await commands.get(values.runtime)!(),
 };
 

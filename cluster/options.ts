@@ -6,7 +6,7 @@
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
-import { splitHostPort } from "../kit/ip.ts";
+import { splitHostPort } from "../kit/pure/ip.ts";
 import {
   harmless,
   lastResort,

@@ -10,6 +10,7 @@ import { ClusterError } from "./errors.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { FileSystem } from "../kit/files/file_system.ts";
 import type { Environment, Strategy, StrategyOptions } from "./strategy.ts";
+import { assertRange } from "../kit/pure/arguments.ts";
 
 /** The implementation behind a {@link Coordination}. */
 export interface Backend {
@@ -124,11 +125,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
   if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
     throw new TypeError(misuse("coordinate by Raft", "'dir' must be a path", dir));
   }
-  if (!(leaseMs >= 500 && leaseMs <= 60_000)) {
-    throw new RangeError(
-      misuse("coordinate by Raft", "'leaseMs' must be from 500 to 60,000", leaseMs),
-    );
-  }
+  assertRange("coordinate by Raft", "leaseMs", leaseMs, { min: 500, max: 60_000 });
   return coordination("raft", {
     durable: dir !== undefined,
     leaseMs,

@@ -61,5 +61,3 @@ export function integerFlag(action: string, name: string, text: string, min = 0)
     }`,
   );
 }
-
-export { integerFlag as whole, parseOrExit as understood };

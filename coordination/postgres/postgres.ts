@@ -5,10 +5,11 @@
  */
 import { memberVariable } from "../../kit/environment.ts";
 import { readVariable } from "../../kit/environment.ts";
-import { hostPort, isLoopback, parseIp } from "../../kit/ip.ts";
+import { hostPort, isLoopback, parseIp } from "../../kit/pure/ip.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import { type Coordination, coordination } from "../coordination.ts";
 import type { PostgresPool } from "./pool.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link postgres}. */
 export interface PostgresOptions {
@@ -89,9 +90,7 @@ export function postgres(options: PostgresOptions): Coordination {
   if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
     throw new TypeError(misuse(ACTION, "'dir' must be a path", dir));
   }
-  if (typeof leaseMs !== "number" || !(leaseMs >= 500 && leaseMs <= 60_000)) {
-    throw new RangeError(misuse(ACTION, "'leaseMs' must be from 500 to 60,000", leaseMs));
-  }
+  assertRange(ACTION, "leaseMs", leaseMs, { type: "number", min: 500, max: 60_000 });
   const { persist = false } = options;
   if (typeof persist !== "boolean") {
     throw new TypeError(misuse(ACTION, "'persist' must be true or false", persist));

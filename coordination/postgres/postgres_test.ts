@@ -30,8 +30,8 @@ describe("postgres()", () => {
         [{ pool, table: "a.b.c" }, "'table'"],
         [{ pool, table: "a".repeat(64) }, "'table'"],
         [{ pool, dir: "" }, "'dir'"],
-        [{ pool, leaseMs: 499 }, "500 to 60,000"],
-        [{ pool, leaseMs: "600" }, "500 to 60,000"],
+        [{ pool, leaseMs: 499 }, "500 to 60000"],
+        [{ pool, leaseMs: "600" }, "500 to 60000"],
       ]
     ) assert(!assertThrows(() => postgres(options), Error, text).message.includes("hunter2"));
     const unnamed = { advertiseAddr: ":1", coordination: postgres({ pool }) };

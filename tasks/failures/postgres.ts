@@ -4,11 +4,11 @@
  * is restarted, paused, blocked, restored and emptied; then one of two members is killed. The
  * trials named `persist` deploy and kill processes that keep their data in it. `--kills N` runs only
  * the one that kills all members, N times. Needs PostgreSQL and PgBouncer, and about two minutes.
- * Exit codes: 0 fine, 1 something failed, 2 usage.
+ * Exit codes: 0 success, 1 failure, 2 usage error.
  */
 import { assert, assertEquals } from "@std/assert";
 import process from "node:process";
-import { setTimeout as lasting } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type Cluster, postgres, type PostgresOptions } from "../../cluster/mod.ts";
 import { eventually } from "../../coordination/etcd/client/_harness.ts";
@@ -20,7 +20,7 @@ import {
   startPostgres,
   type TestPostgres,
 } from "../../coordination/postgres/_harness.ts";
-import { help, understood, usage, whole } from "../usage.ts";
+import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
 import { KILLS, runTrials, TRIALS } from "./persistence/trials.ts";
 
@@ -39,7 +39,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
     const held = leaderships(all);
     const closed = await server.sql(`SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
       WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()`);
-    await Promise.all([spreads(all), lasting(LEASE_MS)]);
+    await Promise.all([spreads(all), delay(LEASE_MS)]);
     assertEquals([held.filter(({ aborted }) => aborted).length, witness.downs], [0, []]);
     return `no leader stepped down for ${closed} connections`;
   },
@@ -59,7 +59,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
     const held = leaderships(all);
     await require("missing");
     const line = await members.logged(/^\w: PostgreSQL/);
-    await Promise.all([witness.writes(), lasting(LEASE_MS)]);
+    await Promise.all([witness.writes(), delay(LEASE_MS)]);
     assertEquals(held.filter(({ aborted }) => aborted).length, 0);
     await require("");
     await spreads(all);
@@ -69,7 +69,7 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   "it is restored from a backup": (trial) =>
     restore(trial, async () => {
       await trial.server.restore();
-      await lasting(LEASE_MS);
+      await delay(LEASE_MS);
       await trial.server.start();
     }),
   "a standby that lags is promoted": (trial) =>
@@ -160,11 +160,11 @@ async function meet(names: readonly string[]): Promise<number> {
 
 help(import.meta.url);
 const ACTION = "try failures of PostgreSQL";
-const { kills, only = kills === undefined ? "" : KILLS } = understood(
+const { kills, only = kills === undefined ? "" : KILLS } = parseOrExit(
   ACTION,
   () => parseArgs({ options: { only: { type: "string" }, kills: { type: "string" } } }),
 ).values;
-const killCount = whole(ACTION, "kills", kills ?? "2", 1);
+const killCount = integerFlag(ACTION, "kills", kills ?? "2", 1);
 const known = Object.keys({ ...FAILURES, ...TRIALS });
 const names = known.filter((name) => name.includes(only));
 const { skip } = needsPostgres();

@@ -51,6 +51,11 @@ export const databaseBugs: readonly ClusterBug[] = [
     "cursor = page.cursor;",
     "cursor = undefined;",
   ]),
+  bug("old-replica-continues", "A replica from before a load is kept.", [
+    "coordination/core/reduce_persistence.ts",
+    "stored: draft.number,",
+    "",
+  ]),
   // Deduplication records
   bug("ids-not-loaded", "A load forgets the calls with an id.", [
     LOAD,

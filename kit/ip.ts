@@ -1,1 +1,0 @@
-export * from "./pure/ip.ts";
