@@ -15,7 +15,7 @@ import type { GossipContext } from "../gossip/strategy.ts";
 import { swim } from "../gossip/swim/swim.ts";
 import type { Peer } from "../shard/peer.ts";
 import { ring } from "../shard/ring.ts";
-import { joined } from "../sim/campaign/campaign.ts";
+import { mergeCampaigns } from "../sim/campaign/campaign.ts";
 import { clusterOf } from "../sim/cluster.ts";
 import { patchedSources } from "../sim/planted/load.ts";
 import type { Patch } from "../sim/planted/patch.ts";
@@ -224,13 +224,13 @@ async function campaignSection(
   const done = await resumeJobs(seedJobs(seeds, workers), {
     workers,
     weight: weightOf,
-    say: console.log,
+    log: console.log,
     file,
   });
   const sum = (times: readonly number[]): number => times.reduce((a, b) => a + b, 0);
   const report = reportOf(
     protocol,
-    joined(protocol, done.map(({ campaign }) => campaign!)),
+    mergeCampaigns(protocol, done.map(({ campaign }) => campaign!)),
     sum(done.map(({ elapsedMs }) => elapsedMs)),
   );
   const cpuMinutes = sum(done.map((job) => job.cpuMs)) / 60_000;
@@ -281,7 +281,7 @@ async function plantedSection(
 ): Promise<string> {
   const { name } = protocol;
   const bugs = plantedBugs.get(name) ?? [];
-  const found = await searchAll(protocol, bugs, { from: 1, rounds, say: console.log, file });
+  const found = await searchAll(protocol, bugs, { from: 1, rounds, log: console.log, file });
   await record(protocol, found);
   const [median] = summaryOf(found);
   return [

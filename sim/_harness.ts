@@ -3,15 +3,15 @@ import { sharder } from "../shard/sharder.ts";
 import { ring } from "../shard/ring.ts";
 import type { Peer } from "../shard/peer.ts";
 import { Network } from "./network/network.ts";
-import type { Facts, Life, Packet } from "./observation.ts";
+import type { Facts, Packet, ProcessInfo } from "./observation.ts";
 import { Simulation } from "./simulation.ts";
-import type { Weather } from "./network/conditions.ts";
+import type { NetworkFault } from "./network/conditions.ts";
 
 /** Mutable process state that no real process backs. */
-export type FakeLife = { -readonly [Key in keyof Life]: Life[Key] };
+export type FakeProcess = { -readonly [Key in keyof ProcessInfo]: ProcessInfo[Key] };
 
 /** Creates the state of a running process that knows no peers. */
-export function fakeLife(fields: Partial<Life> & { readonly name: string }): FakeLife {
+export function fakeProcess(fields: Partial<ProcessInfo> & { readonly name: string }): FakeProcess {
   const { slot = 0, name } = fields;
   const peers: readonly Peer[] = Object.freeze([
     { name, addr: `10.0.0.${slot}:80`, self: true, state: "viewer" as const },
@@ -47,20 +47,20 @@ export function fakeLife(fields: Partial<Life> & { readonly name: string }): Fak
 
 /** Creates the simulation state that watchers read. */
 export function fakeFacts(
-  lives: readonly Life[],
+  processes: readonly ProcessInfo[],
   fields: { readonly now?: number; readonly excusedAt?: number } = {},
 ): Facts {
   return {
     now: fields.now ?? 1e12,
-    lives,
-    livesOf: (name) => lives.filter((life) => life.name === name),
+    processes,
+    processesNamed: (name) => processes.filter((proc) => proc.name === name),
     excusedAt: () => fields.excusedAt ?? -Infinity,
-    upsetAt: () => fields.excusedAt ?? -Infinity,
+    processFaultAt: () => fields.excusedAt ?? -Infinity,
   };
 }
 
 /** Connects slot 0 at address `a` to slot 1 at `b`, and records the packets that `b` receives. */
-export function link(seed: number, weather?: Weather): {
+export function link(seed: number, fault?: NetworkFault): {
   readonly simulation: Simulation;
   readonly network: Network;
   readonly got: { readonly at: number; readonly packet: Packet }[];
@@ -74,12 +74,12 @@ export function link(seed: number, weather?: Weather): {
   });
   const got: { readonly at: number; readonly packet: Packet }[] = [];
   const [a, b] = ["a", "b"].map((name, slot) => ({
-    ...fakeLife({ name, slot, address: name }),
+    ...fakeProcess({ name, slot, address: name }),
     packet: (packet: Packet) => void got.push({ at: simulation.now, packet }),
   }));
   network.listen(a!);
   network.listen(b!);
-  if (weather !== undefined) network.skies.begin(weather);
+  if (fault !== undefined) network.conditions.begin(fault);
   const send = (byte: number, length = 20) =>
     network.send(a!, "b", new Uint8Array(length).fill(byte));
   return { simulation, network, got, send };

@@ -4,7 +4,7 @@ import type { Peer, PeerState } from "../shard/peer.ts";
 import { Hub } from "./hub.ts";
 import { MemberProcess } from "./process/member_process.ts";
 import { Network, type NetworkOptions } from "./network/network.ts";
-import type { Ending, Facts, Life, Watcher } from "./observation.ts";
+import type { Ending, Facts, ProcessInfo, Watcher } from "./observation.ts";
 import { Simulation } from "./simulation.ts";
 
 /** The initial wall clock time of every run: 14 November 2023. */
@@ -61,8 +61,8 @@ export class Cluster implements Facts {
   readonly network: Network;
   readonly hub: Hub = new Hub();
   readonly slots: Slot[] = [];
-  readonly #lives: MemberProcess[] = [];
-  readonly #livesOf = new Map<string, MemberProcess[]>();
+  readonly #processes: MemberProcess[] = [];
+  readonly #processesNamed = new Map<string, MemberProcess[]>();
   readonly #options: ClusterOptions;
   readonly #excusedAt = new Map<number, number>();
   // The expected view of each cluster, cached until membership changes.
@@ -70,29 +70,29 @@ export class Cluster implements Facts {
   readonly #states = new Map<number, PeerState>();
   #addresses = 0;
   #dirty = true;
-  #disagreeing: Life | undefined;
+  #disagreeing: ProcessInfo | undefined;
 
   /** Use {@link clusterOf}. */
   constructor(options: ClusterOptions) {
     this.#options = options;
     this.simulation = new Simulation(options.seed);
-    const [least, most] = options.latencyMs;
+    const [min, max] = options.latencyMs;
     this.network = new Network({
       simulation: this.simulation,
-      latencyUs: [Math.round(least * 1000), Math.round(most * 1000)],
+      latencyUs: [Math.round(min * 1000), Math.round(max * 1000)],
       sent: (packet) => this.hub.sent(packet),
       ...(options.checksummed === undefined ? {} : { checksummed: options.checksummed }),
     });
     this.hub.add({
-      viewed: (life) => {
+      viewed: (proc) => {
         this.#dirty = true;
-        if (this.#states.get(life.id) === life.state) return;
-        this.#states.set(life.id, life.state);
+        if (this.#states.get(proc.id) === proc.state) return;
+        this.#states.set(proc.id, proc.state);
         this.#truth.clear();
       },
       leaving: () => this.#changed(),
-      slept: (life) => this.excuse(life.slot),
-      woke: (life) => this.excuse(life.slot),
+      slept: (proc) => this.excuse(proc.slot),
+      woke: (proc) => this.excuse(proc.slot),
     });
   }
 
@@ -101,14 +101,14 @@ export class Cluster implements Facts {
     return this.simulation.now;
   }
 
-  /** See {@link Facts.lives}. */
-  get lives(): readonly MemberProcess[] {
-    return this.#lives;
+  /** See {@link Facts.processes}. */
+  get processes(): readonly MemberProcess[] {
+    return this.#processes;
   }
 
-  /** See {@link Facts.livesOf}. */
-  livesOf(name: string): readonly MemberProcess[] {
-    return this.#livesOf.get(name) ?? [];
+  /** See {@link Facts.processesNamed}. */
+  processesNamed(name: string): readonly MemberProcess[] {
+    return this.#processesNamed.get(name) ?? [];
   }
 
   /** Yields the running processes, including those that are leaving. */
@@ -174,7 +174,7 @@ export class Cluster implements Facts {
         maxWaitingPackets,
       },
       slot: index,
-      id: this.#lives.length,
+      id: this.#processes.length,
       name: slot.name,
       address: slot.address,
       clusterName: slot.clusterName,
@@ -183,10 +183,10 @@ export class Cluster implements Facts {
       discover: () => this.discover(index),
       ended: (ended, how) => this.#ended(ended, how),
     });
-    this.#lives.push(process);
-    const namesakes = this.#livesOf.get(slot.name);
-    if (namesakes === undefined) this.#livesOf.set(slot.name, [process]);
-    else namesakes.push(process);
+    this.#processes.push(process);
+    const sameName = this.#processesNamed.get(slot.name);
+    if (sameName === undefined) this.#processesNamed.set(slot.name, [process]);
+    else sameName.push(process);
     slot.process = process;
     return process;
   }
@@ -211,11 +211,11 @@ export class Cluster implements Facts {
 
   /** See {@link Facts.excusedAt}. */
   excusedAt(slot: number): number {
-    return Math.max(this.upsetAt(slot), this.network.skies.touchedAt(slot));
+    return Math.max(this.processFaultAt(slot), this.network.conditions.touchedAt(slot));
   }
 
-  /** See {@link Facts.upsetAt}. */
-  upsetAt(slot: number): number {
+  /** See {@link Facts.processFaultAt}. */
+  processFaultAt(slot: number): number {
     const process = this.running(slot);
     if (process === undefined || process.paused) return this.now;
     return this.#excusedAt.get(slot) ?? -Infinity;
@@ -232,9 +232,9 @@ export class Cluster implements Facts {
     const last = this.#disagreeing;
     if (last?.phase === "running" && !this.#agrees(last)) return false;
     this.#disagreeing = undefined;
-    for (const life of this.alive()) {
-      if (life.phase !== "running" || this.#agrees(life)) continue;
-      this.#disagreeing = life;
+    for (const proc of this.alive()) {
+      if (proc.phase !== "running" || this.#agrees(proc)) continue;
+      this.#disagreeing = proc;
       return false;
     }
     return true;
@@ -242,15 +242,15 @@ export class Cluster implements Facts {
 
   /** Describes the first process with an incorrect view. */
   disagreement(): string {
-    for (const life of this.alive()) {
-      if (life.phase !== "running" || this.#agrees(life)) continue;
+    for (const proc of this.alive()) {
+      if (proc.phase !== "running" || this.#agrees(proc)) continue;
       const text = (peers: readonly Peer[]) =>
         peers.map(({ name, addr, state }) => `${name}@${addr}/${state}`);
-      const wanted = text(this.#members(life.clusterName));
-      const seen = text(life.peers);
+      const wanted = text(this.#members(proc.clusterName));
+      const seen = text(proc.peers);
       const missing = wanted.filter((peer) => !seen.includes(peer));
       const wrong = seen.filter((peer) => !wanted.includes(peer));
-      return `${life.name} sees ${seen.length} of ${wanted.length}, misses [${
+      return `${proc.name} sees ${seen.length} of ${wanted.length}, misses [${
         missing.slice(0, 5).join(", ")
       }], has [${wrong.slice(0, 5).join(", ")}]`;
     }
@@ -261,18 +261,18 @@ export class Cluster implements Facts {
     let members = this.#truth.get(clusterName);
     if (members !== undefined) return members;
     const found: Peer[] = [];
-    for (const life of this.alive()) {
-      if (life.clusterName !== clusterName || life.phase !== "running") continue;
-      found.push({ name: life.name, addr: life.address, self: false, state: life.state });
+    for (const proc of this.alive()) {
+      if (proc.clusterName !== clusterName || proc.phase !== "running") continue;
+      found.push({ name: proc.name, addr: proc.address, self: false, state: proc.state });
     }
     members = found.sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
     this.#truth.set(clusterName, members);
     return members;
   }
 
-  #agrees(life: Life): boolean {
-    const members = this.#members(life.clusterName);
-    const { peers } = life;
+  #agrees(proc: ProcessInfo): boolean {
+    const members = this.#members(proc.clusterName);
+    const { peers } = proc;
     if (peers.length !== members.length) return false;
     for (let i = 0; i < peers.length; i++) {
       const peer = peers[i]!;

@@ -6,8 +6,8 @@
 import type { Prng } from "../kit/pure/prng.ts";
 
 /** Returns a uniform integer in `[min, max]`. */
-export function between(random: Prng, least: number, most: number): number {
-  return least + Math.floor(random() * (most - least + 1));
+export function between(random: Prng, min: number, max: number): number {
+  return min + Math.floor(random() * (max - min + 1));
 }
 
 /** Returns `true` with the given probability. */
@@ -33,9 +33,9 @@ export function some<T>(random: Prng, items: readonly T[], count: number): T[] {
 /** Samples a heavy tail: the value keeps doubling with the given probability, up to `max`. */
 export function heavyTailed(
   random: Prng,
-  options: { readonly least: number; readonly most: number; readonly probability: number },
+  options: { readonly min: number; readonly max: number; readonly probability: number },
 ): number {
-  let value = options.least * (1 + random());
-  while (value < options.most && random() < options.probability) value *= 2;
-  return Math.min(options.most, Math.floor(value));
+  let value = options.min * (1 + random());
+  while (value < options.max && random() < options.probability) value *= 2;
+  return Math.min(options.max, Math.floor(value));
 }

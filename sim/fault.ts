@@ -1,14 +1,14 @@
 import type { Prng } from "../kit/pure/prng.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Details } from "./campaign/plan.ts";
-import type { Skies } from "./network/conditions.ts";
+import type { NetworkConditions } from "./network/conditions.ts";
 
 /** Limits for generating a fault. */
 export interface Scope {
   /** Node count of the main cluster. */
   readonly nodes: number;
   /** Maximum duration of a fault. */
-  readonly longestMs: number;
+  readonly maxDurationMs: number;
 }
 
 /** The randomly chosen parameters of a fault. */
@@ -23,15 +23,18 @@ export interface Drawn {
 }
 
 /** The target of a network fault. */
-export interface WeatherSite {
+export interface NetworkSite {
   /** The network and the current time in microseconds. */
-  readonly cluster: { readonly network: { readonly skies: Skies }; readonly now: number };
+  readonly cluster: {
+    readonly network: { readonly conditions: NetworkConditions };
+    readonly now: number;
+  };
   /** Node count of the main cluster, whose slots start at 0. */
   readonly nodes: number;
 }
 
 /** The target of a fault that also affects processes. */
-export interface Site extends WeatherSite {
+export interface Site extends NetworkSite {
   readonly cluster: Cluster;
   readonly nodes: number;
   /** Randomness for choices that the plan does not record. */
@@ -45,7 +48,7 @@ export interface Site extends WeatherSite {
 }
 
 /** A kind of fault that the simulator can inject. */
-export interface Fault<Place extends WeatherSite = Site> {
+export interface Fault<Place extends NetworkSite = Site> {
   /** Its name in plans and reports. */
   readonly name: string;
   /** Relative probability of choosing this fault. @default {1} */

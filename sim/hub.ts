@@ -1,5 +1,5 @@
 import type { GossipEffect } from "../gossip/strategy.ts";
-import type { Ending, Life, Message, Packet, ViewChange, Watcher } from "./observation.ts";
+import type { Ending, Message, Packet, ProcessInfo, ViewChange, Watcher } from "./observation.ts";
 
 type Hooks = { [Hook in keyof Watcher]-?: NonNullable<Watcher[Hook]>[] };
 
@@ -30,55 +30,55 @@ export class Hub implements Required<Watcher> {
   }
 
   /** See {@link Watcher.started}. */
-  started(life: Life): void {
-    for (const call of this.#hooks.started) call(life);
+  started(proc: ProcessInfo): void {
+    for (const call of this.#hooks.started) call(proc);
   }
   /** See {@link Watcher.ended}. */
-  ended(life: Life, how: Ending): void {
-    for (const call of this.#hooks.ended) call(life, how);
+  ended(proc: ProcessInfo, how: Ending): void {
+    for (const call of this.#hooks.ended) call(proc, how);
   }
   /** See {@link Watcher.slept}. */
-  slept(life: Life): void {
-    for (const call of this.#hooks.slept) call(life);
+  slept(proc: ProcessInfo): void {
+    for (const call of this.#hooks.slept) call(proc);
   }
   /** See {@link Watcher.woke}. */
-  woke(life: Life): void {
-    for (const call of this.#hooks.woke) call(life);
+  woke(proc: ProcessInfo): void {
+    for (const call of this.#hooks.woke) call(proc);
   }
   /** See {@link Watcher.leaving}. */
-  leaving(life: Life): void {
-    for (const call of this.#hooks.leaving) call(life);
+  leaving(proc: ProcessInfo): void {
+    for (const call of this.#hooks.leaving) call(proc);
   }
   /** See {@link Watcher.viewed}. */
-  viewed(life: Life, change: ViewChange): void {
-    for (const call of this.#hooks.viewed) call(life, change);
+  viewed(proc: ProcessInfo, change: ViewChange): void {
+    for (const call of this.#hooks.viewed) call(proc, change);
   }
   /** See {@link Watcher.sent}. */
   sent(packet: Packet): void {
     for (const call of this.#hooks.sent) call(packet);
   }
   /** See {@link Watcher.delivered}. */
-  delivered(life: Life, packet: Packet): void {
-    for (const call of this.#hooks.delivered) call(life, packet);
+  delivered(proc: ProcessInfo, packet: Packet): void {
+    for (const call of this.#hooks.delivered) call(proc, packet);
   }
   /** See {@link Watcher.written}. */
   written(message: Message): void {
     for (const call of this.#hooks.written) call(message);
   }
   /** See {@link Watcher.exchanged}. */
-  exchanged(life: Life, outcome: "response" | "failed"): void {
-    for (const call of this.#hooks.exchanged) call(life, outcome);
+  exchanged(proc: ProcessInfo, outcome: "response" | "failed"): void {
+    for (const call of this.#hooks.exchanged) call(proc, outcome);
   }
   /** See {@link Watcher.effect}. */
-  effect(life: Life, effect: GossipEffect): void {
-    for (const call of this.#hooks.effect) call(life, effect);
+  effect(proc: ProcessInfo, effect: GossipEffect): void {
+    for (const call of this.#hooks.effect) call(proc, effect);
   }
   /** See {@link Watcher.overflowed}. */
-  overflowed(life: Life): void {
-    for (const call of this.#hooks.overflowed) call(life);
+  overflowed(proc: ProcessInfo): void {
+    for (const call of this.#hooks.overflowed) call(proc);
   }
   /** See {@link Watcher.stepped}. */
-  stepped(life: Life): void {
-    for (const call of this.#hooks.stepped) call(life);
+  stepped(proc: ProcessInfo): void {
+    for (const call of this.#hooks.stepped) call(proc);
   }
 }

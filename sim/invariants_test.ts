@@ -10,7 +10,7 @@ import { StreamCodec } from "../gossip/swim/wire/stream.ts";
 import type { Peer } from "../shard/peer.ts";
 import { ring } from "../shard/ring.ts";
 import { sharder } from "../shard/sharder.ts";
-import { fakeFacts, type FakeLife, fakeLife } from "./_harness.ts";
+import { fakeFacts, type FakeProcess, fakeProcess } from "./_harness.ts";
 import type { Invariant } from "./invariant.ts";
 import { swim } from "./protocols/swim.ts";
 import { incarnationsGrow } from "./protocols/swim/incarnations_grow.ts";
@@ -25,7 +25,7 @@ import { noBlamelessDeath } from "./invariants/no_blameless_death.ts";
 import { observerLatest } from "./invariants/observer_latest.ts";
 import { checkSharder, shardersAgree } from "./invariants/sharders_agree.ts";
 import { viewWellFormed } from "./invariants/view_well_formed.ts";
-import type { Facts, Life, Message, Packet, Watcher } from "./observation.ts";
+import type { Facts, Message, Packet, ProcessInfo, Watcher } from "./observation.ts";
 import { ViolationError } from "./violation.ts";
 
 const codec = new PacketCodec({ label: "sim", random: () => 0.5 });
@@ -47,7 +47,7 @@ function made(
   }) as Required<Watcher>;
 }
 
-function packet(from: Life, ...messages: PacketMessage[]): Packet {
+function packet(from: ProcessInfo, ...messages: PacketMessage[]): Packet {
   const [bytes] = codec.seal(messages.map(encodeMessage), { crc: true });
   return { from, to: "10.0.0.9:80", bytes: bytes!, tampered: false };
 }
@@ -57,7 +57,7 @@ function alive(node: string, generation: number, incarnation: number): PacketMes
   return { type: "alive", node, addr, port: 80, meta, incarnation, vsn: VERSIONS };
 }
 
-function pushPull(from: Life, ...nodes: Partial<PushNodeState>[]): Message {
+function pushPull(from: ProcessInfo, ...nodes: Partial<PushNodeState>[]): Message {
   const bytes = streams.seal({
     type: "pushPull",
     join: false,
@@ -81,27 +81,29 @@ function breaks(invariant: string, run: () => void): void {
 }
 
 describe("invariants on broken traces", () => {
-  const [a, b] = [fakeLife({ name: "a" }), fakeLife({ name: "b", slot: 1 })];
+  const [a, b] = [fakeProcess({ name: "a" }), fakeProcess({ name: "b", slot: 1 })];
   const lost = { before: list(peer("a"), peer("b")), peers: list(peer("a")) };
 
   it("no-blameless-death: detects the removal of a healthy node", () => {
     breaks("no-blameless-death", () => {
       made(noBlamelessDeath, fakeFacts([a, b])).viewed(a, lost);
     });
-    const explained: [FakeLife, Partial<Facts>][] = [
+    const explained: [FakeProcess, Partial<Facts>][] = [
       [b, fakeFacts([a, b], { excusedAt: 1e12 - 1e6 })],
-      [fakeLife({ name: "b", slot: 1, phase: "leaving" }), {}],
-      [fakeLife({ name: "b", slot: 1, startedAt: 1e12 - 1e6 }), {}],
-      [fakeLife({ name: "b", slot: 1, phase: "ended", endedAt: 1e12 - 1 }), {}],
+      [fakeProcess({ name: "b", slot: 1, phase: "leaving" }), {}],
+      [fakeProcess({ name: "b", slot: 1, startedAt: 1e12 - 1e6 }), {}],
+      [fakeProcess({ name: "b", slot: 1, phase: "ended", endedAt: 1e12 - 1 }), {}],
     ];
-    for (const [life, facts] of explained) {
-      made(noBlamelessDeath, { ...fakeFacts([a, life]), ...facts }).viewed(a, lost);
+    for (const [proc, facts] of explained) {
+      made(noBlamelessDeath, { ...fakeFacts([a, proc]), ...facts }).viewed(a, lost);
     }
-    const twin = fakeLife({ name: "b", slot: 2 });
+    const twin = fakeProcess({ name: "b", slot: 2 });
     made(noBlamelessDeath, fakeFacts([a, b, twin])).viewed(a, lost);
     // A paused node can retain a stale update, but not if its pause began later.
     for (const [fellAsleepAt, explains] of [[1e12 - 59e6, true], [1e12 - 30e6, false]] as const) {
-      const now = { ...fakeFacts([a, fakeLife({ name: "b", slot: 1, startedAt: 1e12 - 60e6 })]) };
+      const now = {
+        ...fakeFacts([a, fakeProcess({ name: "b", slot: 1, startedAt: 1e12 - 60e6 })]),
+      };
       const watcher = made(noBlamelessDeath, now);
       Object.assign(now, { now: fellAsleepAt });
       watcher.slept(a);
@@ -140,7 +142,7 @@ describe("invariants on broken traces", () => {
   });
 
   it("no-return: detects the revival of an ended process", () => {
-    const over = fakeLife({ name: "b", slot: 1, phase: "ended", endedAt: 0 });
+    const over = fakeProcess({ name: "b", slot: 1, phase: "ended", endedAt: 0 });
     const dead: PacketMessage = { type: "dead", node: "b", incarnation: 1, from: "b" };
     const watcher = made(noReturn, fakeFacts([a, over]));
     watcher.sent(packet(a, alive("b", 1, 1)));
@@ -155,7 +157,7 @@ describe("invariants on broken traces", () => {
   });
 
   it("no-return: detects a revival before collection or without direct contact", () => {
-    const viewer = fakeLife({ name: "a" });
+    const viewer = fakeProcess({ name: "a" });
     const dead: PacketMessage = { type: "dead", node: "b", incarnation: 1, from: "c" };
     const watcher = made(noReturn, fakeFacts([viewer, b]));
     watcher.sent(packet(viewer, alive("b", 1, 1)));
@@ -174,7 +176,7 @@ describe("invariants on broken traces", () => {
 
   it("no-return: resets the incarnation of a recreated record, even if it was never gossiped", () => {
     const returned = (atMs) => {
-      const viewer = fakeLife({ name: "a" });
+      const viewer = fakeProcess({ name: "a" });
       const dead = (incarnation) => ({ type: "dead", node: "b", incarnation, from: "c" });
       const watcher = made(noReturn, fakeFacts([viewer, b]));
       watcher.sent(packet(viewer, alive("b", 1, 2)));
@@ -207,7 +209,7 @@ describe("invariants on broken traces", () => {
   it("labels-apart: detects a node from another cluster", () => {
     const watcher = made(labelsApart, fakeFacts([a, b]));
     watcher.started(a);
-    watcher.started(fakeLife({ name: "b", clusterName: "other" }));
+    watcher.started(fakeProcess({ name: "b", clusterName: "other" }));
     breaks("labels-apart", () => {
       watcher.viewed(a, { before: list(peer("a")), peers: list(peer("a"), peer("b")) });
     });
@@ -216,8 +218,8 @@ describe("invariants on broken traces", () => {
   it("observer-latest: detects a stale last notification", () => {
     const peers = list(peer("a"));
     const watcher = made(observerLatest, fakeFacts([a]));
-    watcher.viewed(fakeLife({ name: "a", peers, observed: peers }), { before: [], peers });
-    const stale = fakeLife({ name: "a", peers, observed: list() });
+    watcher.viewed(fakeProcess({ name: "a", peers, observed: peers }), { before: [], peers });
+    const stale = fakeProcess({ name: "a", peers, observed: list() });
     breaks("observer-latest", () => watcher.viewed(stale, { before: [], peers }));
   });
 
@@ -240,12 +242,12 @@ describe("invariants on broken traces", () => {
   it("view-well-formed: checks changes to a well-formed view", () => {
     const [b, self, c, d] = [peer("0"), peer("a", { self: true }), peer("c"), peer("d")];
     const before = list(b, self, c);
-    const after = (peers: readonly Peer[], meanwhile: Partial<FakeLife> = {}): void => {
-      const life = fakeLife({ name: "a", address: a.address });
-      const watcher = made(viewWellFormed, fakeFacts([life]));
-      watcher.viewed(life, { before: list(self), peers: before });
-      Object.assign(life, meanwhile);
-      watcher.viewed(life, { before, peers });
+    const after = (peers: readonly Peer[], meanwhile: Partial<FakeProcess> = {}): void => {
+      const proc = fakeProcess({ name: "a", address: a.address });
+      const watcher = made(viewWellFormed, fakeFacts([proc]));
+      watcher.viewed(proc, { before: list(self), peers: before });
+      Object.assign(proc, meanwhile);
+      watcher.viewed(proc, { before, peers });
     };
     for (const peers of [[b, self, c, d], [self, c], [self], [b, self, { ...c, addr: "e" }]]) {
       after(list(...peers));
@@ -273,8 +275,8 @@ describe("invariants on broken traces", () => {
       peer("b", { state: "participant" }),
     );
     const followed = sharder(ring({ tokens: 4 }), peers);
-    checkSharder(fakeLife({ name: "a", peers, sharder: followed }));
-    const behind = fakeLife({ name: "a", peers: list(peers[0]!), sharder: followed });
+    checkSharder(fakeProcess({ name: "a", peers, sharder: followed }));
+    const behind = fakeProcess({ name: "a", peers: list(peers[0]!), sharder: followed });
     breaks("sharders-agree", () => {
       made(shardersAgree, fakeFacts([a])).viewed(behind, { before: [], peers });
     });
@@ -284,7 +286,7 @@ describe("invariants on broken traces", () => {
     for (const stats of [{ dead: 5 }, { queuedBroadcasts: 9 }]) {
       const watcher = made(bounded, fakeFacts([a]));
       watcher.started(a);
-      const grown = fakeLife({ name: "a", stats: { ...a.stats, ...stats } });
+      const grown = fakeProcess({ name: "a", stats: { ...a.stats, ...stats } });
       breaks("bounded", () => watcher.stepped(grown));
     }
     const watcher = made(bounded, fakeFacts([a]));

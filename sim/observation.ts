@@ -8,7 +8,7 @@ import type { Peer, PeerState } from "../shard/peer.ts";
 import type { Sharder } from "../shard/sharder.ts";
 
 /** The actual state of one process, from its start to its exit. */
-export interface Life {
+export interface ProcessInfo {
   /** Index of the process's machine. Network faults apply to slots. */
   readonly slot: number;
   /** Unique within the run, assigned in start order. */
@@ -49,7 +49,7 @@ export type Ending = "crash" | "leave";
 
 /** A packet in flight. */
 export interface Packet {
-  readonly from: Life;
+  readonly from: ProcessInfo;
   readonly to: Address;
   readonly bytes: Uint8Array;
   /** Whether the network corrupted or duplicated the packet. */
@@ -58,7 +58,7 @@ export interface Packet {
 
 /** A whole message on a stream. */
 export interface Message {
-  readonly from: Life;
+  readonly from: ProcessInfo;
   readonly kind: "request" | "response";
   readonly bytes: Uint8Array;
 }
@@ -74,31 +74,31 @@ export interface ViewChange {
 /** Receives simulation events. An exception from any hook ends the run. */
 export interface Watcher {
   /** A process started. */
-  started?(life: Life): void;
+  started?(proc: ProcessInfo): void;
   /** A process ended. */
-  ended?(life: Life, how: Ending): void;
+  ended?(proc: ProcessInfo, how: Ending): void;
   /** A process was paused. */
-  slept?(life: Life): void;
+  slept?(proc: ProcessInfo): void;
   /** A process resumed. */
-  woke?(life: Life): void;
+  woke?(proc: ProcessInfo): void;
   /** A process begins to leave. */
-  leaving?(life: Life): void;
+  leaving?(proc: ProcessInfo): void;
   /** A view changed, and its observers have been notified. */
-  viewed?(life: Life, change: ViewChange): void;
+  viewed?(proc: ProcessInfo, change: ViewChange): void;
   /** A packet was sent. */
   sent?(packet: Packet): void;
   /** A packet was handed to a core. */
-  delivered?(life: Life, packet: Packet): void;
+  delivered?(proc: ProcessInfo, packet: Packet): void;
   /** A stream message was handed to the network. */
   written?(message: Message): void;
   /** An exchange ended for its initiator. */
-  exchanged?(life: Life, outcome: "response" | "failed"): void;
+  exchanged?(proc: ProcessInfo, outcome: "response" | "failed"): void;
   /** A core emitted an effect that no other hook covers. */
-  effect?(life: Life, effect: GossipEffect): void;
+  effect?(proc: ProcessInfo, effect: GossipEffect): void;
   /** A packet was dropped because a paused process's inbox was full. */
-  overflowed?(life: Life): void;
+  overflowed?(proc: ProcessInfo): void;
   /** A step and all its effects completed. */
-  stepped?(life: Life): void;
+  stepped?(proc: ProcessInfo): void;
 }
 
 /** The actual state of the simulation, available to watchers. */
@@ -106,9 +106,9 @@ export interface Facts {
   /** Microseconds since the beginning. */
   readonly now: number;
   /** All processes so far, in start order. */
-  readonly lives: readonly Life[];
+  readonly processes: readonly ProcessInfo[];
   /** Returns the processes with a name, in any cluster, in start order. */
-  livesOf(name: string): readonly Life[];
+  processesNamed(name: string): readonly ProcessInfo[];
   /**
    * Returns the last time, in microseconds, that a slot was affected by a network fault or its own
    * crash, pause or clock fault. It is the current time during a fault, and `-Infinity` if there
@@ -116,5 +116,5 @@ export interface Facts {
    */
   excusedAt(slot: number): number;
   /** Like `excusedAt`, but counts only the slot's own crashes, starts, pauses and clock faults. */
-  upsetAt(slot: number): number;
+  processFaultAt(slot: number): number;
 }

@@ -9,7 +9,7 @@ import type { Cluster } from "./cluster.ts";
 import type { Fault } from "./fault.ts";
 import type { Watcher } from "./observation.ts";
 import type { Plan } from "./campaign/plan.ts";
-import type { Outcome } from "./campaign/play.ts";
+import type { Outcome } from "./campaign/run.ts";
 import type { SituationCounter } from "./campaign/situations.ts";
 
 /** Protocol settings as plain data, so that plans can be printed and replayed. */
@@ -24,9 +24,9 @@ export interface Bounds {
   /** Time from convergence until the broadcast queues are empty. */
   drainMs(names: number): number;
   /** Maximum time for which an event can affect failure detection, if no process pauses. */
-  blameMs(nodes: number): number;
+  faultWindowMs(nodes: number): number;
   /** Maximum time before a node gossips a false suspicion, or one whose refutation it missed. */
-  wrongMs(nodes: number): number;
+  staleSuspicionMs(nodes: number): number;
 }
 
 /** The inputs of a protocol's watchers. */
@@ -82,7 +82,7 @@ export interface WorldProtocol extends Drawable {
   /** Earliest start of a fault, in virtual milliseconds. */
   readonly startMs: number;
   /** Runs a plan to completion, deterministically. */
-  play(plan: Plan): Outcome;
+  run(plan: Plan): Outcome;
 }
 
 /** Any protocol that the simulator can run. */

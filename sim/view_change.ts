@@ -14,8 +14,8 @@ interface Difference extends Differing {
 
 // Cache the last result: every watcher asks about the same change, and comparing is linear in the
 // size of the view.
-let asked: ViewChange | undefined;
-let answer: Difference = { start: 0, shared: 0, lost: [], gained: [] };
+let cachedChange: ViewChange | undefined;
+let cachedDifference: Difference = { start: 0, shared: 0, lost: [], gained: [] };
 
 /**
  * Finds the changed range of a view. Cores reuse the frozen objects of unchanged peers, so
@@ -36,21 +36,21 @@ export function gained(change: ViewChange): readonly Peer[] {
 }
 
 function differenceOf(change: ViewChange): Difference {
-  if (change === asked) return answer;
+  if (change === cachedChange) return cachedDifference;
   const { before, peers } = change;
-  const least = Math.min(before.length, peers.length);
+  const min = Math.min(before.length, peers.length);
   let start = 0;
-  while (start < least && before[start] === peers[start]) start++;
+  while (start < min && before[start] === peers[start]) start++;
   let shared = 0;
-  const rest = least - start;
+  const rest = min - start;
   while (
     shared < rest && before[before.length - 1 - shared] === peers[peers.length - 1 - shared]
   ) shared++;
   const old = before.slice(start, before.length - shared);
   const now = peers.slice(start, peers.length - shared);
-  asked = change;
-  answer = { start, shared, lost: without(old, now), gained: without(now, old) };
-  return answer;
+  cachedChange = change;
+  cachedDifference = { start, shared, lost: without(old, now), gained: without(now, old) };
+  return cachedDifference;
 }
 
 function without(peers: readonly Peer[], others: readonly Peer[]): readonly Peer[] {

@@ -40,18 +40,18 @@ export interface RestartOptions {
 }
 
 /** Maximum duration of one call: 24.8 days, the same limit as timers have. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_DURATION_MS = 2 ** 31 - 1;
 
 /** Throws a `RangeError` if the value is out of range or `NaN`. */
 function requireWithin(
   action: string,
   name: string,
   value: number,
-  [least, most]: readonly [number, number],
+  [min, max]: readonly [number, number],
 ): void {
-  if (value >= least && value <= most) return;
+  if (value >= min && value <= max) return;
   throw new RangeError(
-    `Cannot ${action} as '${name}' must be from ${least} to ${most}: current value is ${value}`,
+    `Cannot ${action} as '${name}' must be from ${min} to ${max}: current value is ${value}`,
   );
 }
 
@@ -74,15 +74,15 @@ export class World {
         `Cannot create a world as 'nodes' must be an integer from 1 to 10000: current value is ${count}`,
       );
     }
-    const { latencyMs: [leastMs, mostMs] = [0.2, 2], rejoinIntervalMs = 60_000 } = options;
-    requireWithin("create a world", "latencyMs", mostMs, [0, 60_000]);
-    requireWithin("create a world", "latencyMs", leastMs, [0, mostMs]);
+    const { latencyMs: [minMs, maxMs] = [0.2, 2], rejoinIntervalMs = 60_000 } = options;
+    requireWithin("create a world", "latencyMs", maxMs, [0, 60_000]);
+    requireWithin("create a world", "latencyMs", minMs, [0, maxMs]);
     requireWithin("create a world", "rejoinIntervalMs", rejoinIntervalMs, [100, Infinity]);
     const cluster = this.#cluster = clusterOf({
       seed: options.seed ?? 1,
       strategy: options.gossip ?? swim("fast"),
       algorithm: options.sharder ?? ring({ tokens: 64 }),
-      latencyMs: [leastMs, mostMs],
+      latencyMs: [minMs, maxMs],
       rejoinIntervalMs,
     });
     const width = String(count - 1).length;
@@ -113,7 +113,7 @@ export class World {
 
   /** Advances virtual time. @param ms Milliseconds, 0 to 2³¹ − 1. */
   advance(ms: number): void {
-    requireWithin("advance", "ms", ms, [0, LONGEST_MS]);
+    requireWithin("advance", "ms", ms, [0, MAX_DURATION_MS]);
     this.#pass(ms);
   }
 
@@ -136,7 +136,7 @@ export class World {
         groupOf.set(index, i);
       }
     });
-    this.#heal.push(this.#cluster.network.skies.begin({
+    this.#heal.push(this.#cluster.network.conditions.begin({
       cut: true,
       covers: (from, to) => groupOf.get(from) !== groupOf.get(to),
     }));
@@ -145,7 +145,7 @@ export class World {
   /** Drops a fraction of all packets until {@link World.heal}. @param share From 0 to 1. */
   lose(share: number): void {
     requireWithin("lose packets", "share", share, [0, 1]);
-    this.#heal.push(this.#cluster.network.skies.begin({ loss: share }));
+    this.#heal.push(this.#cluster.network.conditions.begin({ loss: share }));
   }
 
   /** Ends all network partitions and packet loss. */
@@ -165,7 +165,7 @@ export class World {
 
   /** Blocks a node's event loop for `ms` milliseconds: timers fire late and packets queue up. */
   pause(node: number, ms: number): void {
-    requireWithin("pause a node", "ms", ms, [0, LONGEST_MS]);
+    requireWithin("pause a node", "ms", ms, [0, MAX_DURATION_MS]);
     this.#process(node)?.pause(ms);
   }
 
@@ -195,7 +195,7 @@ export class World {
    */
   expectConverged(options: { readonly withinMs?: number } = {}): number {
     const { withinMs = 120_000 } = options;
-    requireWithin("wait", "withinMs", withinMs, [0, LONGEST_MS]);
+    requireWithin("wait", "withinMs", withinMs, [0, MAX_DURATION_MS]);
     const { simulation } = this.#cluster;
     const begin = simulation.now;
     if (!this.converged && !this.#pass(withinMs, () => this.#cluster.converged())) {

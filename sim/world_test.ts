@@ -85,11 +85,11 @@ describe("world()", () => {
 
   it("keeps observers, including wrapped ones, across restarts", () => {
     const w = world({ seed: 7, nodes: 3 });
-    const told: number[] = [];
-    w.nodes[0]!.observe(participantObserver((peers) => void told.push(peers.length)));
+    const reported: number[] = [];
+    w.nodes[0]!.observe(participantObserver((peers) => void reported.push(peers.length)));
     w.restart(0);
     w.expectConverged();
-    assertEquals(told.at(-1), 3);
+    assertEquals(reported.at(-1), 3);
   });
 
   it("expectConverged() reports the disagreeing node and the seed", () => {
@@ -123,8 +123,8 @@ describe("world()", () => {
     const refused: readonly WorldOptions[] = [
       ...[0, 1.5, 10_001].map((nodes) => ({ nodes })),
       ...[-1, 0.5].map((seed) => ({ seed })),
-      ...[[5, 1], [-1, 1], [NaN, 1], [1, Infinity]].map(([least, most]) => ({
-        latencyMs: [least!, most!] as const,
+      ...[[5, 1], [-1, 1], [NaN, 1], [1, Infinity]].map(([min, max]) => ({
+        latencyMs: [min!, max!] as const,
       })),
       // With a zero rejoin interval, virtual time would never advance.
       ...[-1, 0, NaN].map((rejoinIntervalMs) => ({ rejoinIntervalMs })),

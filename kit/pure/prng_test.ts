@@ -62,7 +62,7 @@ describe("drawing", () => {
   it("heavyTailed() stays in its bounds and reaches far", () => {
     const drawn = Array.from(
       { length: 2000 },
-      () => heavyTailed(random, { least: 10, most: 5000, probability: 0.5 }),
+      () => heavyTailed(random, { min: 10, max: 5000, probability: 0.5 }),
     );
     assert(drawn.every((value) => value >= 10 && value <= 5000));
     assert(

@@ -1,6 +1,6 @@
 /** A program that prints the trace hashes of fixed seeds, for comparison between runtimes. */
 import process from "node:process";
-import { play, playAny } from "./play.ts";
+import { runAnyPlan, runPlan } from "./run.ts";
 import { raft } from "../protocols/raft.ts";
 import { scuttlebutt } from "../protocols/scuttlebutt.ts";
 import { swim } from "../protocols/swim.ts";
@@ -14,9 +14,9 @@ export function traces(): string {
   ];
   return runs.map(([protocol, seed]) => {
     const plan = draw(protocol, { seed });
-    const { traceHash, step } = "play" in protocol
-      ? playAny(protocol, plan)
-      : play(protocol, plan, { checked: false });
+    const { traceHash, step } = "run" in protocol
+      ? runAnyPlan(protocol, plan)
+      : runPlan(protocol, plan, { checked: false });
     return `${protocol.name}:${seed}:${traceHash}:${step}`;
   }).join(" ");
 }

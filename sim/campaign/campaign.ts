@@ -1,6 +1,6 @@
 import { describePlan, type Plan } from "./plan.ts";
 import type { AnyProtocol } from "../protocol.ts";
-import { type Outcome, playAny } from "./play.ts";
+import { type Outcome, runAnyPlan } from "./run.ts";
 import { describeReduction, type Reduction, shrink } from "./shrink.ts";
 import { draw, type SwarmOptions } from "./swarm.ts";
 
@@ -12,7 +12,7 @@ const LARGE = 100;
 
 /** Exit codes, the most severe failure first. */
 export const EXIT = Object.freeze({
-  fine: 0,
+  ok: 0,
   safety: 1,
   usage: 2,
   liveness: 3,
@@ -38,7 +38,7 @@ export interface CampaignOptions {
   /** Called after each run. */
   readonly ended?: (plan: Plan, outcome: Outcome) => void;
   /** Receives each line of a failure report. */
-  readonly say?: (line: string) => void;
+  readonly log?: (line: string) => void;
   /** Extra flags for the printed replay command, such as ` --bug NAME`. */
   readonly replayFlags?: string;
 }
@@ -89,12 +89,12 @@ export function* drawn(
 
 /** Runs plans and aggregates their outcomes. */
 export function campaign(options: CampaignOptions): CampaignResult {
-  const { protocol, twiceEvery = 50, say = () => {}, replayFlags = "" } = options;
+  const { protocol, twiceEvery = 50, log = () => {}, replayFlags = "" } = options;
   const situations = new Map<string, { runs: number; hits: number; firstSeed: number }>();
   const failures: Failure[] = [];
   let [seeds, events, virtualMs, worstRecoveryMs] = [0, 0, 0, 0];
   let firstSeed: number | undefined;
-  const replay = (plan: Plan): Outcome => playAny(protocol, plan);
+  const replay = (plan: Plan): Outcome => runAnyPlan(protocol, plan);
   for (const plan of options.plans) {
     const { seed } = plan;
     options.began?.(plan);
@@ -113,7 +113,7 @@ export function campaign(options: CampaignOptions): CampaignResult {
         detail,
         reduction: undefined,
       });
-      say(`FAIL seed=${seed} step=0 invariant=no-crash ${detail}`);
+      log(`FAIL seed=${seed} step=0 invariant=no-crash ${detail}`);
       if (options.stopAtFailure) break;
       continue;
     }
@@ -127,7 +127,7 @@ export function campaign(options: CampaignOptions): CampaignResult {
     }
     if (outcome.violation !== undefined) {
       const { maxShrinkRuns = plan.nodes > LARGE ? 15 : 150 } = options;
-      failures.push(failed(plan, outcome, { say, maxShrinkRuns, replayFlags, play: replay }));
+      failures.push(failed(plan, outcome, { log, maxShrinkRuns, replayFlags, run: replay }));
       if (options.stopAtFailure) break;
     } else if (twiceEvery > 0 && seed % twiceEvery === 0) {
       const second = replay(plan);
@@ -141,11 +141,11 @@ export function campaign(options: CampaignOptions): CampaignResult {
           detail,
           reduction: undefined,
         });
-        say(`FAIL seed=${seed} step=${outcome.step} invariant=deterministic ${detail}`);
+        log(`FAIL seed=${seed} step=${outcome.step} invariant=deterministic ${detail}`);
       }
     }
   }
-  return judged(protocol, {
+  return withExitCode(protocol, {
     seeds,
     firstSeed,
     events,
@@ -157,7 +157,10 @@ export function campaign(options: CampaignOptions): CampaignResult {
 }
 
 /** Merges campaigns of one protocol, given in seed order. */
-export function joined(protocol: AnyProtocol, results: readonly CampaignResult[]): CampaignResult {
+export function mergeCampaigns(
+  protocol: AnyProtocol,
+  results: readonly CampaignResult[],
+): CampaignResult {
   const situations = new Map<string, { runs: number; hits: number; firstSeed: number }>();
   for (const result of results) {
     for (const [situation, { runs, hits, firstSeed }] of result.situations) {
@@ -169,7 +172,7 @@ export function joined(protocol: AnyProtocol, results: readonly CampaignResult[]
   }
   const sum = (of: (result: CampaignResult) => number): number =>
     results.reduce((total, result) => total + of(result), 0);
-  return judged(protocol, {
+  return withExitCode(protocol, {
     seeds: sum(({ seeds }) => seeds),
     firstSeed: results.find(({ firstSeed }) => firstSeed !== undefined)?.firstSeed,
     events: sum(({ events }) => events),
@@ -180,11 +183,11 @@ export function joined(protocol: AnyProtocol, results: readonly CampaignResult[]
   });
 }
 
-function judged(
+function withExitCode(
   protocol: AnyProtocol,
-  played: Omit<CampaignResult, "missing" | "exitCode">,
+  totals: Omit<CampaignResult, "missing" | "exitCode">,
 ): CampaignResult {
-  const { seeds, situations, failures } = played;
+  const { seeds, situations, failures } = totals;
   const missing = protocol.situations.filter((situation) => !situations.has(situation));
   const kinds = new Set(failures.map(({ kind }) => kind));
   const exitCode = kinds.has("safety")
@@ -197,51 +200,51 @@ function judged(
     ? EXIT.liveness
     : seeds >= SITUATION_SEEDS && missing.length > 0
     ? EXIT.situations
-    : EXIT.fine;
-  return { ...played, missing, exitCode };
+    : EXIT.ok;
+  return { ...totals, missing, exitCode };
 }
 
 /** Returns the command that replays a plan. */
 export function replayCommand(
-  plan: Pick<Plan, "protocol" | "seed" | "asked" | "mostNodes">,
+  plan: Pick<Plan, "protocol" | "seed" | "requestedNodes" | "maxNodes">,
   reduction: Reduction = {},
   flags = "",
 ): string {
-  const { protocol, seed, asked, mostNodes } = plan;
+  const { protocol, seed, requestedNodes, maxNodes } = plan;
   return `deno task sim --protocol ${protocol} --seed ${seed} --replay${flags}` +
-    (asked === undefined ? "" : ` --nodes ${asked}`) +
-    (mostNodes === undefined ? "" : ` --most-nodes ${mostNodes}`) + describeReduction(reduction);
+    (requestedNodes === undefined ? "" : ` --nodes ${requestedNodes}`) +
+    (maxNodes === undefined ? "" : ` --most-nodes ${maxNodes}`) + describeReduction(reduction);
 }
 
 function failed(
   plan: Plan,
   outcome: Outcome,
   options: {
-    readonly say: (line: string) => void;
+    readonly log: (line: string) => void;
     readonly maxShrinkRuns: number;
     readonly replayFlags: string;
-    readonly play: (plan: Plan) => Outcome;
+    readonly run: (plan: Plan) => Outcome;
   },
 ): Failure {
   const { seed } = plan;
   const { invariant, kind, detail } = outcome.violation!;
-  const { say, maxShrinkRuns, replayFlags } = options;
-  say(
+  const { log, maxShrinkRuns, replayFlags } = options;
+  log(
     `FAIL seed=${seed} step=${outcome.step} invariant=${invariant} (${kind}) at ${outcome.atMs} ms: ${detail}`,
   );
-  say(`  replay: ${replayCommand(plan, {}, replayFlags)}`);
-  say(`  config: ${describePlan(plan)}`);
+  log(`  replay: ${replayCommand(plan, {}, replayFlags)}`);
+  log(`  config: ${describePlan(plan)}`);
   if (maxShrinkRuns === 0) {
     return { seed, kind, invariant, step: outcome.step, detail, reduction: undefined };
   }
-  const small = shrink(plan, outcome, { play: options.play, maxRuns: maxShrinkRuns });
-  say(
+  const small = shrink(plan, outcome, { run: options.run, maxRuns: maxShrinkRuns });
+  log(
     `  shrunk: ${small.plan.nodes} nodes, ${small.plan.actions.length} of ${plan.actions.length} faults, ` +
       `step ${small.outcome.step}, after ${small.runs} runs: ${small.outcome.violation!.detail}`,
   );
   for (const { fault, atMs, forMs, details } of small.plan.actions) {
-    say(`    at ${atMs} ms, for ${forMs} ms: ${fault} ${JSON.stringify(details)}`);
+    log(`    at ${atMs} ms, for ${forMs} ms: ${fault} ${JSON.stringify(details)}`);
   }
-  say(`  replay: ${replayCommand(plan, small.reduction, replayFlags)}`);
+  log(`  replay: ${replayCommand(plan, small.reduction, replayFlags)}`);
   return { seed, kind, invariant, step: outcome.step, detail, reduction: small.reduction };
 }

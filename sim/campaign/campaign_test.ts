@@ -2,9 +2,9 @@ import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert
 import { readFile } from "node:fs/promises";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
-import { campaign, drawn, EXIT, type Failure, joined } from "./campaign.ts";
+import { campaign, drawn, EXIT, type Failure, mergeCampaigns } from "./campaign.ts";
 import { describePlan, type Plan } from "./plan.ts";
-import { play, playAny } from "./play.ts";
+import { runAnyPlan, runPlan } from "./run.ts";
 import { swimBugs } from "../planted/swim.ts";
 import { plant } from "../planted/load.ts";
 import { patched } from "../planted/patch.ts";
@@ -27,16 +27,16 @@ describe("draw()", () => {
   });
 });
 
-describe("play()", () => {
+describe("runPlan()", () => {
   it("gives the same outcome for the same plan", { timeout: 300_000 }, () => {
     const plan = draw(swim, { seed: 12 });
-    const [first, second] = [play(swim, plan), play(swim, plan)];
+    const [first, second] = [runPlan(swim, plan), runPlan(swim, plan)];
     assertEquals([first.traceHash, first.step], [second.traceHash, second.step]);
   });
 
   it("gives the same trace with and without watchers", { timeout: 300_000 }, () => {
     const plan = draw(swim, { seed: 13 });
-    assertEquals(play(swim, plan).traceHash, play(swim, plan, { checked: false }).traceHash);
+    assertEquals(runPlan(swim, plan).traceHash, runPlan(swim, plan, { checked: false }).traceHash);
   });
 });
 
@@ -45,11 +45,11 @@ describe("campaign()", () => {
     const lines: string[] = [];
     const result = campaign({
       protocol: swim,
-      plans: drawn(swim, { from: 1, count: 30, mostNodes: 40 }),
-      say: (line) => void lines.push(line),
+      plans: drawn(swim, { from: 1, count: 30, maxNodes: 40 }),
+      log: (line) => void lines.push(line),
       twiceEvery: 0,
     });
-    assertEquals([result.exitCode, lines, result.seeds], [EXIT.fine, [], 30]);
+    assertEquals([result.exitCode, lines, result.seeds], [EXIT.ok, [], 30]);
     assert(result.situations.size >= 15, `${[...result.situations.keys()]}`);
   });
 
@@ -58,31 +58,34 @@ describe("campaign()", () => {
       skip: fixed ? false : "open",
       timeout: 300_000,
     }, () => {
-      const { violation } = play(swim, plan as unknown as Plan);
+      const { violation } = runPlan(swim, plan as unknown as Plan);
       assertEquals(violation, undefined, describePlan(plan as unknown as Plan));
     });
   }
 });
 
-describe("joined()", () => {
+describe("mergeCampaigns()", () => {
   it("merges two halves into the result of the whole campaign", { timeout: 300_000 }, () => {
     const plans = (from: number, count: number) => drawn(swim, { from, count, nodes: 3 });
     const options = { protocol: swim, twiceEvery: 0 };
     const whole = campaign({ ...options, plans: plans(1, 4) });
     const halves = [plans(1, 2), plans(3, 2)].map((half) => campaign({ ...options, plans: half }));
-    assertEquals(joined(swim, halves), whole);
+    assertEquals(mergeCampaigns(swim, halves), whole);
   });
 
   it("exits with the most severe failure, and requires coverage from 300 seeds", () => {
-    const fine = campaign({ protocol: swim, plans: [] });
+    const ok = campaign({ protocol: swim, plans: [] });
     const failed = (kind: Failure["kind"]) => ({
-      ...fine,
+      ...ok,
       failures: [{ seed: 1, kind, invariant: "x", step: 1, detail: "", reduction: undefined }],
     });
-    assertEquals(joined(swim, [fine, { ...fine, seeds: 299 }]).exitCode, EXIT.fine);
-    assertEquals(joined(swim, [fine, { ...fine, seeds: 300 }]).exitCode, EXIT.situations);
-    assertEquals(joined(swim, [failed("liveness"), fine]).exitCode, EXIT.liveness);
-    assertEquals(joined(swim, [failed("liveness"), failed("safety")]).exitCode, EXIT.safety);
+    assertEquals(mergeCampaigns(swim, [ok, { ...ok, seeds: 299 }]).exitCode, EXIT.ok);
+    assertEquals(mergeCampaigns(swim, [ok, { ...ok, seeds: 300 }]).exitCode, EXIT.situations);
+    assertEquals(mergeCampaigns(swim, [failed("liveness"), ok]).exitCode, EXIT.liveness);
+    assertEquals(
+      mergeCampaigns(swim, [failed("liveness"), failed("safety")]).exitCode,
+      EXIT.safety,
+    );
   });
 });
 
@@ -120,18 +123,18 @@ describe("planted bugs", needs("read", "write"), () => {
       const lines: string[] = [];
       const { failures, exitCode } = campaign({
         protocol: buggy,
-        plans: drawn(swim, { from: 1, count: 60, mostNodes: 40 }),
+        plans: drawn(swim, { from: 1, count: 60, maxNodes: 40 }),
         stopAtFailure: true,
         maxShrinkRuns: 8,
-        say: (line) => void lines.push(line),
+        log: (line) => void lines.push(line),
       });
       const [failure] = failures as readonly [Failure];
       assert(bug.caughtBy.includes(failure.invariant), failure.invariant);
       assertEquals(exitCode, failure.kind === "safety" ? EXIT.safety : EXIT.liveness);
       assert(/^FAIL seed=\d+ step=\d+ invariant=/.test(lines[0]!), lines[0]);
-      const again = playAny(
+      const again = runAnyPlan(
         buggy,
-        reduced(draw(swim, { seed: failure.seed, mostNodes: 40 }), failure.reduction!),
+        reduced(draw(swim, { seed: failure.seed, maxNodes: 40 }), failure.reduction!),
       );
       assertEquals(again.violation?.invariant, failure.invariant);
     });

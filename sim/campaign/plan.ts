@@ -28,9 +28,9 @@ export interface Plan {
   /** The protocol's name. */
   readonly protocol: string;
   /** The node count, if it was specified explicitly. */
-  readonly asked?: number;
+  readonly requestedNodes?: number;
   /** The cap on the node count, if the generated count exceeded it. */
-  readonly mostNodes?: number;
+  readonly maxNodes?: number;
   /** Node count of the main cluster. */
   readonly nodes: number;
   /** Settings of the protocol. */

@@ -1,5 +1,5 @@
 import type { Action, Plan } from "./plan.ts";
-import type { Outcome } from "./play.ts";
+import type { Outcome } from "./run.ts";
 
 /** A reduction of a plan. Together with the seed, it reproduces a shrunk run. */
 export interface Reduction {
@@ -24,7 +24,7 @@ export function reduced(plan: Plan, reduction: Reduction): Plan {
 /** Options of {@link shrink}. */
 export interface ShrinkOptions {
   /** Runs a plan. */
-  readonly play: (plan: Plan) => Outcome;
+  readonly run: (plan: Plan) => Outcome;
   /** Maximum number of runs. */
   readonly maxRuns: number;
 }
@@ -53,7 +53,7 @@ export function shrink(plan: Plan, outcome: Outcome, options: ShrinkOptions): Sh
   const fails = (reduction: Reduction): boolean => {
     if (runs >= options.maxRuns) return false;
     runs++;
-    const tried = options.play(reduced(plan, reduction));
+    const tried = options.run(reduced(plan, reduction));
     if (tried.violation?.invariant !== invariant) return false;
     best = reduction;
     result = tried;
@@ -86,19 +86,19 @@ function dropActions(
   fails: (kept: readonly number[]) => boolean,
 ): void {
   let kept = [...all];
-  let pieces = 1;
-  while (kept.length > 0 && pieces <= kept.length) {
-    const length = Math.ceil(kept.length / pieces);
+  let chunks = 1;
+  while (kept.length > 0 && chunks <= kept.length) {
+    const length = Math.ceil(kept.length / chunks);
     let smaller: number[] | undefined;
     for (let at = 0; at < kept.length && smaller === undefined; at += length) {
       const rest = [...kept.slice(0, at), ...kept.slice(at + length)];
       if (fails(rest)) smaller = rest;
     }
     if (smaller === undefined) {
-      pieces = pieces === kept.length ? kept.length + 1 : Math.min(kept.length, pieces * 2);
+      chunks = chunks === kept.length ? kept.length + 1 : Math.min(kept.length, chunks * 2);
     } else {
       kept = smaller;
-      pieces = Math.max(1, pieces - 1);
+      chunks = Math.max(1, chunks - 1);
     }
   }
 }

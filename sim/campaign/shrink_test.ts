@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { replayCommand } from "./campaign.ts";
 import type { Plan } from "./plan.ts";
-import type { Outcome } from "./play.ts";
+import type { Outcome } from "./run.ts";
 import { swim } from "../protocols/swim.ts";
 import { reduced, shrink } from "./shrink.ts";
 import { draw } from "./swarm.ts";
@@ -27,11 +27,11 @@ function outcome(failed: boolean, invariant = "x"): Outcome {
 
 describe("shrink()", () => {
   it("finds the two faults and the three nodes that a failure needs", () => {
-    const play = ({ actions, nodes }: Plan): Outcome => {
+    const run = ({ actions, nodes }: Plan): Outcome => {
       const ids = new Set(actions.map(({ id }) => id));
       return outcome(ids.has(3) && ids.has(14) && nodes >= 3);
     };
-    const small = shrink(plan, outcome(true), { play, maxRuns: 500 });
+    const small = shrink(plan, outcome(true), { run, maxRuns: 500 });
     assertEquals([small.reduction.only, small.plan.nodes], [[3, 14], 3]);
     assertEquals(small.plan.quietAtMs < 50_000, true);
     assertEquals(small.outcome.violation?.invariant, "x");
@@ -39,11 +39,11 @@ describe("shrink()", () => {
 
   it("ignores unrelated failures and stays within its budget", () => {
     let runs = 0;
-    const play = ({ actions }: Plan): Outcome => {
+    const run = ({ actions }: Plan): Outcome => {
       runs++;
       return outcome(true, actions.length === 20 ? "x" : "y");
     };
-    const small = shrink(plan, outcome(true), { play, maxRuns: 30 });
+    const small = shrink(plan, outcome(true), { run, maxRuns: 30 });
     assertEquals(small.plan.actions.length, 20);
     assertEquals(runs <= 30, true);
   });
@@ -54,7 +54,7 @@ describe("reduced()", () => {
     const reduction = { only: [3, 14], nodes: 4, quietAtMs: 10_000 };
     assertEquals(reduced(plan, reduction).actions.map(({ id }) => id), [3]);
     assertEquals(
-      replayCommand({ protocol: "swim", seed: 7, asked: 12 }, reduction),
+      replayCommand({ protocol: "swim", seed: 7, requestedNodes: 12 }, reduction),
       "deno task sim --protocol swim --seed 7 --replay --nodes 12 --keep-nodes 4 --only 3,14 --quiet-at 10000",
     );
   });

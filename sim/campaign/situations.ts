@@ -1,6 +1,6 @@
 import type { GossipEffect } from "../../gossip/strategy.ts";
 import type { Cluster } from "../cluster.ts";
-import type { Life, Message, ViewChange, Watcher } from "../observation.ts";
+import type { Message, ProcessInfo, ViewChange, Watcher } from "../observation.ts";
 import { gained, lost } from "../view_change.ts";
 
 /** The situations that a gossip campaign must reach to have adequate coverage. */
@@ -27,10 +27,10 @@ export class SituationCounter implements Watcher {
   /** The number of occurrences of each situation. */
   readonly hits: Map<string, number> = new Map<string, number>();
   readonly #cluster: Cluster;
-  readonly #lastOf = new Map<string, Life>();
+  readonly #lastOf = new Map<string, ProcessInfo>();
   readonly #addresses = new Map<string, string>();
   readonly #lostAsleep = new Map<string, number>();
-  readonly #dying = new WeakSet<Life>();
+  readonly #dying = new WeakSet<ProcessInfo>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -47,49 +47,49 @@ export class SituationCounter implements Watcher {
   }
 
   /** Returns the most recently started process with a name. */
-  lastOf(name: string): Life | undefined {
+  lastOf(name: string): ProcessInfo | undefined {
     return this.#lastOf.get(name);
   }
 
   /** Records that a process is scheduled to crash in the middle of a step. */
-  dying(life: Life): void {
-    this.#dying.add(life);
+  dying(proc: ProcessInfo): void {
+    this.#dying.add(proc);
   }
 
   /** See {@link Watcher.started}. */
-  started(life: Life): void {
-    const last = this.#lastOf.get(life.name);
+  started(proc: ProcessInfo): void {
+    const last = this.#lastOf.get(proc.name);
     if (last !== undefined) {
       if (last.phase === "running") this.hit("two nodes with one name");
-      const moved = last.address !== life.address;
+      const moved = last.address !== proc.address;
       this.hit(moved ? "restart at another address" : "restart at the same address");
-      if (life.generation < last.generation) this.hit("generation went back");
+      if (proc.generation < last.generation) this.hit("generation went back");
     }
-    this.#lastOf.set(life.name, life);
-    const before = this.#addresses.get(life.address);
-    if (before !== undefined && before !== life.name) this.hit("new name at a known address");
-    this.#addresses.set(life.address, life.name);
+    this.#lastOf.set(proc.name, proc);
+    const before = this.#addresses.get(proc.address);
+    if (before !== undefined && before !== proc.name) this.hit("new name at a known address");
+    this.#addresses.set(proc.address, proc.name);
   }
 
   /** See {@link Watcher.ended}. */
-  ended(life: Life): void {
-    if (this.#dying.has(life) && this.#cluster.running(life.slot) === undefined) {
+  ended(proc: ProcessInfo): void {
+    if (this.#dying.has(proc) && this.#cluster.running(proc.slot) === undefined) {
       this.hit("process died between two effects");
     }
   }
 
   /** See {@link Watcher.leaving}. */
   leaving(): void {
-    if (this.#cluster.network.skies.parted) this.hit("leave during a partition");
+    if (this.#cluster.network.conditions.isPartitioned) this.hit("leave during a partition");
   }
 
   /** See {@link Watcher.viewed}. */
-  viewed(_life: Life, change: ViewChange): void {
+  viewed(_proc: ProcessInfo, change: ViewChange): void {
     const { before, peers } = change;
     if (peers.length === 1 && before.length > 1) this.hit("cluster of one node");
     if (peers.length < before.length) {
       for (const { name } of lost(change)) {
-        if (this.#cluster.network.skies.parted) this.hit("death during a partition");
+        if (this.#cluster.network.conditions.isPartitioned) this.hit("death during a partition");
         if (this.#lastOf.get(name)?.paused) this.#lostAsleep.set(name, this.#cluster.now);
       }
     } else if (this.#lostAsleep.size > 0) {
@@ -100,8 +100,8 @@ export class SituationCounter implements Watcher {
   }
 
   /** See {@link Watcher.delivered}. */
-  delivered({ slot }: Life): void {
-    if (this.#cluster.network.skies.bursts(slot)) this.hit("burst released");
+  delivered({ slot }: ProcessInfo): void {
+    if (this.#cluster.network.conditions.bursts(slot)) this.hit("burst released");
   }
 
   /** See {@link Watcher.written}. */
@@ -113,7 +113,7 @@ export class SituationCounter implements Watcher {
   }
 
   /** See {@link Watcher.exchanged}. */
-  exchanged(_life: Life, outcome: "response" | "failed"): void {
+  exchanged(_proc: ProcessInfo, outcome: "response" | "failed"): void {
     if (outcome === "failed") this.hit("exchange failed");
   }
 
@@ -123,7 +123,7 @@ export class SituationCounter implements Watcher {
   }
 
   /** See {@link Watcher.effect}. */
-  effect(_life: Life, effect: GossipEffect): void {
+  effect(_proc: ProcessInfo, effect: GossipEffect): void {
     if (effect.type === "counted" && effect.counter === "lateTimer") this.hit("late timer");
   }
 }

@@ -10,13 +10,13 @@ export interface SwarmOptions {
   /** The node count, which is random by default. */
   readonly nodes?: number;
   /** Caps the generated node count. Run time is quadratic in it. @default {1000} */
-  readonly mostNodes?: number;
+  readonly maxNodes?: number;
 }
 
 /** Fraction of runs with at least {@link HUGE} nodes. */
 const HUGE_SHARE = 0.035;
 /** One in this many consecutive seeds has nearly the maximum node count. */
-const MOST_EVERY = 250;
+const LARGEST_EVERY = 250;
 /** Runs with more nodes than this are shortened. */
 const HUGE = 100;
 const HUGE_RUN_MS = 40_000;
@@ -29,10 +29,10 @@ const HUGE_RUN_MS = 40_000;
 export function draw(protocol: AnyProtocol, options: SwarmOptions): Plan {
   const { seed } = options;
   const random = new Streams(seed).named("plan");
-  const ownWorld = "play" in protocol;
+  const ownWorld = "run" in protocol;
   const sizes = new Streams(seed).named("size");
   const drawnNodes = protocol.nodes?.(sizes) ?? sizeOf(seed, sizes);
-  const nodes = options.nodes ?? Math.min(drawnNodes, options.mostNodes ?? Infinity);
+  const nodes = options.nodes ?? Math.min(drawnNodes, options.maxNodes ?? Infinity);
   const { settings, ...pace } = protocol.draw(
     new Streams(seed).named(`settings:${protocol.name}`),
     nodes,
@@ -44,7 +44,7 @@ export function draw(protocol: AnyProtocol, options: SwarmOptions): Plan {
   for (const fault of chosen) {
     for (let i = between(random, 1, 3); i > 0; i--) {
       const atMs = startMs + Math.floor(random() * runMs * 0.8);
-      const drawn = fault.draw(random, { nodes, longestMs: Math.floor(runMs / 2) });
+      const drawn = fault.draw(random, { nodes, maxDurationMs: Math.floor(runMs / 2) });
       actions.push({ fault: fault.name, atMs, ...drawn });
     }
   }
@@ -52,8 +52,8 @@ export function draw(protocol: AnyProtocol, options: SwarmOptions): Plan {
   return Object.freeze({
     seed,
     protocol: protocol.name,
-    ...(options.nodes === undefined ? {} : { asked: options.nodes }),
-    ...(nodes < drawnNodes && options.nodes === undefined ? { mostNodes: nodes } : {}),
+    ...(options.nodes === undefined ? {} : { requestedNodes: options.nodes }),
+    ...(nodes < drawnNodes && options.nodes === undefined ? { maxNodes: nodes } : {}),
     nodes,
     settings,
     latencyMs: oneOf<readonly [number, number]>(random, [[0.1, 1], [0.5, 5], [5, 40]]),
@@ -70,7 +70,7 @@ export function draw(protocol: AnyProtocol, options: SwarmOptions): Plan {
  * seeds exceed 100, and three quarters of those stay within 160. One in every 250 has at least 900.
  */
 function sizeOf(seed: number, random: Prng): number {
-  if (seed % MOST_EVERY === MOST_EVERY - 1) return between(random, 900, 1000);
+  if (seed % LARGEST_EVERY === LARGEST_EVERY - 1) return between(random, 900, 1000);
   const kind = random();
   if (kind < HUGE_SHARE) {
     if (random() < 0.75) return between(random, 100, 160);

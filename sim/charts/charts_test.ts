@@ -51,10 +51,10 @@ describe("svgOf()", () => {
   it("ticks() are round, few, and cover the largest value", () => {
     assertEquals(ticks(0), [0, 1]);
     assertEquals(ticks(7), [0, 2, 4, 6, 8]);
-    for (const most of [0.03, 1, 9.99, 12, 100, 12_345]) {
-      const marks = ticks(most);
-      assert(marks.length >= 3 && marks.length <= 8, `${most}: ${marks}`);
-      assert(marks.at(-1)! >= most && marks.at(-2)! < most, `${most}: ${marks}`);
+    for (const max of [0.03, 1, 9.99, 12, 100, 12_345]) {
+      const marks = ticks(max);
+      assert(marks.length >= 3 && marks.length <= 8, `${max}: ${marks}`);
+      assert(marks.at(-1)! >= max && marks.at(-2)! < max, `${max}: ${marks}`);
     }
   });
 
@@ -101,7 +101,7 @@ describe("chartsOf()", () => {
     const [first, ...others] = noticed!.lines[0]!.points;
     assert(others.at(-1)!.y > first!.y, JSON.stringify(noticed!.lines[0]));
     // An isolated node gets no confirmations, so it waits for the maximum suspicion timeout.
-    const [least, , most] = alone!.lines.map(({ points }) => points.at(-2)!.y);
-    assert(most! > 1.5 * least!, `${least} ${most}`);
+    const [min, , max] = alone!.lines.map(({ points }) => points.at(-2)!.y);
+    assert(max! > 1.5 * min!, `${min} ${max}`);
   });
 });

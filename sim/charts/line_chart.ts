@@ -93,15 +93,15 @@ export function svgOf(chart: LineChart): string {
 }
 
 /** Returns round tick values from 0 up to the first that covers `max`. */
-export function ticks(most: number): readonly number[] {
-  if (!(most > 0)) return [0, 1];
-  let step = 10 ** Math.floor(Math.log10(most));
+export function ticks(max: number): readonly number[] {
+  if (!(max > 0)) return [0, 1];
+  let step = 10 ** Math.floor(Math.log10(max));
   for (const factor of [0.2, 0.5, 1, 2]) {
-    if (most / (step * factor) > 6) continue;
+    if (max / (step * factor) > 6) continue;
     step *= factor;
     break;
   }
-  const count = Math.ceil(most / step - 1e-9);
+  const count = Math.ceil(max / step - 1e-9);
   return Array.from({ length: count + 1 }, (_, i) => Number((i * step).toPrecision(12)));
 }
 

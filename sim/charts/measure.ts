@@ -50,7 +50,7 @@ function formed({ strategy, nodes, seed }: Setting): Cluster {
 }
 
 function loseSome(cluster: Cluster, loss: number | undefined): void {
-  if (loss !== undefined && loss > 0) cluster.network.skies.begin({ loss });
+  if (loss !== undefined && loss > 0) cluster.network.conditions.begin({ loss });
 }
 
 /**
@@ -64,22 +64,22 @@ export function spreadMs(
   const cluster = formed(setting);
   const { simulation } = cluster;
   loseSome(cluster, setting.loss);
-  let [teller, start] = [-1, 0];
-  let heard = new Map<number, number>();
+  let [source, start] = [-1, 0];
+  let received = new Map<number, number>();
   cluster.watch({
-    viewed(life, { peers }) {
-      if (life.slot === teller || heard.has(life.slot)) return;
-      const { name } = cluster.slots[teller]!;
+    viewed(proc, { peers }) {
+      if (proc.slot === source || received.has(proc.slot)) return;
+      const { name } = cluster.slots[source]!;
       if (!peers.some((peer) => peer.name === name && peer.state === "participant")) return;
-      heard.set(life.slot, (simulation.now - start) / 1000);
+      received.set(proc.slot, (simulation.now - start) / 1000);
     },
   });
   const all: (readonly number[])[] = [];
   for (let i = 0; i < times && i < setting.nodes; i++) {
-    [teller, start, heard] = [i, simulation.now, new Map()];
-    cluster.running(teller)!.changeState("participant");
-    simulation.run(start + 120_000_000, () => heard.size === setting.nodes - 1);
-    all.push([...heard.values()]);
+    [source, start, received] = [i, simulation.now, new Map()];
+    cluster.running(source)!.changeState("participant");
+    simulation.run(start + 120_000_000, () => received.size === setting.nodes - 1);
+    all.push([...received.values()]);
     simulation.run(simulation.now + 5_000_000);
   }
   return all;
@@ -95,9 +95,9 @@ export function detectionMs(setting: Setting): readonly number[] {
   const start = simulation.now;
   loseSome(cluster, setting.loss);
   cluster.watch({
-    viewed(life, { peers }) {
-      if (lost.has(life.slot) || peers.some((peer) => peer.name === name)) return;
-      lost.set(life.slot, (simulation.now - start) / 1000);
+    viewed(proc, { peers }) {
+      if (lost.has(proc.slot) || peers.some((peer) => peer.name === name)) return;
+      lost.set(proc.slot, (simulation.now - start) / 1000);
     },
   });
   cluster.running(victim)!.crash();
@@ -109,12 +109,12 @@ export function detectionMs(setting: Setting): readonly number[] {
  * Isolates a node and returns the milliseconds until it has removed all peers, or `Infinity` after
  * ten minutes.
  */
-export function solitudeMs(setting: Setting): number {
+export function isolationMs(setting: Setting): number {
   const cluster = formed(setting);
   const { simulation } = cluster;
   const lone = setting.nodes >> 1;
   const start = simulation.now;
-  cluster.network.skies.begin({
+  cluster.network.conditions.begin({
     cut: true,
     covers: (from, to) => (from === lone) !== (to === lone),
   });
@@ -123,13 +123,13 @@ export function solitudeMs(setting: Setting): number {
 }
 
 /** Measures false removals per node per hour under heavy packet loss, with no crashes. */
-export function falseDeathsAnHour(setting: Setting & { readonly forMs: number }): number {
+export function falsePositivesPerHour(setting: Setting & { readonly forMs: number }): number {
   const cluster = formed(setting);
   const { simulation } = cluster;
   let lost = 0;
   loseSome(cluster, setting.loss);
   cluster.watch({
-    viewed(_life, { before, peers }) {
+    viewed(_proc, { before, peers }) {
       lost += Math.max(0, before.length - peers.length);
     },
   });

@@ -1,6 +1,6 @@
 import type { Protocol, Settings } from "../protocol.ts";
 import type { Line, LineChart } from "./line_chart.ts";
-import { detectionMs, falseDeathsAnHour, solitudeMs, spreadMs, traffic } from "./measure.ts";
+import { detectionMs, falsePositivesPerHour, isolationMs, spreadMs, traffic } from "./measure.ts";
 
 /** The size of the measurement runs. */
 export interface ChartScale {
@@ -30,13 +30,13 @@ const LOSS = 0.3;
 /**
  * Maximum cluster size for the isolation chart, since the isolated node probes each peer in turn.
  */
-const FEW = 6;
+const MAX_ISOLATION_NODES = 6;
 
 /** Measures all charts of a protocol, and logs the title of each as it completes. */
 export function chartsOf(
   protocol: Protocol,
   scale: ChartScale,
-  say: (line: string) => void = () => {},
+  log: (line: string) => void = () => {},
 ): readonly LineChart[] {
   const { base, sensitivity } = protocol.charts;
   const { sizes, losses, nodes, seeds, forMs } = scale;
@@ -45,7 +45,7 @@ export function chartsOf(
   const charts: LineChart[] = [];
   const add = (chart: LineChart): void => {
     charts.push(chart);
-    say(chart.title);
+    log(chart.title);
   };
 
   const spreadOf = (nodes: number, loss: number): Line["points"] =>
@@ -57,7 +57,7 @@ export function chartsOf(
   };
   add({
     title: "Dissemination of a state change, by cluster size",
-    caption: `No loss. Median of ${2 * seeds} changes. ${words(base)}.`,
+    caption: `No loss. Median of ${2 * seeds} changes. ${describeSettings(base)}.`,
     ...spread,
     lines: sizes.filter((size) => size > 5).map((size) => ({
       name: `${size} nodes`,
@@ -73,7 +73,9 @@ export function chartsOf(
   add({
     title: "Dissemination of a state change, by packet loss",
     caption:
-      `${nodes} nodes. Median of ${2 * seeds} changes. ${words(base)}. Lines that end early: ` +
+      `${nodes} nodes. Median of ${2 * seeds} changes. ${
+        describeSettings(base)
+      }. Lines that end early: ` +
       "the remaining nodes were updated after the time shown.",
     ...spread,
     lines: lossy.map(({ name, points }) => ({
@@ -93,7 +95,8 @@ export function chartsOf(
     }));
   add({
     title: "Time until all nodes detect a crash",
-    caption: `${nodes} nodes, one crashes, no loss. Mean of ${seeds} runs. ${words(base)}.` +
+    caption:
+      `${nodes} nodes, one crashes, no loss. Mean of ${seeds} runs. ${describeSettings(base)}.` +
       (sensitivity.coincide === undefined ? "" : ` ${sensitivity.coincide}.`),
     xLabel: sensitivity.xLabel,
     yLabel: "seconds until the last detection",
@@ -104,29 +107,29 @@ export function chartsOf(
       }))
     ),
   });
-  const few = Math.min(nodes, FEW);
+  const few = Math.min(nodes, MAX_ISOLATION_NODES);
   add({
     title: "Time until a node detects its isolation",
     caption: `${few} nodes, one of which is isolated, so that no peer confirms its ` +
-      `suspicions. Mean of ${seeds} runs. ${words(base)}.`,
+      `suspicions. Mean of ${seeds} runs. ${describeSettings(base)}.`,
     xLabel: sensitivity.xLabel,
     yLabel: "seconds until all peers are removed",
     lines: byLine((settings) =>
       mean(seedsFrom1.map((seed) => {
-        const lonelyMs = solitudeMs({ strategy: protocol.strategy(settings), nodes: few, seed });
-        return Math.min(lonelyMs, 600_000) / 1000;
+        const isolatedMs = isolationMs({ strategy: protocol.strategy(settings), nodes: few, seed });
+        return Math.min(isolatedMs, 600_000) / 1000;
       }))
     ),
   });
   add({
     title: "False positives",
     caption: `${nodes} nodes, ${LOSS * 100} % of all packets lost for ${forMs / 60_000} minutes. ` +
-      `Mean of ${seeds} runs. ${words(base)}.`,
+      `Mean of ${seeds} runs. ${describeSettings(base)}.`,
     xLabel: sensitivity.xLabel,
     yLabel: "false removals per node per hour",
     lines: byLine((settings) =>
       mean(seedsFrom1.map((seed) =>
-        falseDeathsAnHour({
+        falsePositivesPerHour({
           strategy: protocol.strategy(settings),
           nodes,
           seed,
@@ -144,7 +147,7 @@ export function chartsOf(
   add({
     title: "Traffic per node in an idle cluster",
     caption: `Measured over ${forMs / 60_000} minutes. Protocol bytes, excluding ` +
-      `transport headers. ${words(base)}.`,
+      `transport headers. ${describeSettings(base)}.`,
     xLabel: "nodes",
     yLabel: "bytes per second",
     logX: true,
@@ -164,7 +167,7 @@ export function chartsOf(
 function curve(runs: readonly (readonly number[])[], nodes: number): Line["points"] {
   const points = [{ x: 0, y: 0 }];
   for (let k = 0; k < nodes; k++) {
-    const times = runs.map((heard) => heard[k] ?? Infinity).sort((a, b) => a - b);
+    const times = runs.map((received) => received[k] ?? Infinity).sort((a, b) => a - b);
     const x = times[times.length >> 1]!;
     if (x === Infinity) break;
     points.push({ x, y: (k + 1) * 100 / nodes });
@@ -176,7 +179,7 @@ function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-function words(settings: Settings): string {
+function describeSettings(settings: Settings): string {
   const all = Object.entries(settings).map(([name, value]) => `${name} ${value}`).join(", ");
   return `Settings: ${all}`;
 }

@@ -23,7 +23,7 @@ export class Application implements Workload {
   /** The running leader work of each partition. */
   readonly #works = new Map<number, Set<Work>>();
   /** Whether fault injection has ended. */
-  #calm = false;
+  #faultsEnded = false;
 
   constructor(world: ClusterWorld, replicas: number = REPLICAS) {
     this.#replicas = replicas;
@@ -34,8 +34,8 @@ export class Application implements Workload {
     return { replicas: this.#replicas, hooks: this.#hooks(process, random) };
   }
 
-  calm(): void {
-    this.#calm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   unsettled(): string | undefined {
@@ -70,11 +70,11 @@ export class Application implements Workload {
       partitionAssigned: ({ partition, from, signal }) =>
         alone(partition, async () => {
           world.log(`    ${of().name}: ${partition} from ${from.map(({ name }) => name)} begins`);
-          if (from.length === 0) world.fail(knownHolder(of(), partition));
+          if (from.length === 0) world.fail(checkEmptyStart(of(), partition));
           of().data.delete(partition);
           await wait(random() * 200);
-          if (!this.#calm && random() < 0.05) throw new Error("the application failed");
-          if (!this.#calm && random() < 0.02) await wait(2_000 + random() * 10_000);
+          if (!this.#faultsEnded && random() < 0.05) throw new Error("the application failed");
+          if (!this.#faultsEnded && random() < 0.02) await wait(2_000 + random() * 10_000);
           await this.#copy(of(), partition, { from, signal, wait });
         }),
       partitionUnassigned: ({ partition }) =>
@@ -87,7 +87,7 @@ export class Application implements Workload {
         await new Promise((resolve) => signal.addEventListener("abort", resolve));
         await wait(random() * 100);
         if (random() < 0.3) await wait(random() * 300);
-        else if (!this.#calm && random() < 0.03) await wait(random() * 8_000);
+        else if (!this.#faultsEnded && random() < 0.03) await wait(random() * 8_000);
         this.#works.get(partition)!.delete(work);
       },
     };
@@ -107,7 +107,8 @@ export class Application implements Workload {
         one !== process && one.sim.awake && !one.closing &&
         one.cluster.isReplica(partition as never) && !oneLags(one, process, partition) &&
         world.time.nowMs -
-              Math.max(one.calmSinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >= STABLE_MS
+              Math.max(one.healthySinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >=
+          STABLE_MS
       );
       if (other !== undefined) {
         world.fail(`${name} starts ${partition} empty although ${other.name} has it`);
@@ -160,7 +161,7 @@ export class Application implements Workload {
 }
 
 /** A member must not start a partition empty while its own table lists an in-sync replica. */
-function knownHolder({ name, cluster, state }: Process, partition: number): string | undefined {
+function checkEmptyStart({ name, cluster, state }: Process, partition: number): string | undefined {
   const [holder] = state?.version === cluster.version ? state.partitions[partition]!.synced : [];
   return holder && `${name} starts ${partition} empty, and knows that ${holder.member} has it`;
 }

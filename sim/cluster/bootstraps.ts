@@ -70,8 +70,8 @@ export class BootstrapChecker {
   }
 
   /** Whether a bootstrap may miss this member, because it is a possibly unreachable non-seed. */
-  #isHidden({ addr, calmSinceMs }: Process, nowMs: number): boolean {
-    return !this.#seeds.includes(addr) && nowMs - calmSinceMs < STABLE_MS;
+  #isHidden({ addr, healthySinceMs }: Process, nowMs: number): boolean {
+    return !this.#seeds.includes(addr) && nowMs - healthySinceMs < STABLE_MS;
   }
 
   /** Whether a non-seed member re-bootstrapped the same cluster and has been unreachable since. */

@@ -1,4 +1,4 @@
-import { type ClusterPlayOptions, playCluster, type Played } from "./play.ts";
+import { type ClusterRunOptions, type ClusterRunResult, runCluster } from "./run.ts";
 
 /** A seed that violated an invariant. */
 export interface BrokenSeed {
@@ -16,26 +16,26 @@ export interface ClusterCampaign {
   readonly counts: Readonly<Record<string, readonly [times: number, seeds: number]>>;
 }
 
-/** Options of {@link playClusters}. */
+/** Options of {@link runClusters}. */
 export interface ClusterCampaignOptions {
   readonly from: number;
   readonly count: number;
-  /** Runs one seed, with or without a planted bug. @default {playCluster} */
-  readonly play?: (seed: number, options?: ClusterPlayOptions) => Promise<Played>;
+  /** Runs one seed, with or without a planted bug. @default {runCluster} */
+  readonly run?: (seed: number, options?: ClusterRunOptions) => Promise<ClusterRunResult>;
   /** Stops after the first failing seed. @default {false} */
   readonly stopAtFailure?: boolean;
   /** Added to the command that replays a seed. */
   readonly flags?: string;
   /** Receives reports of failed seeds. */
-  readonly say?: (line: string) => void;
+  readonly log?: (line: string) => void;
 }
 
 /** Runs consecutive seeds. */
-export async function playClusters(options: ClusterCampaignOptions): Promise<ClusterCampaign> {
-  const { from, count, play = playCluster, stopAtFailure = false, flags = "", say } = options;
+export async function runClusters(options: ClusterCampaignOptions): Promise<ClusterCampaign> {
+  const { from, count, run = runCluster, stopAtFailure = false, flags = "", log } = options;
   const all: ClusterCampaign[] = [];
   for (let seed = from; seed < from + count; seed++) {
-    const { violation, tookMs, counts } = await play(seed);
+    const { violation, tookMs, counts } = await run(seed);
     all.push({
       seeds: 1,
       broken: violation === undefined ? [] : [{ seed, violation }],
@@ -45,15 +45,15 @@ export async function playClusters(options: ClusterCampaignOptions): Promise<Clu
       ),
     });
     if (violation === undefined) continue;
-    say?.(`FAIL seed=${seed} at ${Math.round(tookMs)} ms: ${violation}`);
-    say?.(`  replay: deno task sim:cluster --seed ${seed}${flags}`);
+    log?.(`FAIL seed=${seed} at ${Math.round(tookMs)} ms: ${violation}`);
+    log?.(`  replay: deno task sim:cluster --seed ${seed}${flags}`);
     if (stopAtFailure) break;
   }
-  return joinedClusters(all);
+  return mergeClusterCampaigns(all);
 }
 
 /** Merges the results of several campaigns. */
-export function joinedClusters(all: readonly ClusterCampaign[]): ClusterCampaign {
+export function mergeClusterCampaigns(all: readonly ClusterCampaign[]): ClusterCampaign {
   const counts: Record<string, readonly [number, number]> = {};
   for (const one of all) {
     for (const [what, [times, seeds]] of Object.entries(one.counts)) {

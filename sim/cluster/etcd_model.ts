@@ -105,7 +105,7 @@ export class EtcdModel {
     };
   }
 
-  #answers(addr: string): boolean {
+  #isReachable(addr: string): boolean {
     return this.#time.nowMs >= Math.max(this.untilMs.away, this.cutUntilMs.get(addr) ?? 0);
   }
 
@@ -122,10 +122,10 @@ export class EtcdModel {
       () => reject(new KeyValueError("away", "etcd does not respond")),
     );
     time.at(arrivalMs(), () => {
-      if (!this.#answers(addr)) return;
+      if (!this.#isReachable(addr)) return;
       const result = new Promise<T>((resolve) => resolve(act()));
       result.catch(() => {});
-      sim.runAt(arrivalMs(), () => this.#answers(addr) && resolve(result));
+      sim.runAt(arrivalMs(), () => this.#isReachable(addr) && resolve(result));
     });
     return promise.finally(cancel);
   }
@@ -154,7 +154,7 @@ export class EtcdModel {
     const watcher: Watcher = {
       end: () => sim.run(() => reject(new KeyValueError("away", "etcd ended the watch"))),
       notify: (revision) => {
-        if (signal.aborted || sim.dead || !this.#answers(addr)) this.#watchers.delete(watcher);
+        if (signal.aborted || sim.dead || !this.#isReachable(addr)) this.#watchers.delete(watcher);
         const changes = this.#history[revision]!.changes.filter(([one]) => isIn(key, one));
         if (!this.#watchers.has(watcher) || revision < fromRevision || changes.length === 0) return;
         inOrder.push(() => signal.aborted || changed(revision, changes));

@@ -35,15 +35,15 @@ export class EventChecker {
     });
     cluster.addEventListener("partitionChange", ({ detail: { before, after } }) => {
       if (this.#members === undefined) return;
-      const [was, knew] = [holdersOf(before), this.#partitions[after.id]];
+      const [was, knew] = [describeReplicas(before), this.#partitions[after.id]];
       if (was !== knew) {
         this.#violation ??=
           `received an event in which ${after.id} was previously ${was}, not ${knew}`;
       }
-      if (was === holdersOf(after)) {
+      if (was === describeReplicas(after)) {
         this.#violation ??= `received a change event for the unchanged partition ${after.id}`;
       }
-      this.#partitions[after.id] = holdersOf(after);
+      this.#partitions[after.id] = describeReplicas(after);
     });
   }
 
@@ -54,7 +54,7 @@ export class EventChecker {
     this.#version = version;
     if (this.#members === undefined) {
       this.#members = new Map(members.map(({ name, live }) => [name, live]));
-      this.#partitions = partitions.map(holdersOf);
+      this.#partitions = partitions.map(describeReplicas);
       return undefined;
     }
     const shown = members.map(({ name, live }) => `${name} ${wordOf(live)}`).join();
@@ -63,11 +63,11 @@ export class EventChecker {
     if (shown !== derived) {
       return this.#violation = `shows ${shown}, but its events imply ${derived}`;
     }
-    const other = partitions.find((one, id) => holdersOf(one) !== this.#partitions[id]);
+    const other = partitions.find((one, id) => describeReplicas(one) !== this.#partitions[id]);
     return other &&
-      (this.#violation = `shows that ${other.id} is ${holdersOf(other)}, but its events imply ${
-        this.#partitions[other.id]
-      }`);
+      (this.#violation = `shows that ${other.id} is ${
+        describeReplicas(other)
+      }, but its events imply ${this.#partitions[other.id]}`);
   }
 }
 
@@ -75,6 +75,6 @@ function wordOf(live: boolean | undefined): string {
   return live === undefined ? "out" : live ? "live" : "down";
 }
 
-function holdersOf({ leader, replicas }: Partition): string {
+function describeReplicas({ leader, replicas }: Partition): string {
   return `led by ${leader?.name} and held by ${replicas.map(({ name }) => name).sort().join("+")}`;
 }

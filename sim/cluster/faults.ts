@@ -6,15 +6,15 @@ import type { ClusterWorld } from "./world.ts";
 const FAULTS: readonly WeightedFault[] = [
   ...TARGETED_FAULTS,
   [12, (world, process) => {
-    world.say(`kills ${process.name}`);
+    world.report(`kills ${process.name}`);
     world.kill(process);
   }],
   [6, (world, process) => {
-    if (!process.closing && process.sim.awake) world.say(`closes ${process.name}`);
+    if (!process.closing && process.sim.awake) world.report(`closes ${process.name}`);
     world.end(process, "close");
   }],
   [3, (world, process) => {
-    if (!process.closing && process.sim.awake) world.say(`leaves ${process.name}`);
+    if (!process.closing && process.sim.awake) world.report(`leaves ${process.name}`);
     world.end(process, "leave");
   }],
   [12, (world, process) => {
@@ -24,26 +24,26 @@ const FAULTS: readonly WeightedFault[] = [
       : world.random() ** 2 * TIMES.evictAfterMs;
     const suspended = world.chance(0.3);
     const how = `${isLong ? " long" : ""}${suspended ? " suspended" : ""}`;
-    world.say(`pauses ${process.name} for ${ms.toFixed(0)}${how}`);
+    world.report(`pauses ${process.name} for ${ms.toFixed(0)}${how}`);
     world.pause(process, ms, suspended);
     if (world.chance(0.1)) world.isolate(process); // it resumes inside a network partition
   }],
   [16, (world, process, other) => {
-    world.say(`cuts ${process.name} ${other.name}`);
+    world.report(`cuts ${process.name} ${other.name}`);
     world.cut(process.addr, other.addr);
     if (world.chance(0.6)) world.cut(other.addr, process.addr);
   }],
   [8, (world, process) => {
-    world.say(`isolates ${process.name}`);
+    world.report(`isolates ${process.name}`);
     world.isolate(process);
   }],
   [32, (world) => {
-    if (world.heal()) world.say("heals");
+    if (world.heal()) world.report("heals");
   }],
   [3, (world, process) => {
     const byMs = (world.random() - 0.5) * 20_000;
     const isAlone = world.chance(0.4);
-    world.say(
+    world.report(
       `sets the clock of ${process.name} by ${byMs.toFixed(0)}${
         isAlone ? ", and isolates it" : ""
       }`,
@@ -56,7 +56,7 @@ const FAULTS: readonly WeightedFault[] = [
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     const partition = world.int(process.cluster.partitions.length);
     if (process.cluster.partitions.length === 0) return;
-    world.say(`transfers ${partition} to ${name}, asked by ${process.name}`);
+    world.report(`transfers ${partition} to ${name}, requested by ${process.name}`);
     world.call(
       process,
       `transferLeadership(${partition}, ${name})`,
@@ -72,7 +72,7 @@ const FAULTS: readonly WeightedFault[] = [
       ? drained?.strategy?.member
       : undefined;
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
-    world.say(`drains ${name}, asked by ${process.name}`);
+    world.report(`drains ${name}, requested by ${process.name}`);
     world.call(process, `drain(${name})`, async (cluster) => {
       const { bootstraps } = world;
       await cluster.drain(name);
@@ -81,7 +81,7 @@ const FAULTS: readonly WeightedFault[] = [
   }],
   [2, (world, process, { name }) => {
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
-    world.say(`removes ${name}, asked by ${process.name}`);
+    world.report(`removes ${name}, requested by ${process.name}`);
     world.call(process, `remove(${name})`, (cluster) => cluster.remove(name));
   }],
   [3, (world, process) => loseDisk(world, process)],
@@ -112,7 +112,7 @@ function loseDisk(world: ClusterWorld, process: Process): void {
   if (all.some(({ cluster }) => cluster.health.status !== "healthy")) return;
   const voters = all.filter(({ strategy }) => strategy?.hasVote);
   if (voters.length < 3) return;
-  world.say(`loses the disk of ${process.name}`);
+  world.report(`loses the disk of ${process.name}`);
   world.kill(process);
   world.disks.delete(process.addr);
 }

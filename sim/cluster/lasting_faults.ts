@@ -47,7 +47,7 @@ export class LastingFaults implements Workload {
   async finish(): Promise<string | undefined> {
     const world = this.#world;
     await this.#prepare();
-    world.say(
+    world.report(
       `${this.#fault} begins: ${this.#replicas} replicas, minReplicas ${this.#minReplicas}`,
     );
     try {
@@ -98,7 +98,7 @@ export class LastingFaults implements Workload {
     // If only these two hold data, each may have the only in-sync replica of some partitions.
     const hasDetour = a.weight * b.weight === 0 ||
       this.#all.some((one) => one !== a && one !== b && one.weight > 0);
-    world.say(`cuts ${a.name} ${b.name}`);
+    world.report(`cuts ${a.name} ${b.name}`);
     world.cut(a.addr, b.addr);
     if (world.chance(0.7)) world.cut(b.addr, a.addr);
     await this.#sleep(4 * leaseMs);
@@ -114,7 +114,7 @@ export class LastingFaults implements Workload {
       if (hitsController) continue;
       const [x, y] = [a.name, b.name];
       const pair = `${x} is quarantined, .* ${y} is broken|${y} is quarantined, .* ${x} is broken`;
-      this.#assertSaid(this.#all, new RegExp(pair));
+      this.#assertReported(this.#all, new RegExp(pair));
     }
   }
 
@@ -127,11 +127,11 @@ export class LastingFaults implements Workload {
     const slots = world.slots.filter(({ weight }) => weight > 0);
     const slot = slots[world.int(slots.length)]!;
     for (let crashes = 1; crashes <= 5; crashes++) {
-      world.say(`kills ${slot.name}`);
+      world.report(`kills ${slot.name}`);
       world.kill(world.living.get(slot.addr)!);
       if (crashes >= 5) {
         await this.#write(this.#all, 0.7 * leaseMs, "during a crash loop");
-        this.#assertSaid(this.#all, new RegExp(`${slot.name} is quarantined until`));
+        this.#assertReported(this.#all, new RegExp(`${slot.name} is quarantined until`));
         return;
       }
       world.start(slot);
@@ -151,7 +151,7 @@ export class LastingFaults implements Workload {
       this.#world.pause(process, 0.58 * leaseMs, false);
       await this.#write(this.#all.filter((one) => one !== process), 3 * leaseMs, "during stalls");
     }
-    this.#assertSaid(this.#all, new RegExp(`event loop of ${process.name} keeps blocking`));
+    this.#assertReported(this.#all, new RegExp(`event loop of ${process.name} keeps blocking`));
   }
 
   /** Crashes one of two data members. Keys without an uncommitted change must stay readable. */
@@ -162,7 +162,7 @@ export class LastingFaults implements Workload {
     await Promise.all(holders.map(({ cluster }) => cluster.updateSelf({ weight: 0 })));
     await this.#settle("with two members that hold data");
     await this.#sleep(leaseMs);
-    world.say(`kills ${victim!.name}`);
+    world.report(`kills ${victim!.name}`);
     world.kill(victim!);
     let acknowledged = 0;
     const pending = survivor!.cluster.store("pending");
@@ -178,7 +178,7 @@ export class LastingFaults implements Workload {
       if (value !== key) world.fail(`${key} reads as ${value} below minReplicas`);
     });
     if (acknowledged > 0) throw new Violation("a write takes effect below minReplicas");
-    this.#assertSaid(this.#all, /minReplicas is 2/, "critical");
+    this.#assertReported(this.#all, /minReplicas is 2/, "critical");
   }
 
   #write(members: readonly Process[], withinMs: number, when: string): Promise<void> {
@@ -210,7 +210,7 @@ export class LastingFaults implements Workload {
     this.#world.count("progress", members.length * KEYS.length);
   }
 
-  #assertSaid(members: readonly Process[], reason: RegExp, status?: string): void {
+  #assertReported(members: readonly Process[], reason: RegExp, status?: string): void {
     for (const { name, cluster: { health } } of members) {
       const isRight = status === undefined ? health.status !== "healthy" : health.status === status;
       if (isRight && health.reasons.some((line) => reason.test(line))) continue;

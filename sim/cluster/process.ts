@@ -26,7 +26,7 @@ export interface Process {
   /** The incarnation that was drained. */
   drained: string | undefined;
   /** The time since which the process has been running and reachable. */
-  calmSinceMs: number;
+  healthySinceMs: number;
   /** The end of its latest pause. */
   pausedUntilMs: number;
   /** The calls in progress. */
@@ -66,7 +66,7 @@ export function sleep({ sim }: Process, ms: number): Promise<void> {
 /** Returns the member's runtime, or `undefined` before it starts. */
 export function runtimeOf({ cluster }: Process): MemberRuntime | undefined {
   let found: MemberRuntime | undefined;
-  internalsOf(cluster, "look").onStart((runtime) => found = runtime);
+  internalsOf(cluster, "inspect").onStart((runtime) => found = runtime);
   return found;
 }
 

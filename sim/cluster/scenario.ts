@@ -26,9 +26,9 @@ export interface Workload {
   /** A process was killed. */
   killed?(process: Process): void;
   /** Called after every instant, so it must be cheap. */
-  look?(): string | undefined;
+  checkInvariants?(): string | undefined;
   /** Called when the fault phase ends. */
-  calm?(): void;
+  endFaults?(): void;
   /** Describes unfinished work, which is a violation only if it never finishes. */
   unsettled?(): string | undefined;
   /** Runs the final checks on a healthy cluster, while virtual time advances. */

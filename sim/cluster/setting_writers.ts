@@ -14,14 +14,14 @@ export class SettingWriters implements Workload {
   /** The clusters seen so far. A second one implies a lost majority, which may lose updates. */
   readonly #clusters = new Set<string>();
   #count = 0;
-  #calm = false;
+  #faultsEnded = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
   }
 
   async run(process: Process, random: Prng): Promise<void> {
-    while (!this.#calm && !process.closing) {
+    while (!this.#faultsEnded && !process.closing) {
       const number = ++this.#count;
       this.#world.call(process, `update(${number})`, async (cluster) => {
         await cluster.setting<readonly number[]>("list").update((old = []) => [...old, number]);
@@ -37,8 +37,8 @@ export class SettingWriters implements Workload {
     this.#clusters.add(cluster);
   }
 
-  calm(): void {
-    this.#calm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   unsettled(): string | undefined {

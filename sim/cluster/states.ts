@@ -32,7 +32,7 @@ export class StateChecker {
 
   /** A member observed a state. @returns The violation, if any. */
   committed(process: Process, state: State): string | undefined {
-    this.#noteCopies(process, state);
+    this.#recordReplicas(process, state);
     const key = `${state.cluster} ${state.version}`;
     const known = this.#first.get(key);
     const twin = this.#twins.get(process);
@@ -73,7 +73,7 @@ export class StateChecker {
       : `${name} holds a lease for session ${session}, which has ended`;
   }
 
-  #noteCopies(process: Process, { cluster, partitions }: State): void {
+  #recordReplicas(process: Process, { cluster, partitions }: State): void {
     partitions.forEach(({ doubt, stored }, partition) => {
       if (doubt === undefined || replicaOf(process, partition)?.storedSince !== stored) return;
       this.#copies.add(`${cluster} ${partition} ${stored} ${process.strategy?.member}`);

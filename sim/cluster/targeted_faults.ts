@@ -18,7 +18,9 @@ export const TARGETED_FAULTS: readonly WeightedFault[] = [
   [4, (world, process) => {
     const controller = controllerOf(world) ?? process;
     if (controller === process) return;
-    world.say(`delays the last response of the controller ${controller.name} to ${process.name}`);
+    world.report(
+      `delays the last response of the controller ${controller.name} to ${process.name}`,
+    );
     world.cut(controller.addr, process.addr);
     world.after(0.25 * leaseMs, () => world.cut(process.addr, controller.addr));
     world.after(0.45 * leaseMs, () => {
@@ -29,7 +31,7 @@ export const TARGETED_FAULTS: readonly WeightedFault[] = [
   [3, (world) => {
     const controller = controllerOf(world);
     if (controller === undefined) return;
-    world.say(`suspends the controller ${controller.name}, which resumes isolated`);
+    world.report(`suspends the controller ${controller.name}, which resumes isolated`);
     world.pause(controller, 2 * leaseMs, true);
     const isolate = () => world.isolate(controller);
     isolate();
@@ -37,22 +39,22 @@ export const TARGETED_FAULTS: readonly WeightedFault[] = [
   }],
   [5, confirmLate],
   [6, (world, process) => {
-    world.say(`stalls ${process.name} until its session is about to end`);
+    world.report(`stalls ${process.name} until its session is about to end`);
     world.pause(process, (0.8 + 0.25 * world.random()) * leaseMs, false);
   }],
   [4, (world, process) => {
-    world.say(`restarts ${process.name}`);
+    world.report(`restarts ${process.name}`);
     restart(world, process);
   }],
   [2, (world, spared) => {
     const some = [...world.living.values()].filter((one) => one !== spared && world.chance(0.7));
-    world.say(`restarts ${some.map(({ name }) => name)} at once`);
+    world.report(`restarts ${some.map(({ name }) => name)} at once`);
     if (world.chance(0.5)) world.pause(spared, 3 * leaseMs * world.random(), false);
     for (const process of some) restart(world, process);
   }],
   [3, (world) => {
     const side = world.slots.filter(() => world.chance(0.5));
-    world.say(`splits ${side.map(({ name }) => name)} from the others`);
+    world.report(`splits ${side.map(({ name }) => name)} from the others`);
     for (const other of world.slots.filter((slot) => !side.includes(slot))) {
       for (const { addr } of side) {
         world.cut(addr, other.addr);
@@ -69,7 +71,7 @@ function confirmLate(world: ClusterWorld, process: Process): void {
   if (controller === undefined || controller === process || !sim.awake || !strategy?.holdsLease) {
     return;
   }
-  world.say(`stalls ${name}, whose last renewal ${controller.name} confirms late`);
+  world.report(`stalls ${name}, whose last renewal ${controller.name} confirms late`);
   const wakesMs = strategy.leaseExpiresMs - sim.clock.now() + 0.13 * leaseMs;
   world.pause(process, wakesMs, false);
   // At this time the renewal and the heartbeats have arrived, and the responses are in flight.

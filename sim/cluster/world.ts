@@ -36,7 +36,7 @@ export class ClusterWorld {
   readonly scenario: Scenario;
   readonly workloads: readonly Workload[];
   #incarnations = 0;
-  #calm = false;
+  #faultsEnded = false;
 
   constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
     this.scenario = scenario;
@@ -62,7 +62,7 @@ export class ClusterWorld {
     this.workloads = scenario.workloads(this);
     this.time.maxTurnsPerInstant = 10_000;
     this.time.afterEach = () => {
-      for (const workload of this.workloads) this.fail(workload.look?.());
+      for (const workload of this.workloads) this.fail(workload.checkInvariants?.());
       this.#checker.check(this.time.nowMs, this.living.values());
     };
   }
@@ -129,7 +129,7 @@ export class ClusterWorld {
   }
 
   /** Logs an action and counts its first word. */
-  say(text: string): void {
+  report(text: string): void {
     this.count(text.split(/[ :]/, 1)[0]!);
     this.log(text);
   }
@@ -156,10 +156,10 @@ export class ClusterWorld {
   }
 
   /** Ends all faults. */
-  calm(): void {
-    this.#calm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
     this.heal();
-    for (const workload of this.workloads) workload.calm?.();
+    for (const workload of this.workloads) workload.endFaults?.();
   }
 
   /** Blocks traffic in one direction. */
@@ -176,7 +176,7 @@ export class ClusterWorld {
 
   /** Schedules a callback, which is skipped if the fault phase has ended. */
   after(ms: number, act: () => void): void {
-    this.time.at(this.time.nowMs + ms, () => this.#calm || act());
+    this.time.at(this.time.nowMs + ms, () => this.#faultsEnded || act());
   }
 
   /** Heals all network partitions. @returns Whether there were any. */
@@ -209,7 +209,10 @@ export class ClusterWorld {
   #markFaulty(addr: string, untilMs: number, over = false): void {
     const process = this.living.get(addr);
     if (process === undefined) return;
-    process.calmSinceMs = Math.max(over ? process.pausedUntilMs : process.calmSinceMs, untilMs);
+    process.healthySinceMs = Math.max(
+      over ? process.pausedUntilMs : process.healthySinceMs,
+      untilMs,
+    );
   }
 
   /** Crashes a process. */
@@ -248,7 +251,7 @@ export class ClusterWorld {
   /** Starts a process. */
   start(slot: Slot): void {
     const { name, addr, weight } = slot;
-    this.say(`starts ${name}`);
+    this.report(`starts ${name}`);
     const sim = new SimProcess(this.time, 1 - this.random() * 0.09);
     const random = this.#streams.named(`${name} ${++this.#incarnations}`);
     const cluster = memberIn(this, { slot, sim, random, process: () => process });
@@ -263,7 +266,7 @@ export class ClusterWorld {
       strategy: undefined,
       state: undefined,
       closing: false,
-      calmSinceMs: isCut ? Infinity : this.time.nowMs,
+      healthySinceMs: isCut ? Infinity : this.time.nowMs,
       drained: undefined,
       pausedUntilMs: 0,
       calls: new Set(),

@@ -4,8 +4,8 @@ import { type Fault, numberOf } from "../fault.ts";
 /** A node's monotonic clock runs up to a fifth too fast or too slow. */
 export const clockSkew: Fault = {
   name: "clockSkew",
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { node: between(random, 0, nodes - 1), percent: between(random, 80, 120) },
   }),
   begin: ({ cluster, nodes }, { details }) => {

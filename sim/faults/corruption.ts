@@ -1,13 +1,13 @@
 import { between } from "../draw.ts";
-import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
+import { type Fault, type NetworkSite, numberOf } from "../fault.ts";
 
 /** Corrupts or truncates a fraction of packets. */
-export const corruption: Fault<WeatherSite> = {
+export const corruption: Fault<NetworkSite> = {
   name: "corruption",
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { percent: between(random, 1, 40) },
   }),
   begin: ({ cluster }, { details }) =>
-    cluster.network.skies.begin({ corrupts: numberOf(details, "percent") / 100 }),
+    cluster.network.conditions.begin({ corrupts: numberOf(details, "percent") / 100 }),
 };

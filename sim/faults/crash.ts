@@ -8,7 +8,7 @@ import { type Fault, numberOf } from "../fault.ts";
 export const crash: Fault = {
   name: "crash",
   weight: 3,
-  draw: (random, { nodes, longestMs }) => {
+  draw: (random, { nodes, maxDurationMs }) => {
     const back = between(random, 0, 3);
     return {
       forMs: 0,
@@ -19,7 +19,7 @@ export const crash: Fault = {
           ? -1
           : back === 1
           ? between(random, 0, 50)
-          : between(random, 50, longestMs),
+          : between(random, 50, maxDurationMs),
         moves: between(random, 0, 1),
       },
     };
@@ -32,7 +32,7 @@ export const crash: Fault = {
     const effects = numberOf(details, "effects");
     if (afterMs < 0) wanted.delete(node);
     if (effects === 0) process.crash();
-    else process.effectsToLive = effects;
+    else process.effectsUntilCrash = effects;
     if (afterMs < 0) return;
     later(afterMs, () => {
       cluster.running(node)?.crash();

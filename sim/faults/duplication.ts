@@ -1,13 +1,13 @@
 import { between } from "../draw.ts";
-import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
+import { type Fault, type NetworkSite, numberOf } from "../fault.ts";
 
 /** Duplicates a fraction of all packets. */
-export const duplication: Fault<WeatherSite> = {
+export const duplication: Fault<NetworkSite> = {
   name: "duplication",
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { percent: between(random, 1, 100) },
   }),
   begin: ({ cluster }, { details }) =>
-    cluster.network.skies.begin({ duplicates: numberOf(details, "percent") / 100 }),
+    cluster.network.conditions.begin({ duplicates: numberOf(details, "percent") / 100 }),
 };

@@ -1,18 +1,18 @@
 import { between, heavyTailed } from "../draw.ts";
-import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
+import { type Fault, type NetworkSite, numberOf } from "../fault.ts";
 
 /** Adds heavy-tailed latency, which delays a few packets by seconds. */
-export const heavyTail: Fault<WeatherSite> = {
+export const heavyTail: Fault<NetworkSite> = {
   name: "heavyTail",
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { percent: between(random, 20, 70), mostMs: between(random, 1000, 20_000) },
   }),
   begin: ({ cluster }, { details }) => {
     const probability = numberOf(details, "percent") / 100;
-    const most = numberOf(details, "mostMs") * 1000;
-    return cluster.network.skies.begin({
-      delayUs: (random) => heavyTailed(random, { least: 500, most, probability }),
+    const max = numberOf(details, "mostMs") * 1000;
+    return cluster.network.conditions.begin({
+      delayUs: (random) => heavyTailed(random, { min: 500, max, probability }),
     });
   },
 };

@@ -2,7 +2,7 @@ import { between } from "../draw.ts";
 import { type Fault, numberOf } from "../fault.ts";
 
 /** Maximum number of joining nodes. More would only slow the run. */
-const MOST = 60;
+const MAX_JOINERS = 60;
 
 /** Starts many new nodes simultaneously. */
 export const joinStorm: Fault = {
@@ -10,7 +10,7 @@ export const joinStorm: Fault = {
   draw: (random, { nodes }) => ({
     forMs: 0,
     details: {
-      count: between(random, 2, Math.max(3, Math.min(nodes, MOST))),
+      count: between(random, 2, Math.max(3, Math.min(nodes, MAX_JOINERS))),
       stay: between(random, 0, 1),
     },
   }),

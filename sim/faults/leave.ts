@@ -5,11 +5,11 @@ import { type Fault, numberOf } from "../fault.ts";
 export const leave: Fault = {
   name: "leave",
   weight: 2,
-  draw: (random, { nodes, longestMs }) => ({
+  draw: (random, { nodes, maxDurationMs }) => ({
     forMs: 0,
     details: {
       node: between(random, 0, nodes - 1),
-      afterMs: between(random, 0, 1) === 0 ? -1 : between(random, 6000, 6000 + longestMs),
+      afterMs: between(random, 0, 1) === 0 ? -1 : between(random, 6000, 6000 + maxDurationMs),
       moves: between(random, 0, 1),
     },
   }),

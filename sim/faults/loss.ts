@@ -1,13 +1,13 @@
 import { between } from "../draw.ts";
-import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
+import { type Fault, type NetworkSite, numberOf } from "../fault.ts";
 
 /** Drops a fraction of all packets. */
-export const loss: Fault<WeatherSite> = {
+export const loss: Fault<NetworkSite> = {
   name: "loss",
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { percent: between(random, 1, 60) },
   }),
   begin: ({ cluster }, { details }) =>
-    cluster.network.skies.begin({ loss: numberOf(details, "percent") / 100 }),
+    cluster.network.conditions.begin({ loss: numberOf(details, "percent") / 100 }),
 };

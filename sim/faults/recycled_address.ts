@@ -4,11 +4,11 @@ import { type Fault, numberOf } from "../fault.ts";
 /** Crashes a node and starts one with a different name at its address. */
 export const recycledAddress: Fault = {
   name: "recycledAddress",
-  draw: (random, { nodes, longestMs }) => ({
+  draw: (random, { nodes, maxDurationMs }) => ({
     forMs: 0,
     details: {
       node: between(random, 0, nodes - 1),
-      afterMs: between(random, 0, oneOf(random, [500, longestMs >> 2])),
+      afterMs: between(random, 0, oneOf(random, [500, maxDurationMs >> 2])),
     },
   }),
   begin: ({ cluster, nodes, boot, wanted, later }, { details }) => {

@@ -1,11 +1,11 @@
 import { between } from "../draw.ts";
-import { type Fault, numberOf, type WeatherSite } from "../fault.ts";
+import { type Fault, type NetworkSite, numberOf } from "../fault.ts";
 
 /** Limits one node's bandwidth in both directions, so its traffic queues. */
-export const slowLink: Fault<WeatherSite> = {
+export const slowLink: Fault<NetworkSite> = {
   name: "slowLink",
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: {
       node: between(random, 0, nodes - 1),
       bytesPerSecond: between(random, 100, 20_000),
@@ -13,7 +13,7 @@ export const slowLink: Fault<WeatherSite> = {
   }),
   begin: ({ cluster, nodes }, { details }) => {
     const node = numberOf(details, "node") % nodes;
-    return cluster.network.skies.begin({
+    return cluster.network.conditions.begin({
       bytesPerSecond: numberOf(details, "bytesPerSecond"),
       covers: (from, to) => from === node || to === node,
     });

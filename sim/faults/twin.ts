@@ -4,8 +4,8 @@ import { type Fault, numberOf } from "../fault.ts";
 /** Temporarily runs a second node with a duplicate name. */
 export const twin: Fault = {
   name: "twin",
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { node: between(random, 0, nodes - 1) },
   }),
   begin: ({ cluster, nodes, boot }, { details }) => {

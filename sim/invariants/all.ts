@@ -7,7 +7,7 @@ import { shardersAgree } from "./sharders_agree.ts";
 import { viewWellFormed } from "./view_well_formed.ts";
 
 /**
- * Protocol-independent invariants checked at every step. Final checks are in `campaign/play.ts`.
+ * Protocol-independent invariants checked at every step. Final checks are in `campaign/run.ts`.
  */
 export const invariants: readonly Invariant[] = Object.freeze([
   viewWellFormed,

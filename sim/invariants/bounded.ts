@@ -14,19 +14,19 @@ export function bounded(): Watcher {
     started({ name, clusterName }) {
       names.set(clusterName, (names.get(clusterName) ?? new Set()).add(name));
     },
-    stepped(life) {
-      const count = names.get(life.clusterName)!.size;
-      const { alive, suspect, dead, left, queuedBroadcasts } = life.stats;
+    stepped(proc) {
+      const count = names.get(proc.clusterName)!.size;
+      const { alive, suspect, dead, left, queuedBroadcasts } = proc.stats;
       const records = alive + suspect + dead + left;
-      if (records > count) fail(`${life.name} holds ${records} records of ${count} names`);
+      if (records > count) fail(`${proc.name} holds ${records} records of ${count} names`);
       // Allows for a membership update, a refutation and a state change.
       if (queuedBroadcasts > 2 * count + 1) {
-        fail(`${life.name} holds ${queuedBroadcasts} broadcasts about ${count} names`);
+        fail(`${proc.name} holds ${queuedBroadcasts} broadcasts about ${count} names`);
       }
     },
     written({ from, bytes }) {
-      const most = RECORD_BYTES * (names.get(from.clusterName)!.size + 1);
-      if (bytes.length > most) fail(`${from.name} sends ${bytes.length} bytes of state`);
+      const max = RECORD_BYTES * (names.get(from.clusterName)!.size + 1);
+      if (bytes.length > max) fail(`${from.name} sends ${bytes.length} bytes of state`);
     },
   };
 }

@@ -4,12 +4,12 @@ import { ViolationError } from "../violation.ts";
 /** After each change, the last notification to an observer contains the current view. */
 export function observerLatest(): Watcher {
   return {
-    viewed(life, { peers }) {
-      if (life.observed === peers && life.peers === peers) return;
+    viewed(proc, { peers }) {
+      if (proc.observed === peers && proc.peers === peers) return;
       throw new ViolationError(
         "observer-latest",
-        `an observer of ${life.name} last received ${
-          life.observed?.length ?? 0
+        `an observer of ${proc.name} last received ${
+          proc.observed?.length ?? 0
         } peers, but the view has ${peers.length}`,
       );
     },

@@ -1,5 +1,5 @@
 import { type Sharder, sharder } from "../../shard/sharder.ts";
-import type { Life, Watcher } from "../observation.ts";
+import type { ProcessInfo, Watcher } from "../observation.ts";
 import { ViolationError } from "../violation.ts";
 
 const KEYS: readonly string[] = ["a", "user:42", "zürich", "key/7", ""];
@@ -9,26 +9,26 @@ const SMALL_VIEW = 64;
 const EVERY = 16;
 
 /** Size of the owner cache. Many nodes pass through the same views, and all use one algorithm. */
-const REMEMBERED = 64;
+const CACHE_SIZE = 64;
 
 /** Sharders with equal views choose the same owners, whatever views they had before. */
 export function shardersAgree(): Watcher {
   let changes = 0;
   const known = new Map<string, readonly string[]>();
-  const wanted = (life: Life): readonly string[] => {
-    const view = life.peers.map(({ name, state }) => `${state} ${name}`).join();
+  const wanted = (proc: ProcessInfo): readonly string[] => {
+    const view = proc.peers.map(({ name, state }) => `${state} ${name}`).join();
     let owners = known.get(view);
     if (owners === undefined) {
-      owners = ownersAnew(life);
-      if (known.size === REMEMBERED) known.clear();
+      owners = expectedOwners(proc);
+      if (known.size === CACHE_SIZE) known.clear();
       known.set(view, owners);
     }
     return owners;
   };
   return {
-    viewed(life) {
-      if (life.peers.length > SMALL_VIEW && changes++ % EVERY !== 0) return;
-      checkSharder(life, wanted(life));
+    viewed(proc) {
+      if (proc.peers.length > SMALL_VIEW && changes++ % EVERY !== 0) return;
+      checkSharder(proc, wanted(proc));
     },
   };
 }
@@ -38,20 +38,23 @@ export function shardersAgree(): Watcher {
  *
  * @throws {ViolationError} When they differ.
  */
-export function checkSharder(life: Life, wanted: readonly string[] = ownersAnew(life)): void {
-  const owners = ownersOf(life.sharder);
+export function checkSharder(
+  proc: ProcessInfo,
+  wanted: readonly string[] = expectedOwners(proc),
+): void {
+  const owners = ownersOf(proc.sharder);
   for (let i = 0; i < wanted.length; i++) {
     if (wanted[i] === owners[i]) continue;
     throw new ViolationError(
       "sharders-agree",
-      `${life.name} assigns "${KEYS[i >> 1]}" to ${owners[i]}, but a new sharder chooses ${
+      `${proc.name} assigns "${KEYS[i >> 1]}" to ${owners[i]}, but a new sharder chooses ${
         wanted[i]
       }`,
     );
   }
 }
 
-function ownersAnew({ sharder: { algorithm }, peers }: Life): readonly string[] {
+function expectedOwners({ sharder: { algorithm }, peers }: ProcessInfo): readonly string[] {
   return ownersOf(sharder(algorithm, peers));
 }
 

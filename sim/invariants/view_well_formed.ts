@@ -1,6 +1,6 @@
 import { compareNames } from "../../kit/pure/names.ts";
 import type { Peer } from "../../shard/peer.ts";
-import type { Life, ViewChange, Watcher } from "../observation.ts";
+import type { ProcessInfo, ViewChange, Watcher } from "../observation.ts";
 import { differing } from "../view_change.ts";
 import { ViolationError } from "../violation.ts";
 
@@ -15,15 +15,15 @@ interface Seen {
  * node. Only the range that changed is checked.
  */
 export function viewWellFormed(): Watcher {
-  const seen = new WeakMap<Life, Seen>();
+  const seen = new WeakMap<ProcessInfo, Seen>();
   return {
-    viewed(life, change) {
+    viewed(proc, change) {
       const { peers } = change;
       const fail = (detail: string): never => {
-        throw new ViolationError("view-well-formed", `${life.name}: ${detail}`);
+        throw new ViolationError("view-well-formed", `${proc.name}: ${detail}`);
       };
       if (!Object.isFrozen(peers)) fail("the list is not frozen");
-      const last = seen.get(life);
+      const last = seen.get(proc);
       const known = last?.peers === change.before ? last : undefined;
       const { start, shared } = known === undefined ? { start: 0, shared: 0 } : differing(change);
       // Include the first peer of the common suffix, since its predecessor changed.
@@ -33,10 +33,10 @@ export function viewWellFormed(): Watcher {
         fail(`${peers[i]!.name} is listed after ${peers[i - 1]!.name}`);
       }
       const self = selfOf(change, { known, start, shared }) ?? fail("it does not list itself once");
-      if (self.name !== life.name || self.addr !== life.address || self.state !== life.state) {
+      if (self.name !== proc.name || self.addr !== proc.address || self.state !== proc.state) {
         fail(`it lists itself as ${self.name} at ${self.addr}, ${self.state}`);
       }
-      seen.set(life, { peers, self });
+      seen.set(proc, { peers, self });
     },
   };
 }

@@ -198,7 +198,7 @@ export function arbitraryHistory(
 }
 
 /** Replaces the value of the read response at position `at`. */
-export function withAnswer(
+export function withResult(
   events: readonly HistoryEvent[],
   at: number,
   value: Value,

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
-import { arbitraryHistory, atomicHistory, naive, withAnswer } from "./_harness_histories.ts";
+import { arbitraryHistory, atomicHistory, naive, withResult } from "./_harness_histories.ts";
 import { checkLinearizable, describeViolation } from "./check.ts";
 import { explain } from "./explain.ts";
 import { type HistoryEvent, operationsOf } from "./history.ts";
@@ -160,7 +160,7 @@ describe("checkLinearizable()", () => {
     assertEquals(verdictOf([[0, "read", null, 7, 0, 1]]), no);
   });
 
-  it('tells 1 from "1"', () => {
+  it('distinguishes 1 from "1"', () => {
     assertEquals(verdictOf([[0, "write", 1, undefined, 0, 1], [0, "read", null, "1", 2, 3]]), no);
   });
 
@@ -219,7 +219,7 @@ describe("checkLinearizable()", () => {
       const late = reads[Math.floor(reads.length * 0.9)]!;
       const early = events[reads[Math.floor(reads.length * 0.1)]!]!.value as Value;
       assertEquals(checkLinearizable(operationsOf(events)).verdict, yes);
-      const mutated = operationsOf(withAnswer(events, late, early));
+      const mutated = operationsOf(withResult(events, late, early));
       const { verdict, violations } = checkLinearizable(mutated);
       assertEquals(verdict, no, `seed ${seed}`);
       assertEquals(violations[0]!.offending.returned, late, `seed ${seed}`);
@@ -243,8 +243,8 @@ describe("mutated histories", () => {
       const reads = returnsOf(events);
       if (reads.length < 2) return events;
       const [one, other] = [reads[pick % reads.length]!, reads[(pick + 1) % reads.length]!];
-      const swapped = withAnswer(events, one, events[other]!.value as Value);
-      return withAnswer(swapped, other, events[one]!.value as Value);
+      const swapped = withResult(events, one, events[other]!.value as Value);
+      return withResult(swapped, other, events[one]!.value as Value);
     },
     "a write is lost"(events, pick) {
       const writes = events.flatMap(({ type, f }, at) =>
@@ -260,7 +260,7 @@ describe("mutated histories", () => {
       const reads = returnsOf(events);
       if (reads.length < 2) return events;
       const late = 1 + pick % (reads.length - 1);
-      return withAnswer(events, reads[late]!, events[reads[late - 1]!]!.value as Value);
+      return withResult(events, reads[late]!, events[reads[late - 1]!]!.value as Value);
     },
     "an operation moves to another time"(events, pick) {
       const at = pick % events.length;

@@ -1,4 +1,4 @@
-const LEAST_CAPACITY = 1024;
+const MIN_CAPACITY = 1024;
 
 /**
  * A set of search configurations, each a fixed number of 32-bit words. It uses open addressing in
@@ -14,8 +14,8 @@ export class Configurations {
   /** An empty set of configurations of `width` words. */
   constructor(width: number) {
     this.#width = width;
-    this.#table = new Int32Array(LEAST_CAPACITY * width);
-    this.#index = new Int32Array(LEAST_CAPACITY * 2);
+    this.#table = new Int32Array(MIN_CAPACITY * width);
+    this.#index = new Int32Array(MIN_CAPACITY * 2);
   }
 
   get size(): number {

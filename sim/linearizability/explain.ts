@@ -1,7 +1,7 @@
 import { isRead, type Operation, type Value } from "./operation.ts";
 import { type Initial, unseen } from "./problem.ts";
 import { searchKey } from "./search.ts";
-import { finds, makes, refused } from "./settle.ts";
+import { finds, makes, refused } from "./resolve_unknown.ts";
 
 /** Options of {@link explain}. */
 export interface ExplainOptions {
@@ -166,7 +166,7 @@ function withoutNeedless(
   return kept;
 }
 
-/** Returns the writes whose removal no operation can observe; see `settle()`. */
+/** Returns the writes whose removal no operation can observe; see `resolveUnknown()`. */
 function unseenChanges(operations: readonly Operation[]): readonly Operation[] {
   const sees = operations.some((operation) => refused(operation) || operation.kind === "append");
   if (sees) {

@@ -65,32 +65,32 @@ export function operationsOf(events: readonly HistoryEvent[]): readonly Operatio
     const bad = (problem: string) => new HistoryError(position, problem);
     if (!(event.time >= time)) throw bad(`time decreased from ${time} to ${event.time}`);
     time = event.time;
-    const under = open.get(event.process);
+    const pending = open.get(event.process);
     if (event.type === "invoke") {
       if (retired.has(event.process)) {
         throw bad(`process ${event.process} continues after an operation of unknown outcome`);
       }
-      if (under !== undefined) throw bad(`process ${event.process} has an operation in progress`);
+      if (pending !== undefined) throw bad(`process ${event.process} has an operation in progress`);
       open.set(event.process, { event, position });
       continue;
     }
-    if (under === undefined) throw bad(`process ${event.process} has no operation in progress`);
+    if (pending === undefined) throw bad(`process ${event.process} has no operation in progress`);
     open.delete(event.process);
-    const { f, key } = under.event;
+    const { f, key } = pending.event;
     if (f !== event.f || key !== event.key) {
       throw bad(`'${event.f} ${event.key}' returns, but '${f} ${key}' was invoked`);
     }
     if (event.type === "info") {
       retired.add(event.process);
-      operations.push(operation(under.event, under.position));
+      operations.push(operation(pending.event, pending.position));
     } else if (event.type === "ok") {
       if (
-        !isRead(f) && event.value !== undefined && !sameArgument(event.value, under.event.value)
+        !isRead(f) && event.value !== undefined && !sameArgument(event.value, pending.event.value)
       ) {
         throw bad(`the value of the return is not that of the invocation`);
       }
       operations.push({
-        ...operation(under.event, under.position),
+        ...operation(pending.event, pending.position),
         result: resultOf(event),
         returned: position,
         returnedAt: event.time,

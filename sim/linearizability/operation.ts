@@ -72,22 +72,22 @@ export interface Operation {
  */
 export function step(state: Value, operation: Operation): { readonly next: Value } | undefined {
   const { kind, argument, result, returned } = operation;
-  const answered = returned !== Infinity;
+  const completed = returned !== Infinity;
   switch (kind) {
     case "write":
       return { next: argument as Value };
     case "cas": {
       const [expected, replacement] = argument as readonly [Value, Value];
       const replaces = state === expected;
-      if (answered && replaces !== (result !== false)) return undefined;
+      if (completed && replaces !== (result !== false)) return undefined;
       return { next: replaces ? replacement : state };
     }
     case "append": {
       const next = appended(state, argument as Value);
-      return answered && result !== undefined && result !== next ? undefined : { next };
+      return completed && result !== undefined && result !== next ? undefined : { next };
     }
     default:
-      return answered && result !== state ? undefined : { next: state };
+      return completed && result !== state ? undefined : { next: state };
   }
 }
 
@@ -104,12 +104,12 @@ export function describeOperation(operation: Operation): string {
     : Array.isArray(argument)
     ? ` ${JSON.stringify(argument[0])} by ${JSON.stringify(argument[1])}`
     : ` ${JSON.stringify(argument)}`;
-  const answer = returned === Infinity
+  const response = returned === Infinity
     ? " → unknown"
     : result === undefined
     ? ""
     : ` → ${JSON.stringify(result)}`;
-  return `process ${process}: ${kind} ${key}${given}${answer} [${invokedAt}, ${
+  return `process ${process}: ${kind} ${key}${given}${response} [${invokedAt}, ${
     returned === Infinity ? "…" : returnedAt
   }]`;
 }

@@ -1,5 +1,5 @@
 import { appended, isRead, type Operation, type Value } from "./operation.ts";
-import { settle } from "./settle.ts";
+import { resolveUnknown } from "./resolve_unknown.ts";
 
 /** Represents any value that no operation mentions. Appending to it yields `unseen` again. */
 export const unseen: unique symbol = Symbol("unseen");
@@ -70,7 +70,7 @@ class Values {
 
 /** Prepares the operations of one key, stale reads included if they are given, for the search. */
 export function problemOf(given: readonly Operation[], initial: Initial): Problem {
-  const operations = settle(given, initial);
+  const operations = resolveUnknown(given, initial);
   const n = operations.length;
   const values = new Values();
   const code = new Uint8Array(n);

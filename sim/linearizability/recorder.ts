@@ -46,8 +46,8 @@ export class Recorder {
       id,
       ok(time, result) {
         if (f === "cas" || f === "append") {
-          const said = result === undefined ? {} : { result };
-          returned({ type: "ok", value: argument, time, ...said });
+          const reported = result === undefined ? {} : { result };
+          returned({ type: "ok", value: argument, time, ...reported });
         } else {
           returned({ type: "ok", value: f === "write" ? argument : result as Value, time });
         }

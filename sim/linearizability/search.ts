@@ -104,17 +104,17 @@ class Search {
       return this.#next[operation]!;
     };
     this.#absorb();
-    if (this.#now[0] === returns.length) return this.#answer("linearizable");
+    if (this.#now[0] === returns.length) return this.#result("linearizable");
     let cursor = this.#next[this.#must]!;
     for (;;) {
       const operation = this.#candidate(cursor);
       if (operation < 0) {
-        if (frames.length === 0) return this.#answer("violation");
+        if (frames.length === 0) return this.#result("violation");
         cursor = back();
         continue;
       }
       const pure = code[operation] === Code.read || code[operation] === Code.refused;
-      if (!pure && ++this.#steps > this.#maxSteps) return this.#answer("unknown");
+      if (!pure && ++this.#steps > this.#maxSteps) return this.#result("unknown");
       const state = pure ? -1 : this.#after(operation);
       if (state < 0) {
         cursor = this.#next[operation]!;
@@ -130,14 +130,14 @@ class Search {
       this.#take(operation);
       this.#now[1] = state;
       this.#absorb();
-      if (this.#now[0] === returns.length) return this.#answer("linearizable");
+      if (this.#now[0] === returns.length) return this.#result("linearizable");
       cursor = this.#memo !== undefined && !this.#memo.add(this.#now)
         ? back()
         : this.#next[this.#must]!;
     }
   }
 
-  #answer(verdict: SearchResult["verdict"]): SearchResult {
+  #result(verdict: SearchResult["verdict"]): SearchResult {
     const order = verdict === "linearizable"
       ? this.#order.map((i) => this.#problem.operations[i]!)
       : [];

@@ -1,7 +1,7 @@
 import type { Prng } from "../../kit/pure/prng.ts";
 
 /** An active network fault. The effects of several faults on one packet accumulate. */
-export interface Weather {
+export interface NetworkFault {
   /** The slots that this fault may make unreachable; `undefined` means all. */
   readonly touches?: ReadonlySet<number>;
   /** Selects the affected links by direction. The default is all links. */
@@ -29,7 +29,7 @@ export interface Weather {
 }
 
 /** The combined effect of all active faults on one packet or stream. */
-export interface Fate {
+export interface LinkEffect {
   /** Whether all traffic is dropped. */
   readonly cut: boolean;
   /** Probability of loss. */
@@ -49,7 +49,7 @@ export interface Fate {
 }
 
 /** The effect of a healthy network. */
-export const FAIR: Fate = Object.freeze({
+export const NO_EFFECT: LinkEffect = Object.freeze({
   cut: false,
   loss: 0,
   duplicates: 0,
@@ -64,12 +64,12 @@ export const FAIR: Fate = Object.freeze({
 const BURST = 3;
 
 /** Tracks the active network faults, and when each slot was last affected by one. */
-export class Skies {
+export class NetworkConditions {
   readonly #random: Prng;
   readonly #now: () => number;
-  readonly #active = new Set<Weather>();
+  readonly #active = new Set<NetworkFault>();
   readonly #touchedAt = new Map<number, number>();
-  readonly #busyUntil = new Map<Weather, Map<string, number>>();
+  readonly #busyUntil = new Map<NetworkFault, Map<string, number>>();
   readonly #held = new Map<number, { readonly until: number; packets: number }>();
   #allTouchedAt = -Infinity;
 
@@ -78,31 +78,31 @@ export class Skies {
     this.#now = now;
   }
 
-  get fair(): boolean {
+  get isHealthy(): boolean {
     return this.#active.size === 0;
   }
 
   /** Whether any link is partitioned. */
-  get parted(): boolean {
+  get isPartitioned(): boolean {
     for (const { cut } of this.#active) if (cut) return true;
     return false;
   }
 
   /** Starts a fault and returns a function that ends it. */
-  begin(weather: Weather): () => void {
-    this.#active.add(weather);
+  begin(fault: NetworkFault): () => void {
+    this.#active.add(fault);
     return () => {
-      if (!this.#active.delete(weather)) return;
-      this.#busyUntil.delete(weather);
-      this.touch(weather.touches, this.#now());
+      if (!this.#active.delete(fault)) return;
+      this.#busyUntil.delete(fault);
+      this.touch(fault.touches, this.#now());
     };
   }
 
   /** Ends all faults. */
   clear(): void {
-    for (const weather of [...this.#active]) {
-      this.#active.delete(weather);
-      this.touch(weather.touches, this.#now());
+    for (const fault of [...this.#active]) {
+      this.#active.delete(fault);
+      this.touch(fault.touches, this.#now());
     }
     this.#busyUntil.clear();
   }
@@ -135,10 +135,10 @@ export class Skies {
   }
 
   /** Computes the effect on one packet or stream chunk of the given size. */
-  fate(from: number, to: number, bytes: number): Fate {
-    if (this.#active.size === 0) return FAIR;
+  linkEffect(from: number, to: number, bytes: number): LinkEffect {
+    if (this.#active.size === 0) return NO_EFFECT;
     const random = this.#random;
-    const fate = {
+    const linkEffect = {
       cut: false,
       loss: 0,
       duplicates: 0,
@@ -148,25 +148,25 @@ export class Skies {
       corrupted: false,
       resets: 0,
     };
-    for (const weather of this.#active) {
-      if (weather.covers !== undefined && !weather.covers(from, to)) continue;
-      fate.cut ||= weather.cut ?? false;
-      fate.loss = 1 - (1 - fate.loss) * (1 - (weather.loss ?? 0));
-      fate.duplicates = Math.max(fate.duplicates, weather.duplicates ?? 0);
-      fate.resets = Math.max(fate.resets, weather.resets ?? 0);
-      if (weather.delayUs !== undefined) fate.delayUs += Math.floor(weather.delayUs(random));
-      if (weather.heldUntilUs !== undefined) {
-        fate.heldUs = Math.max(fate.heldUs, this.#hold(weather, to));
+    for (const fault of this.#active) {
+      if (fault.covers !== undefined && !fault.covers(from, to)) continue;
+      linkEffect.cut ||= fault.cut ?? false;
+      linkEffect.loss = 1 - (1 - linkEffect.loss) * (1 - (fault.loss ?? 0));
+      linkEffect.duplicates = Math.max(linkEffect.duplicates, fault.duplicates ?? 0);
+      linkEffect.resets = Math.max(linkEffect.resets, fault.resets ?? 0);
+      if (fault.delayUs !== undefined) linkEffect.delayUs += Math.floor(fault.delayUs(random));
+      if (fault.heldUntilUs !== undefined) {
+        linkEffect.heldUs = Math.max(linkEffect.heldUs, this.#hold(fault, to));
       }
-      if (weather.echoes !== undefined && random() < weather.echoes) {
-        fate.echoUs = Math.floor(weather.echoUs?.(random) ?? 0);
+      if (fault.echoes !== undefined && random() < fault.echoes) {
+        linkEffect.echoUs = Math.floor(fault.echoUs?.(random) ?? 0);
       }
-      fate.corrupted ||= weather.corrupts !== undefined && random() < weather.corrupts;
-      if (weather.bytesPerSecond !== undefined) {
-        fate.delayUs += this.#queue(weather, `${from}>${to}`, bytes);
+      linkEffect.corrupted ||= fault.corrupts !== undefined && random() < fault.corrupts;
+      if (fault.bytesPerSecond !== undefined) {
+        linkEffect.delayUs += this.#queue(fault, `${from}>${to}`, bytes);
       }
     }
-    return fate;
+    return linkEffect;
   }
 
   /** Called on delivery to a slot. Returns whether the packet is the first of a burst. */
@@ -177,7 +177,7 @@ export class Skies {
     return held.packets >= BURST;
   }
 
-  #hold({ heldUntilUs, touches }: Weather, to: number): number {
+  #hold({ heldUntilUs, touches }: NetworkFault, to: number): number {
     const now = this.#now();
     const until = heldUntilUs!(now);
     if (until <= now) return 0;
@@ -189,11 +189,11 @@ export class Skies {
     return until - now;
   }
 
-  #queue(weather: Weather, link: string, bytes: number): number {
-    let links = this.#busyUntil.get(weather);
-    if (links === undefined) this.#busyUntil.set(weather, links = new Map());
+  #queue(fault: NetworkFault, link: string, bytes: number): number {
+    let links = this.#busyUntil.get(fault);
+    if (links === undefined) this.#busyUntil.set(fault, links = new Map());
     const now = this.#now();
-    const tookUs = Math.ceil(bytes * 1_000_000 / weather.bytesPerSecond!);
+    const tookUs = Math.ceil(bytes * 1_000_000 / fault.bytesPerSecond!);
     const until = Math.max(now, links.get(link) ?? 0) + tookUs;
     links.set(link, until);
     return until - now;

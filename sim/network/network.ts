@@ -2,12 +2,12 @@ import type { Address } from "../../gossip/strategy.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { between } from "../draw.ts";
 import type { Task } from "../../kit/pure/event_heap.ts";
-import type { Life, Packet } from "../observation.ts";
+import type { Packet, ProcessInfo } from "../observation.ts";
 import type { Simulation } from "../simulation.ts";
-import { Skies } from "./conditions.ts";
+import { NetworkConditions } from "./conditions.ts";
 
 /** A process, as the network sees it. */
-export interface Endpoint extends Life {
+export interface Endpoint extends ProcessInfo {
   /** Delivers a packet to the process. */
   packet(packet: Packet): void;
 }
@@ -51,7 +51,7 @@ class Delivery implements Task {
 /** A packet network that can delay, duplicate, reorder, corrupt and drop packets. */
 export class Network {
   /** The active network faults. */
-  readonly skies: Skies;
+  readonly conditions: NetworkConditions;
   readonly #simulation: Simulation;
   readonly #random: Prng;
   readonly #latencyUs: readonly [number, number];
@@ -65,7 +65,10 @@ export class Network {
     this.#latencyUs = options.latencyUs;
     this.#checksummed = options.checksummed ?? (() => false);
     this.#sent = options.sent;
-    this.skies = new Skies(options.simulation.random("weather"), () => options.simulation.now);
+    this.conditions = new NetworkConditions(
+      options.simulation.random("weather"),
+      () => options.simulation.now,
+    );
   }
 
   /** Binds an endpoint to its address, replacing any previous listener. */
@@ -93,12 +96,12 @@ export class Network {
 
   /** Samples the one-way latency without faults. */
   latencyUs(): number {
-    const [least, most] = this.#latencyUs;
-    return between(this.#random, least, most);
+    const [min, max] = this.#latencyUs;
+    return between(this.#random, min, max);
   }
 
   /** Sends a packet. */
-  send(from: Life, to: Address, bytes: Uint8Array): void {
+  send(from: ProcessInfo, to: Address, bytes: Uint8Array): void {
     const { trace } = this.#simulation;
     const port = this.#port(to);
     trace.integer(from.id);
@@ -106,20 +109,20 @@ export class Network {
     trace.bytes(bytes);
     const packet: Packet = { from, to, bytes, tampered: false };
     this.#sent?.(packet);
-    if (this.skies.fair) return this.#deliver(port, packet, this.latencyUs());
-    const fate = this.skies.fate(from.slot, port.slot, bytes.length);
+    if (this.conditions.isHealthy) return this.#deliver(port, packet, this.latencyUs());
+    const linkEffect = this.conditions.linkEffect(from.slot, port.slot, bytes.length);
     const random = this.#random;
-    if (fate.cut || random() < fate.loss) return;
-    const arriving = fate.corrupted ? this.#corrupted(packet) : packet;
-    const { delayUs, heldUs } = fate;
+    if (linkEffect.cut || random() < linkEffect.loss) return;
+    const arriving = linkEffect.corrupted ? this.#corrupted(packet) : packet;
+    const { delayUs, heldUs } = linkEffect;
     this.#deliver(port, arriving, Math.max(this.latencyUs() + delayUs, heldUs));
-    if (random() < fate.duplicates) {
+    if (random() < linkEffect.duplicates) {
       const again = { ...arriving, tampered: true };
       this.#deliver(port, again, Math.max(this.latencyUs() + delayUs, heldUs));
     }
-    if (fate.echoUs > 0) {
-      this.skies.touch(undefined, this.#simulation.now + fate.echoUs);
-      this.#deliver(port, { ...packet, tampered: true }, fate.echoUs);
+    if (linkEffect.echoUs > 0) {
+      this.conditions.touch(undefined, this.#simulation.now + linkEffect.echoUs);
+      this.#deliver(port, { ...packet, tampered: true }, linkEffect.echoUs);
     }
   }
 

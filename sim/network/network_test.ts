@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { fakeLife, link } from "../_harness.ts";
+import { fakeProcess, link } from "../_harness.ts";
 import { clogging } from "../faults/clogging.ts";
 
 const COUNT = 1000;
@@ -12,7 +12,7 @@ describe("Network without faults", () => {
     simulation.run(1e9);
     assertEquals(got.length, COUNT);
     assert(got.every(({ at, packet }) => at >= 1000 && at <= 2000 && !packet.tampered));
-    network.send(fakeLife({ name: "a" }), "nobody", new Uint8Array(1));
+    network.send(fakeProcess({ name: "a" }), "nobody", new Uint8Array(1));
     simulation.run(2e9);
     assertEquals(got.length, COUNT);
   });
@@ -21,7 +21,7 @@ describe("Network without faults", () => {
     const { simulation, network, got, send } = link(1);
     send(1);
     let heir = 0;
-    network.listen({ ...fakeLife({ name: "c", slot: 2, address: "b" }), packet: () => heir++ });
+    network.listen({ ...fakeProcess({ name: "c", slot: 2, address: "b" }), packet: () => heir++ });
     simulation.run(1e9);
     assertEquals([got.length, heir], [0, 1]);
   });
@@ -53,8 +53,8 @@ describe("Network with faults", () => {
     simulation.run(1e9);
     assertEquals(got.map(({ packet }) => packet.tampered), [false, true]);
     assertEquals(got[1]!.at, 60_000_000);
-    network.skies.clear();
-    assertEquals(network.skies.touchedAt(0), 1e9);
+    network.conditions.clear();
+    assertEquals(network.conditions.touchedAt(0), 1e9);
   });
 
   it("truncates any packet, but alters only those with a checksum", () => {
@@ -71,14 +71,20 @@ describe("Network with faults", () => {
 
   it("blocks only one direction during a one-way partition", () => {
     const { simulation, network, got, send } = link(6);
-    const end = network.skies.begin({ cut: true, covers: (from, to) => from === 0 && to === 1 });
-    assert(network.skies.cut(0, 1) && !network.skies.cut(1, 0) && network.skies.parted);
+    const end = network.conditions.begin({
+      cut: true,
+      covers: (from, to) => from === 0 && to === 1,
+    });
+    assert(
+      network.conditions.cut(0, 1) && !network.conditions.cut(1, 0) &&
+        network.conditions.isPartitioned,
+    );
     send(1);
     end();
     send(2);
     simulation.run(1e9);
     assertEquals(got.map(({ packet }) => packet.bytes[0]), [2]);
-    assert(network.skies.fair && !network.skies.parted);
+    assert(network.conditions.isHealthy && !network.conditions.isPartitioned);
   });
 
   it("queues traffic on a bandwidth-limited link", () => {
@@ -110,17 +116,24 @@ describe("Network with faults", () => {
     const { simulation, network, send } = link(10, { heldUntilUs: () => 500_000 });
     for (let i = 0; i < 3; i++) send(i);
     simulation.run(500_000);
-    const { skies } = network;
-    assertEquals([skies.bursts(0), skies.bursts(1), skies.bursts(1)], [false, true, false]);
+    const { conditions } = network;
+    assertEquals([conditions.bursts(0), conditions.bursts(1), conditions.bursts(1)], [
+      false,
+      true,
+      false,
+    ]);
   });
 
   it("marks slots as affected until their network fault ends", () => {
     const { simulation, network } = link(8);
-    const end = network.skies.begin({ cut: true, touches: new Set([1]) });
+    const end = network.conditions.begin({ cut: true, touches: new Set([1]) });
     simulation.run(5000);
-    assertEquals(network.skies.touchedAt(1), 5000);
+    assertEquals(network.conditions.touchedAt(1), 5000);
     end();
     simulation.run(9000);
-    assertEquals([network.skies.touchedAt(0), network.skies.touchedAt(1)], [-Infinity, 5000]);
+    assertEquals([network.conditions.touchedAt(0), network.conditions.touchedAt(1)], [
+      -Infinity,
+      5000,
+    ]);
   });
 });

@@ -12,7 +12,7 @@ const MAX_RETRANSMITS = 6;
 
 /** A process that opens and accepts exchanges. */
 export interface StreamEndpoint {
-  /** See `Life.slot`. */
+  /** See `ProcessInfo.slot`. */
   readonly slot: number;
   /** Whether the process is running. */
   readonly phase: "running" | "leaving" | "ended";
@@ -78,7 +78,7 @@ export class SimulatedExchange {
   }
 
   /** Sends the response, and returns whether the network accepted it. */
-  answer(bytes: Uint8Array): boolean {
+  respond(bytes: Uint8Array): boolean {
     const { from } = this.#options;
     if (this.#openerGone || this.#acceptorGone || this.#acceptor === undefined) return false;
     this.#acceptorGone = true;
@@ -135,10 +135,10 @@ export class SimulatedExchange {
     },
   ): void {
     const { network, random } = this.#options;
-    const { resets } = network.skies.fate(from, to, 0);
+    const { resets } = network.conditions.linkEffect(from, to, 0);
     const cutAt = resets > 0 && random() < resets ? between(random, 0, bytes.length) : Infinity;
     const first = between(random, 1, bytes.length);
-    const piece = (begin: number, stop: number): void => {
+    const sendChunk = (begin: number, stop: number): void => {
       const until = Math.min(stop, cutAt);
       this.#travel(from, to, until - begin, () => {
         let whole: boolean;
@@ -150,11 +150,11 @@ export class SimulatedExchange {
         // Deliver outside the try block, so that an invariant violation propagates.
         if (whole) return end.whole(end.reader.bytes);
         if (until < stop) end.broken("reset in mid-stream");
-        else if (stop < bytes.length) piece(stop, bytes.length);
+        else if (stop < bytes.length) sendChunk(stop, bytes.length);
         else end.broken("the stream ended before the message was complete");
       });
     };
-    piece(0, first);
+    sendChunk(0, first);
   }
 
   #fail(reason: string): void {
@@ -164,13 +164,13 @@ export class SimulatedExchange {
   // Packet loss delays a chunk, and a network partition drops it.
   #travel(from: number, to: number, bytes: number, arrive: () => void): void {
     const { simulation, network, random } = this.#options;
-    const fate = network.skies.fate(from, to, bytes);
-    if (fate.cut) return;
-    let delayUs = network.latencyUs() + fate.delayUs;
-    for (let lost = 0; fate.loss > 0 && random() < fate.loss; lost++) {
+    const linkEffect = network.conditions.linkEffect(from, to, bytes);
+    if (linkEffect.cut) return;
+    let delayUs = network.latencyUs() + linkEffect.delayUs;
+    for (let lost = 0; linkEffect.loss > 0 && random() < linkEffect.loss; lost++) {
       if (lost === MAX_RETRANSMITS) return;
       delayUs += RETRANSMIT_US * 2 ** lost;
     }
-    simulation.at(simulation.now + Math.max(delayUs, fate.heldUs), arrive);
+    simulation.at(simulation.now + Math.max(delayUs, linkEffect.heldUs), arrive);
   }
 }

@@ -32,7 +32,7 @@ export const objectBugs: readonly ClusterBug[] = [
     " && pending.isIdempotent",
     "",
   ]),
-  bug("unknown-as-not-done", "A call whose owner was lost says not-done.", [
+  bug("unknown-as-not-done", "A call whose owner was lost reports not-done.", [
     "objects/gateway/route.ts",
     '"ownerLost", true)',
     '"ownerLost", false)',

@@ -1,6 +1,6 @@
 import { assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "node:test";
-import { playCluster } from "../cluster/play.ts";
+import { runCluster } from "../cluster/run.ts";
 import { scenario } from "../cluster/scenarios/objects.ts";
 
 describe("simulated objects", () => {
@@ -10,7 +10,7 @@ describe("simulated objects", () => {
     async () => {
       let audits = 0;
       for (const seed of [1, 2, 3, 4]) {
-        const { violation, counts } = await playCluster(seed, { scenario });
+        const { violation, counts } = await runCluster(seed, { scenario });
         assertEquals(
           violation,
           undefined,

@@ -18,7 +18,7 @@ export interface SharedState {
   readonly active: readonly Audit[];
   readonly users: ReadonlyMap<Process, User>;
   readonly idleMs: number;
-  readonly isCalm: boolean;
+  readonly faultsEnded: boolean;
   /** A unique string. */
   text(prefix: string): string;
 }
@@ -41,7 +41,7 @@ export class User implements LedgerHost {
     this.#random = random;
     const declare = (kind: Audit["kind"]) =>
       objects(process.cluster, kind, (self) => {
-        shared.world.say(`makes ${self.key} on ${process.name}`);
+        shared.world.report(`makes ${self.key} on ${process.name}`);
         const ledger = ledgerOf(self, shared.audits.find(({ key }) => key === self.key)!, this);
         return random() < 0.3 ? this.sleep(random() * 100).then(() => ledger) : ledger;
       }, { sockets: kind, idleMs: shared.idleMs });
@@ -103,7 +103,7 @@ export class User implements LedgerHost {
     world.call(this.#process, `${text} to ${audit.key}`, () =>
       ways[how]().then((position) => {
         if (position === undefined) return;
-        world.say(`acknowledges ${text} at ${position}`);
+        world.report(`acknowledges ${text} at ${position}`);
         audit.acknowledge(position, text);
       }, (error) => {
         if (error.outcome === "not-done") audit.notDone.push(text);
@@ -129,11 +129,11 @@ export class User implements LedgerHost {
         () => client.connect(this.ledger(audit), name),
       );
     } else if (this.#random() < 0.08) {
-      world.say(`disconnects ${known.name}`);
+      world.report(`disconnects ${known.name}`);
       known.client.close(1000);
     } else {
       const text = this.#shared.text("message");
-      world.say(`sends ${text} from ${known.name}`);
+      world.report(`sends ${text} from ${known.name}`);
       known.sent.push(text);
       known.client.send(text);
     }
@@ -148,13 +148,13 @@ export class User implements LedgerHost {
     const draw = this.#random();
     const data = owner.ownedPartitions.get(cluster.partition(key))?.data;
     if (draw < 0.2) {
-      world.say(`unlinks ${name} from the owner of ${key}`);
+      world.report(`unlinks ${name} from the owner of ${key}`);
       gateway.routes.get(cluster.partition(key))?.owner?.link.end();
     } else if (draw < 0.6 && data !== undefined) {
       this.#write(audit); // in flight when the next one is refused
       await this.sleep(0.01);
       data.append = () => {
-        world.say(`refuses a change on ${name}`);
+        world.report(`refuses a change on ${name}`);
         Reflect.deleteProperty(data, "append");
         return "overloaded";
       };
@@ -163,7 +163,7 @@ export class User implements LedgerHost {
       this.#write(audit);
     } else {
       const to = this.#pick(cluster.replicas(key).slice(1))?.name ?? name;
-      world.say(`moves ${key} to ${to}`);
+      world.report(`moves ${key} to ${to}`);
       const hasSocket = audit.kind === "close" && this.#subscriberOf(audit) !== undefined;
       if (to !== name && this.#random() < (hasSocket ? 0.6 : 0.1)) this.#delayAttach(audit, to);
       cluster.transferLeadership(key, to).catch(() => {});
@@ -182,7 +182,7 @@ export class User implements LedgerHost {
   async #strandWrite(audit: Audit): Promise<void> {
     const { world } = this.#shared;
     const process = this.#process;
-    world.say(`strands a write to ${audit.key} on ${process.name}`);
+    world.report(`strands a write to ${audit.key} on ${process.name}`);
     world.isolate(process);
     world.after(3 * TIMES.leaseMs, () => world.heal());
     for (let writes = 0; writes < 3; writes++) this.#write(audit);
@@ -200,7 +200,7 @@ export class User implements LedgerHost {
     const { world } = this.#shared;
     const { name, addr } = this.#process;
     const owner = world.slots.find((slot) => slot.name === to)!.addr;
-    world.say(`cuts ${name} ${to} for a while`);
+    world.report(`cuts ${name} ${to} for a while`);
     world.cut(addr, owner);
     world.after(GATEWAY_TIMEOUT_MS, () => {
       const process = world.living.get(owner);
@@ -211,7 +211,7 @@ export class User implements LedgerHost {
   }
 
   get #isRunning(): boolean {
-    return this.#hasStarted && !this.#shared.isCalm && !this.#process.closing;
+    return this.#hasStarted && !this.#shared.faultsEnded && !this.#process.closing;
   }
 
   #subscriberOf({ subscribers }: Audit): Subscriber | undefined {

@@ -24,13 +24,13 @@ describe("planted bugs of clusters", needs("read", "write"), () => {
 
   // `deno task sim:cluster --planted` covers all planted bugs.
   it("are detected when a leader overruns its lease", { timeout: 300_000 }, async () => {
-    const play = await plantInCluster(
+    const run = await plantInCluster(
       clusterBugs.find(({ name }) => name === "release-while-leading")!,
     );
-    const said: (string | undefined)[] = [];
-    for (let seed = 1; seed <= 5 && said.at(-1) === undefined; seed++) {
-      said.push((await play(seed)).violation);
+    const violations: (string | undefined)[] = [];
+    for (let seed = 1; seed <= 5 && violations.at(-1) === undefined; seed++) {
+      violations.push((await run(seed)).violation);
     }
-    assert(said.at(-1)?.includes("still acts as leader"), `${said}`);
+    assert(violations.at(-1)?.includes("still acts as leader"), `${violations}`);
   });
 });

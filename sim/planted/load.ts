@@ -6,7 +6,7 @@
  */
 import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { GossipStrategy } from "../../gossip/strategy.ts";
-import type { playCluster } from "../cluster/play.ts";
+import type { runCluster } from "../cluster/run.ts";
 import { DEFAULT_SCENARIO } from "../cluster/scenario.ts";
 import type { AnyProtocol, Settings } from "../protocol.ts";
 import type { ClusterBug } from "./cluster.ts";
@@ -25,10 +25,10 @@ const NO_SOURCES = /^(\.|(bench|dist|docs|examples|node_modules|tasks|tests)$)/;
 export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<AnyProtocol> {
   const { name } = protocol;
   const label = `${name}-${bug.name}`;
-  if ("play" in protocol) {
+  if ("run" in protocol) {
     // Copy the simulator too, because it imports the core.
-    const rooms = ["kit", "raft", "sim", "gossip", "shard", "membership"];
-    const folder = await patchedSources(label, bug.patches, { rooms, patchedRoom: name });
+    const modules = ["kit", "raft", "sim", "gossip", "shard", "membership"];
+    const folder = await patchedSources(label, bug.patches, { modules, patchedModule: name });
     const module = await import(new URL(`sim/protocols/${name}.ts`, folder).href) as {
       readonly [name: string]: AnyProtocol;
     };
@@ -50,20 +50,20 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
 export async function plantInCluster(
   { name, patches, trips = "" }: ClusterBug,
   scenarioName: string = DEFAULT_SCENARIO,
-): Promise<typeof playCluster> {
+): Promise<typeof runCluster> {
   const folder = await patchedSources(`${scenarioName}-${name}`, patches, {
-    rooms: await sourceFolders(),
-    patchedRoom: ".",
+    modules: await sourceFolders(),
+    patchedModule: ".",
   });
-  const module = await import(new URL("sim/cluster/play.ts", folder).href) as {
-    readonly playCluster: typeof playCluster;
+  const module = await import(new URL("sim/cluster/run.ts", folder).href) as {
+    readonly runCluster: typeof runCluster;
   };
   const { scenario } = await import(
     new URL(`sim/cluster/scenarios/${scenarioName}.ts`, folder).href
   );
   return async (seed, options) => {
-    const played = await module.playCluster(seed, { ...options, scenario });
-    return played.violation?.includes(trips) ? played : { ...played, violation: undefined };
+    const result = await module.runCluster(seed, { ...options, scenario });
+    return result.violation?.includes(trips) ? result : { ...result, violation: undefined };
   };
 }
 
@@ -75,9 +75,9 @@ export async function sourceFolders(): Promise<readonly string[]> {
 }
 
 /** The modules to copy, and the one that patch paths are relative to. */
-export interface PatchedRooms {
-  readonly rooms: readonly string[];
-  readonly patchedRoom: string;
+export interface PatchedModules {
+  readonly modules: readonly string[];
+  readonly patchedModule: string;
 }
 
 /**
@@ -89,22 +89,22 @@ export interface PatchedRooms {
 export async function patchedSources(
   name: string,
   patches: readonly Patch[],
-  { rooms, patchedRoom }: PatchedRooms = {
-    rooms: ["kit", "gossip", "shard"],
-    patchedRoom: "gossip",
+  { modules, patchedModule }: PatchedModules = {
+    modules: ["kit", "gossip", "shard"],
+    patchedModule: "gossip",
   },
 ): Promise<URL> {
   const folder = new URL(`.runtimes/planted/${name}/`, ROOT);
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  for (const room of rooms) {
-    await cp(new URL(`${room}/`, ROOT), new URL(`${room}/`, folder), {
+  for (const module of modules) {
+    await cp(new URL(`${module}/`, ROOT), new URL(`${module}/`, folder), {
       recursive: true,
       filter: (path) => !/_test\.ts$|_harness(?!_files)|testdata/.test(path),
     });
   }
   for (const patch of patches) {
-    const file = new URL(`${patchedRoom}/${patch.file}`, folder);
+    const file = new URL(`${patchedModule}/${patch.file}`, folder);
     await writeFile(file, patched(await readFile(file, "utf8"), patch));
   }
   return folder;

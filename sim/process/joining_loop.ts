@@ -42,9 +42,9 @@ export class JoiningLoop {
     this.joining = true;
     const next = (at: number): void => {
       if (this.#closed) return;
-      if (at >= order.length) return this.#keepOn();
+      if (at >= order.length) return this.#startRejoining();
       join(order.slice(at, at + maxJoinPeers), (joined) => {
-        if (joined) this.#keepOn();
+        if (joined) this.#startRejoining();
         else next(at + maxJoinPeers);
       });
     };
@@ -56,7 +56,7 @@ export class JoiningLoop {
     this.#closed = true;
   }
 
-  #keepOn(): void {
+  #startRejoining(): void {
     this.joining = false;
     if (this.#started || this.#options.intervalMs === Infinity) return;
     this.#started = true;

@@ -22,7 +22,7 @@ import type { Simulation } from "../simulation.ts";
 import { SteppedCore } from "./stepped_core.ts";
 import type { SimulatedExchange, StreamEndpoint } from "../network/streams.ts";
 import { ViolationError } from "../violation.ts";
-import { Wakefulness } from "./wakefulness.ts";
+import { EventLoop } from "./event_loop.ts";
 
 /** Matches `NodeLimits`. */
 const LEAVE_TIMEOUT_MS = 5_000;
@@ -60,7 +60,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   phase: "running" | "leaving" | "ended" = "running";
   observed: readonly Peer[] | undefined;
   /** If positive, the process crashes after this many more effects. */
-  effectsToLive = 0;
+  effectsUntilCrash = 0;
   readonly clock: ProcessClock;
   readonly #options: MemberProcessOptions;
   readonly #core: GossipCore;
@@ -70,7 +70,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   readonly #joining: JoiningLoop;
   readonly #random: Prng;
   readonly #exchanges: ProcessExchanges;
-  readonly #wakefulness: Wakefulness;
+  readonly #eventLoop: EventLoop;
 
   /** Starts the process without joining a cluster. */
   constructor(options: MemberProcessOptions) {
@@ -84,12 +84,12 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     this.generation = options.generation;
     this.startedAt = simulation.now;
     this.#random = simulation.random(`process:${options.slot}:${options.id}`);
-    const wakefulness = this.#wakefulness = new Wakefulness(simulation, () => hub.woke(this));
+    const eventLoop = this.#eventLoop = new EventLoop(simulation, () => hub.woke(this));
     this.clock = new ProcessClock({
       simulation,
       startMs: simulation.now / 1000,
       rate: options.clockRate,
-      wakefulness,
+      eventLoop,
     });
     this.#core = settings.strategy.create({
       name: options.name,
@@ -119,14 +119,14 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     this.#stepped = new SteppedCore({
       core: this.#core,
       clock: this.clock,
-      wakefulness,
+      eventLoop,
       name: this.name,
-      lives: () => this.phase !== "ended",
+      isRunning: () => this.phase !== "ended",
       perform: (effect) => {
         this.#perform(effect);
         // SWIM events have no external effect, and recorded seeds rely on their not being counted.
         if (effect.type === "event" && settings.strategy.name === "swim") return;
-        if (this.effectsToLive > 0 && --this.effectsToLive === 0) this.crash();
+        if (this.effectsUntilCrash > 0 && --this.effectsUntilCrash === 0) this.crash();
       },
       stepped: () => hub.stepped(this),
     });
@@ -145,7 +145,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
       hub,
       random: this.#random,
       clock: this.clock,
-      wakefulness,
+      eventLoop,
       core: this.#core,
       owner: this,
       listener: (address) => network.at(address) as MemberProcess | undefined,
@@ -157,7 +157,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     this.#admission.begin();
   }
 
-  /** See `Life.peers`. */
+  /** See `ProcessInfo.peers`. */
   get peers(): readonly Peer[] {
     return this.#view.peers;
   }
@@ -165,27 +165,27 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
   get core(): GossipCore {
     return this.#core;
   }
-  /** See `Life.localMs`. */
+  /** See `ProcessInfo.localMs`. */
   get localMs(): number {
     return this.clock.now();
   }
-  /** See `Life.state`. */
+  /** See `ProcessInfo.state`. */
   get state(): PeerState {
     return this.#core.state;
   }
-  /** See `Life.sharder`. */
+  /** See `ProcessInfo.sharder`. */
   get sharder(): Sharder {
     return this.#view.sharder;
   }
-  /** See `Life.stats`. */
+  /** See `ProcessInfo.stats`. */
   get stats(): GossipStats {
     return this.#core.stats;
   }
-  /** See `Life.paused`. */
+  /** See `ProcessInfo.paused`. */
   get paused(): boolean {
-    return this.#wakefulness.paused;
+    return this.#eventLoop.paused;
   }
-  /** See `Life.pendingOperations`. */
+  /** See `ProcessInfo.pendingOperations`. */
   get pendingOperations(): number {
     return this.#stepped.pending;
   }
@@ -207,7 +207,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
    * Joins through the given and discovered addresses, then periodically rejoins missing members.
    */
   start(addresses: readonly Address[]): void {
-    this.#wakefulness.arrival(() => this.#joining.start(addresses));
+    this.#eventLoop.arrival(() => this.#joining.start(addresses));
   }
 
   /** Makes a single join attempt. */
@@ -228,7 +228,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
 
   /** Calls the core directly, as the application would. Deferred while the process is paused. */
   local(run: (core: GossipCore, now: number) => void): void {
-    this.#wakefulness.arrival(() => run(this.#core, this.clock.now()));
+    this.#eventLoop.arrival(() => run(this.#core, this.clock.now()));
   }
 
   /** Broadcasts a leave message, and exits when that completes or times out. */
@@ -256,18 +256,18 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     const { simulation, hub } = this.#options;
     if (this.phase === "ended") return;
     if (!this.paused) hub.slept(this);
-    this.#wakefulness.pause(simulation.now + Math.ceil(ms * 1000));
+    this.#eventLoop.pause(simulation.now + Math.ceil(ms * 1000));
   }
 
   /** See {@link Endpoint.packet}. */
   packet(packet: Packet): void {
     if (this.paused) {
-      const wakefulness = this.#wakefulness;
-      if (wakefulness.waitingPackets >= this.#options.settings.maxWaitingPackets) {
+      const eventLoop = this.#eventLoop;
+      if (eventLoop.waitingPackets >= this.#options.settings.maxWaitingPackets) {
         return this.#options.hub.overflowed(this);
       }
-      wakefulness.waitingPackets++;
-      wakefulness.arrival(() => this.#receive(packet));
+      eventLoop.waitingPackets++;
+      eventLoop.arrival(() => this.#receive(packet));
     } else this.#receive(packet);
   }
 
@@ -297,7 +297,7 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
     const { network, hub, ended, simulation } = this.#options;
     this.phase = "ended";
     this.endedAt = simulation.now;
-    this.#wakefulness.end();
+    this.#eventLoop.end();
     this.#stepped.end();
     this.#joining.close();
     this.#view.end();

@@ -1,7 +1,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Scheduled, Task } from "../../kit/pure/event_heap.ts";
 import type { Simulation } from "../simulation.ts";
-import type { Wakefulness } from "./wakefulness.ts";
+import type { EventLoop } from "./event_loop.ts";
 
 export interface ProcessClockOptions {
   readonly simulation: Simulation;
@@ -10,7 +10,7 @@ export interface ProcessClockOptions {
   /** Local milliseconds per simulated millisecond. */
   readonly rate: number;
   /** Defers timers while the process is paused. @default {never} */
-  readonly wakefulness?: Pick<Wakefulness, "paused" | "timer">;
+  readonly eventLoop?: Pick<EventLoop, "paused" | "timer">;
 }
 
 class Pending implements Task {
@@ -33,7 +33,7 @@ class Pending implements Task {
 
 /** The monotonic clock of one process: it may run fast or slow, and jump forward. */
 export class ProcessClock implements Clock {
-  readonly #wakefulness: ProcessClockOptions["wakefulness"];
+  readonly #eventLoop: ProcessClockOptions["eventLoop"];
   readonly #simulation: Simulation;
   readonly #pending = new Set<Pending>();
   #originUs: number;
@@ -41,7 +41,7 @@ export class ProcessClock implements Clock {
   #rate: number;
 
   constructor(options: ProcessClockOptions) {
-    this.#wakefulness = options.wakefulness;
+    this.#eventLoop = options.eventLoop;
     this.#simulation = options.simulation;
     this.#originUs = options.simulation.now;
     this.#originMs = options.startMs;
@@ -85,8 +85,8 @@ export class ProcessClock implements Clock {
 
   /** Fires a due timer, or defers it while the process is paused. */
   due(timer: Pending): void {
-    const wakefulness = this.#wakefulness;
-    if (wakefulness?.paused) wakefulness.timer(() => this.#expire(timer));
+    const eventLoop = this.#eventLoop;
+    if (eventLoop?.paused) eventLoop.timer(() => this.#expire(timer));
     else this.#expire(timer);
   }
 

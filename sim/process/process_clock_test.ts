@@ -51,7 +51,7 @@ describe("ProcessClock", () => {
       simulation,
       startMs: 0,
       rate: 1,
-      wakefulness: { paused: true, timer: (run) => void waiting.push(run) },
+      eventLoop: { paused: true, timer: (run) => void waiting.push(run) },
     });
     let fired = 0;
     const cancel = clock.setTimer(1, () => fired++);

@@ -9,10 +9,10 @@ import type { Prng } from "../../kit/pure/prng.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Hub } from "../hub.ts";
 import type { Network } from "../network/network.ts";
-import type { Life } from "../observation.ts";
+import type { ProcessInfo } from "../observation.ts";
 import type { Simulation } from "../simulation.ts";
 import { SimulatedExchange, type StreamEndpoint } from "../network/streams.ts";
-import type { Wakefulness } from "./wakefulness.ts";
+import type { EventLoop } from "./event_loop.ts";
 
 /** These limits match `NodeLimits`. */
 const MAX_ACCEPTED = 128;
@@ -29,9 +29,9 @@ export interface ProcessExchangesOptions {
   readonly hub: Hub;
   readonly random: Prng;
   readonly clock: Clock;
-  readonly wakefulness: Wakefulness;
+  readonly eventLoop: EventLoop;
   readonly core: GossipCore;
-  readonly owner: StreamEndpoint & Life;
+  readonly owner: StreamEndpoint & ProcessInfo;
   /** Returns the listener at an address. */
   readonly listener: (address: Address) => StreamEndpoint | undefined;
   /** Passes requests, responses and failures to the core. */
@@ -78,14 +78,14 @@ export class ProcessExchanges {
 
   /** Responds to an inbound exchange. */
   reply(id: number, bytes: Uint8Array): void {
-    const { simulation, hub, owner, wakefulness, feed } = this.#options;
+    const { simulation, hub, owner, eventLoop, feed } = this.#options;
     const exchange = this.forget(id);
     simulation.trace.integer(owner.id);
     simulation.trace.bytes(bytes);
     hub.written({ from: owner, kind: "response", bytes });
-    const ok = exchange?.answer(bytes) ?? false;
+    const ok = exchange?.respond(bytes) ?? false;
     simulation.at(0, () => {
-      wakefulness.arrival(() => feed({ type: "replied", exchange: id, ok }));
+      eventLoop.arrival(() => feed({ type: "replied", exchange: id, ok }));
     });
   }
 
@@ -107,8 +107,8 @@ export class ProcessExchanges {
 
   /** See {@link StreamEndpoint.request}. */
   request(exchange: SimulatedExchange, bytes: Uint8Array): void {
-    const { wakefulness, feed } = this.#options;
-    wakefulness.arrival(() => {
+    const { eventLoop, feed } = this.#options;
+    eventLoop.arrival(() => {
       const id = this.#acceptedIds.get(exchange);
       if (id === undefined) return;
       this.#accepted.get(id)!.cancel();
@@ -141,8 +141,8 @@ export class ProcessExchanges {
     input: Extract<GossipInput, { readonly type: "response" | "exchangeFailed" }>,
     outcome: "response" | "failed",
   ): void {
-    const { hub, owner, wakefulness, feed } = this.#options;
-    wakefulness.arrival(() => {
+    const { hub, owner, eventLoop, feed } = this.#options;
+    eventLoop.arrival(() => {
       const own = this.#own.get(input.exchange);
       if (own === undefined) return;
       this.#own.delete(input.exchange);

@@ -2,18 +2,18 @@ import type { GossipCore, GossipEffect, GossipInput } from "../../gossip/strateg
 import type { Clock } from "../../kit/clock.ts";
 import { DeadlineTimer } from "../../kit/deadline.ts";
 import { ViolationError } from "../violation.ts";
-import type { Wakefulness } from "./wakefulness.ts";
+import type { EventLoop } from "./event_loop.ts";
 
 export type Outcome = Extract<GossipEffect, { readonly type: "done" | "failed" }>;
 
 export interface SteppedCoreOptions {
   readonly core: GossipCore;
   readonly clock: Clock;
-  readonly wakefulness: Wakefulness;
+  readonly eventLoop: EventLoop;
   /** The node's name. */
   readonly name: string;
   /** Whether the process is still running. */
-  readonly lives: () => boolean;
+  readonly isRunning: () => boolean;
   /** Performs an effect, which may crash the process. */
   readonly perform: (effect: GossipEffect) => void;
   /** Called after each step. */
@@ -45,8 +45,8 @@ export class SteppedCore {
 
   /** Processes an input, or queues it during a step. */
   feed(input: GossipInput): void {
-    const { core, lives } = this.#options;
-    if (!lives()) return;
+    const { core, isRunning } = this.#options;
+    if (!isRunning()) return;
     if (this.#isStepping) {
       this.#inbox.push(input);
       return;
@@ -58,12 +58,12 @@ export class SteppedCore {
       this.#inbox = [];
     }
     this.#isStepping = false;
-    if (lives()) this.#timer.arm(core.deadline);
+    if (isRunning()) this.#timer.arm(core.deadline);
   }
 
   /** Starts an operation and calls `ended` with its outcome. */
   operate(input: (operation: number) => GossipInput, ended: (outcome: Outcome) => void): void {
-    this.#options.wakefulness.arrival(() => {
+    this.#options.eventLoop.arrival(() => {
       const operation = ++this.#lastOperation;
       this.#operations.set(operation, ended);
       this.feed(input(operation));
@@ -86,7 +86,7 @@ export class SteppedCore {
   }
 
   #step(input: GossipInput): void {
-    const { core, clock, name, lives, perform, stepped } = this.#options;
+    const { core, clock, name, isRunning, perform, stepped } = this.#options;
     let effects: readonly GossipEffect[];
     try {
       effects = core.step(input, clock.now());
@@ -95,7 +95,7 @@ export class SteppedCore {
       throw new ViolationError("core-never-throws", `${name}, on ${input.type}: ${what}`);
     }
     for (const effect of effects) {
-      if (!lives()) return;
+      if (!isRunning()) return;
       perform(effect);
     }
     stepped();

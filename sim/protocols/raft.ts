@@ -1,7 +1,7 @@
 import { chance, oneOf } from "../draw.ts";
 import type { WorldProtocol } from "../protocol.ts";
 import { raftFaults } from "./raft/faults/faults.ts";
-import { playRaft } from "./raft/play_raft.ts";
+import { runRaft } from "./raft/run_raft.ts";
 import { drawSettings } from "./raft/settings.ts";
 import { RAFT_SITUATIONS } from "./raft/situations.ts";
 
@@ -14,6 +14,6 @@ export const raft: WorldProtocol = Object.freeze(
     startMs: 1000,
     nodes: (random) => chance(random, 0.6) ? 3 : oneOf(random, [1, 2, 4, 5, 5, 7]),
     draw: drawSettings,
-    play: (plan) => playRaft(plan),
+    run: (plan) => runRaft(plan),
   } satisfies WorldProtocol,
 );

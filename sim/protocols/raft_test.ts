@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { describePlan, type Plan } from "../campaign/plan.ts";
-import { playAny } from "../campaign/play.ts";
+import { runAnyPlan } from "../campaign/run.ts";
 import regression from "../testdata/regression_raft.json" with { type: "json" };
 import { raft } from "./raft.ts";
 
@@ -11,7 +11,7 @@ describe("raft in the simulator", () => {
       skip: fixed ? false : "open",
       timeout: 120_000,
     }, () => {
-      const { violation } = playAny(raft, plan as unknown as Plan);
+      const { violation } = runAnyPlan(raft, plan as unknown as Plan);
       assertEquals(violation, undefined, describePlan(plan as unknown as Plan));
     });
   }

@@ -23,7 +23,7 @@ import { SCUTTLEBUTT_SITUATIONS, ScuttlebuttSituations } from "./scuttlebutt/sit
 import { Wiretap } from "./scuttlebutt/wiretap.ts";
 
 /** The default suspicion threshold. Lower ones occasionally mark slow nodes as down. */
-const PATIENT = 20;
+const DEFAULT_THRESHOLD = 20;
 /** Approximate size of a digest entry with the simulator's node names. */
 const ENTRY_BYTES = 16;
 
@@ -82,7 +82,9 @@ export const scuttlebutt: Protocol = Object.freeze(
         tap,
         ...invariants.filter((one) => one !== bounded && one !== noBlamelessDeath)
           .map((invariant) => invariant(common)),
-        ...(settings.suspicionThreshold < PATIENT ? [] : [patient(noBlamelessDeath(common))]),
+        ...(settings.suspicionThreshold < DEFAULT_THRESHOLD
+          ? []
+          : [withoutPagedViews(noBlamelessDeath(common))]),
         ownKeys(),
         new Replicas({ facts: cluster, owners, settings }),
         memory(settings),
@@ -92,14 +94,14 @@ export const scuttlebutt: Protocol = Object.freeze(
       /**
        * Skips views that need paged digests, where heartbeats are too rare for reliable detection.
        */
-      function patient(watcher: Watcher): Watcher {
+      function withoutPagedViews(watcher: Watcher): Watcher {
         const { maxPacketBytes, otherPacketBytes = maxPacketBytes } = plain;
         const bytes = Math.min(Number(maxPacketBytes), Number(otherPacketBytes));
-        const most = Math.floor(bytes / 2 / ENTRY_BYTES);
+        const max = Math.floor(bytes / 2 / ENTRY_BYTES);
         return {
           ...watcher,
-          viewed: (life, change) => {
-            if (change.before.length <= most) watcher.viewed?.(life, change);
+          viewed: (proc, change) => {
+            if (change.before.length <= max) watcher.viewed?.(proc, change);
           },
         };
       }
@@ -119,9 +121,9 @@ function boundsOf(settings: ScuttlebuttSettings): Bounds {
       suspicionThreshold * longestGapMs + 2.2 * rejoinIntervalMs + 180_000,
     drainMs: (names) => (120 + 2 * names) * gossipIntervalMs + 120_000,
     // Another heartbeat follows a late or lost one within a few rounds.
-    blameMs: () => 3 * suspicionThreshold * gossipIntervalMs,
+    faultWindowMs: () => 3 * suspicionThreshold * gossipIntervalMs,
     // Failure detection is local, so false suspicions are never gossiped.
-    wrongMs: () => 0,
+    staleSuspicionMs: () => 0,
   };
 }
 

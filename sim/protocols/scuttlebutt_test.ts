@@ -8,11 +8,11 @@ import { encodeFrame } from "../../gossip/scuttlebutt/wire/codec.ts";
 import { clusterTag } from "../../gossip/scuttlebutt/wire/frame.ts";
 import type { GossipStrategy } from "../../gossip/strategy.ts";
 import { needs } from "../../tests/_needs.ts";
-import { fakeFacts, type FakeLife, fakeLife } from "../_harness.ts";
+import { fakeFacts, type FakeProcess, fakeProcess } from "../_harness.ts";
 import { campaign, drawn, EXIT } from "../campaign/campaign.ts";
 import type { Cluster } from "../cluster.ts";
 import { describePlan, type Plan } from "../campaign/plan.ts";
-import { play } from "../campaign/play.ts";
+import { runPlan } from "../campaign/run.ts";
 import { patched } from "../planted/patch.ts";
 import { scuttlebuttBugs } from "../planted/scuttlebutt.ts";
 import { draw } from "../campaign/swarm.ts";
@@ -31,16 +31,16 @@ const LONG = { timeout: 120_000 };
 describe("scuttlebutt in the simulator", () => {
   it("generates every fault, and both small and large clusters", () => {
     const names = new Set<string>();
-    let most = 0;
+    let max = 0;
     for (let seed = 0; seed < 600; seed++) {
       const plan = draw(scuttlebutt, { seed });
       for (const { fault } of plan.actions) names.add(fault);
       assert(plan.nodes >= 3 && plan.nodes <= 150);
-      most = Math.max(most, plan.nodes);
+      max = Math.max(max, plan.nodes);
       scuttlebutt.strategy(plan.settings);
     }
     assertEquals(names.size, scuttlebutt.faults.length);
-    assert(most >= 100, `${most}`);
+    assert(max >= 100, `${max}`);
   });
 
   it("holds every invariant for twelve seeds and reaches many situations", LONG, () => {
@@ -48,10 +48,10 @@ describe("scuttlebutt in the simulator", () => {
     const { exitCode, situations } = campaign({
       protocol: scuttlebutt,
       plans: drawn(scuttlebutt, { from: 1, count: 12, nodes: 5 }),
-      say: (line) => void lines.push(line),
+      log: (line) => void lines.push(line),
       twiceEvery: 6,
     });
-    assertEquals([exitCode, lines], [EXIT.fine, []]);
+    assertEquals([exitCode, lines], [EXIT.ok, []]);
     assert(situations.size >= 25, `${[...situations.keys()]}`);
   });
 
@@ -60,7 +60,7 @@ describe("scuttlebutt in the simulator", () => {
       skip: fixed ? false : "open",
       ...LONG,
     }, () => {
-      const { violation } = play(scuttlebutt, plan as unknown as Plan);
+      const { violation } = runPlan(scuttlebutt, plan as unknown as Plan);
       assertEquals(violation, undefined, describePlan(plan as unknown as Plan));
     });
   }
@@ -123,7 +123,7 @@ function state(id: string, fields: Partial<NodeState> = {}): NodeState {
 
 /** A fake process whose state the test controls. */
 class Holder {
-  readonly life: FakeLife;
+  readonly proc: FakeProcess;
   held: NodeState[];
 
   constructor(name: string, slot: number, ...held: NodeState[]) {
@@ -141,7 +141,7 @@ class Holder {
           core.nodes().filter(({ left, down }) => !left && !down).map(({ id }) => ({ name: id })),
       },
     });
-    this.life = Object.assign(fakeLife({ name, slot }), {
+    this.proc = Object.assign(fakeProcess({ name, slot }), {
       core: core as unknown as ScuttlebuttCore,
     });
   }
@@ -151,26 +151,26 @@ class Holder {
 function scene(...truth: Entry[]): {
   readonly owner: Holder;
   readonly viewer: Holder;
-  readonly tell: (event: Record<string, unknown>) => void;
+  readonly emit: (event: Record<string, unknown>) => void;
   readonly hold: (fields: Partial<NodeState>) => void;
 } {
   const owner = new Holder("a", 0);
   owner.held[0] = state("a", { entries: truth });
   const viewer = new Holder("b", 1);
-  const facts = fakeFacts([owner.life, viewer.life]);
+  const facts = fakeFacts([owner.proc, viewer.proc]);
   const owners = new Owners();
-  for (const { life } of [owner, viewer]) owners.started(life);
+  for (const { proc } of [owner, viewer]) owners.started(proc);
   const replicas = new Replicas({ facts, owners, settings });
-  const tell = (event: Record<string, unknown>): void =>
-    replicas.effect(viewer.life, {
+  const emit = (event: Record<string, unknown>): void =>
+    replicas.effect(viewer.proc, {
       type: "event",
       event: { id: "a", generation: 1000, ...event } as unknown as ScuttlebuttEvent,
     });
   const hold = (fields: Partial<NodeState>): void => {
     viewer.held[1] = state("a", fields);
-    replicas.stepped(viewer.life);
+    replicas.stepped(viewer.proc);
   };
-  return { owner, viewer, tell, hold };
+  return { owner, viewer, emit, hold };
 }
 
 function breaks(invariant: string, run: () => void): void {
@@ -182,50 +182,50 @@ describe("invariants of scuttlebutt", () => {
   const [x, y] = [key(1, "x", "1"), key(2, "y", "2")];
 
   it("accepts a replica that is a prefix of the owner's writes", () => {
-    const { tell, hold } = scene(x, y);
-    tell({ type: "join" });
-    tell({ type: "upsertKey", key: "x", value: "1" });
+    const { emit, hold } = scene(x, y);
+    emit({ type: "join" });
+    emit({ type: "upsertKey", key: "x", value: "1" });
     hold({ entries: [x] });
-    tell({ type: "upsertKey", key: "y", value: "2" });
+    emit({ type: "upsertKey", key: "y", value: "2" });
     hold({ entries: [x, y] });
   });
 
   it("prefix: detects a gap, a stale value and a leftover key", () => {
     const hole = scene(x, y);
-    hole.tell({ type: "join" });
-    hole.tell({ type: "upsertKey", key: "y", value: "2" });
+    hole.emit({ type: "join" });
+    hole.emit({ type: "upsertKey", key: "y", value: "2" });
     breaks("prefix", () => hole.hold({ entries: [y] }));
 
     const stale = scene(key(3, "x", "3"), key(4, "y", "4"));
-    stale.tell({ type: "join" });
-    stale.tell({ type: "upsertKey", key: "x", value: "1" });
-    stale.tell({ type: "upsertKey", key: "y", value: "4" });
+    stale.emit({ type: "join" });
+    stale.emit({ type: "upsertKey", key: "x", value: "1" });
+    stale.emit({ type: "upsertKey", key: "y", value: "4" });
     breaks("prefix", () => stale.hold({ entries: [x, key(4, "y", "4")] }));
 
     const gone = scene(y);
-    gone.tell({ type: "join" });
-    gone.tell({ type: "upsertKey", key: "x", value: "1" });
-    gone.tell({ type: "upsertKey", key: "y", value: "2" });
+    gone.emit({ type: "join" });
+    gone.emit({ type: "upsertKey", key: "x", value: "1" });
+    gone.emit({ type: "upsertKey", key: "y", value: "2" });
     breaks("prefix", () => gone.hold({ entries: [x, y] }));
   });
 
   it("versions-grow: detects a decrease, a version ahead of the owner and an unknown generation", () => {
-    const { tell, hold } = scene(x, y);
-    tell({ type: "join" });
-    tell({ type: "upsertKey", key: "x", value: "1" });
+    const { emit, hold } = scene(x, y);
+    emit({ type: "join" });
+    emit({ type: "upsertKey", key: "x", value: "1" });
     hold({ entries: [x], heartbeat: 4 });
     breaks("versions-grow", () => hold({ entries: [x], heartbeat: 3 }));
     breaks("versions-grow", () => hold({ version: 0, heartbeat: 4 }));
     breaks("versions-grow", () => hold({ version: 3, heartbeat: 4 }));
     breaks("versions-grow", () => hold({ entries: [x], heartbeat: 6 }));
     const other = scene(x);
-    other.tell({ type: "join", generation: 7 });
+    other.emit({ type: "join", generation: 7 });
     breaks("versions-grow", () => other.hold({ generation: 7, version: 1 }));
   });
 
-  it("events-replay: detects invalid event sequences and missing events", () => {
+  it("events-rerun: detects invalid event sequences and missing events", () => {
     for (const type of ["leave", "down", "up", "expired", "upsertKey", "deleteKey"]) {
-      breaks("events-replay", () => scene().tell({ type, key: "x", value: "1" }));
+      breaks("events-replay", () => scene().emit({ type, key: "x", value: "1" }));
     }
     const forbidden: readonly (readonly string[])[] = [
       ["join", "join"],
@@ -238,78 +238,78 @@ describe("invariants of scuttlebutt", () => {
       ["join", "deleteKey"],
     ];
     for (const types of forbidden) {
-      const { tell } = scene();
-      for (const type of types.slice(0, -1)) tell({ type, key: "x", value: "1" });
-      breaks("events-replay", () => tell({ type: types.at(-1), key: "x", value: "1" }));
+      const { emit } = scene();
+      for (const type of types.slice(0, -1)) emit({ type, key: "x", value: "1" });
+      breaks("events-replay", () => emit({ type: types.at(-1), key: "x", value: "1" }));
     }
-    breaks("events-replay", () => scene().tell({ type: "join", id: "b" }));
+    breaks("events-replay", () => scene().emit({ type: "join", id: "b" }));
     breaks("events-replay", () => scene(x).hold({}));
-    const untold = scene(x);
-    untold.tell({ type: "join" });
-    breaks("events-replay", () => untold.hold({ entries: [x] }));
+    const unreported = scene(x);
+    unreported.emit({ type: "join" });
+    breaks("events-replay", () => unreported.hold({ entries: [x] }));
     const down = scene(x);
-    down.tell({ type: "join" });
+    down.emit({ type: "join" });
     breaks("events-replay", () => down.hold({ down: true }));
     const removed = scene();
-    removed.tell({ type: "join" });
+    removed.emit({ type: "join" });
     removed.hold({});
     breaks("events-replay", () => {
       removed.viewer.held = removed.viewer.held.slice(0, 1);
-      removed.tell({ type: "down" });
-      removed.tell({ type: "up" });
+      removed.emit({ type: "down" });
+      removed.emit({ type: "up" });
       removed.hold({ id: "c" });
     });
   });
 
   it("no-ghosts: detects a return without a new heartbeat or after a leave", () => {
-    const { tell, hold, viewer } = scene();
-    tell({ type: "join" });
+    const { emit, hold, viewer } = scene();
+    emit({ type: "join" });
     hold({ heartbeat: 4 });
-    tell({ type: "down" });
-    tell({ type: "expired" });
+    emit({ type: "down" });
+    emit({ type: "expired" });
     viewer.held[1] = state("a", { heartbeat: 4 });
-    breaks("no-ghosts", () => tell({ type: "join" }));
+    breaks("no-ghosts", () => emit({ type: "join" }));
     viewer.held[1] = state("a", { heartbeat: 5 });
-    tell({ type: "join" });
-    tell({ type: "leave" });
-    tell({ type: "expired" });
+    emit({ type: "join" });
+    emit({ type: "leave" });
+    emit({ type: "expired" });
     viewer.held[1] = state("a", { heartbeat: 50 });
-    breaks("no-ghosts", () => tell({ type: "join" }));
+    breaks("no-ghosts", () => emit({ type: "join" }));
   });
 
   it("own-keys: detects keys that the application did not write", () => {
-    const { life, held } = new Holder("a", 0);
+    const { proc, held } = new Holder("a", 0);
     const watcher = ownKeys();
-    watcher.stepped!(life);
+    watcher.stepped!(proc);
     held[0] = state("a", { entries: [x] });
-    breaks("own-keys", () => watcher.stepped!(life));
+    breaks("own-keys", () => watcher.stepped!(proc));
   });
 
   it("memory and deadline: detect exceeded bounds and a missing deadline", () => {
-    const look = (stats: object, fields: Partial<FakeLife> = {}, deadline = 1): void => {
-      const { life } = new Holder("a", 0);
+    const look = (stats: object, fields: Partial<FakeProcess> = {}, deadline = 1): void => {
+      const { proc } = new Holder("a", 0);
       const watcher = memory(settings);
-      watcher.started!(life);
-      Object.assign(life, fields);
-      Object.assign((life as unknown as { core: object }).core, {
+      watcher.started!(proc);
+      Object.assign(proc, fields);
+      Object.assign((proc as unknown as { core: object }).core, {
         deadline,
         scuttlebuttStats: { graves: 0, digestBytes: 10, rounds: 1, ...stats },
       });
-      for (let step = 0; step < 64; step++) watcher.stepped!(life);
+      for (let step = 0; step < 64; step++) watcher.stepped!(proc);
     };
     look({});
     breaks("memory", () => look({ graves: 4097 }));
     breaks("memory", () => look({ digestBytes: 1000 }));
     breaks("memory", () => look({ rounds: 9 }));
-    breaks("memory", () => look({}, { stats: { ...fakeLife({ name: "a" }).stats, dead: 1 } }));
+    breaks("memory", () => look({}, { stats: { ...fakeProcess({ name: "a" }).stats, dead: 1 } }));
     breaks("deadline", () => look({}, {}, Infinity));
   });
 
   it("maps-agree and falls-silent: report unfinished replication", () => {
     const { owner, viewer } = scene(x);
-    const lives = [owner.life, viewer.life];
-    const cluster = { now: 60_000_000, alive: () => lives } as unknown as Cluster;
-    const tap = new Wiretap(fakeFacts(lives), () => 1400, []);
+    const processes = [owner.proc, viewer.proc];
+    const cluster = { now: 60_000_000, alive: () => processes } as unknown as Cluster;
+    const tap = new Wiretap(fakeFacts(processes), () => 1400, []);
     const { unsettled } = agreement(cluster, tap, 500);
     assertEquals(unsettled!()?.invariant, "maps-agree");
     viewer.held[1] = state("a", { entries: [x] });
@@ -320,15 +320,15 @@ describe("invariants of scuttlebutt", () => {
   });
 
   it("canonical: detects oversized and undecodable packets", () => {
-    const { life } = new Holder("a", 0);
-    const tap = new Wiretap(fakeFacts([life]), () => 40, []);
+    const { proc } = new Holder("a", 0);
+    const tap = new Wiretap(fakeFacts([proc]), () => 40, []);
     const source = { id: "a", generation: 1, addr: "10.0.0.1:80" };
     const syn = { type: "syn" as const, source, known: 1, exchange: 1, digest: [] };
     const bytes = encodeFrame(syn, clusterTag("sim"));
-    const said = { from: life, to: "10.0.0.2:80", tampered: false };
-    tap.sent({ ...said, bytes });
-    breaks("canonical", () => tap.sent({ ...said, bytes: new Uint8Array(41) }));
-    breaks("canonical", () => tap.sent({ ...said, bytes: bytes.slice(0, 20) }));
-    tap.sent({ ...said, bytes: bytes.slice(0, 20), tampered: true });
+    const decoded = { from: proc, to: "10.0.0.2:80", tampered: false };
+    tap.sent({ ...decoded, bytes });
+    breaks("canonical", () => tap.sent({ ...decoded, bytes: new Uint8Array(41) }));
+    breaks("canonical", () => tap.sent({ ...decoded, bytes: bytes.slice(0, 20) }));
+    tap.sent({ ...decoded, bytes: bytes.slice(0, 20), tampered: true });
   });
 });

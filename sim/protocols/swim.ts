@@ -54,11 +54,11 @@ export const swim: Protocol = Object.freeze(
         xLabel: "suspicionMult (lines: suspicionMaxTimeoutMult)",
         coincide: "The lines overlap because the maximum applies only to unconfirmed suspicions, " +
           "and here peers confirm them immediately",
-        points: [1, 2, 6].flatMap((most) =>
+        points: [1, 2, 6].flatMap((max) =>
           [1, 2, 3, 4, 6].map((mult) => ({
-            line: `max ×${most}`,
+            line: `max ×${max}`,
             x: mult,
-            settings: { ...CHARTED, suspicionMult: mult, suspicionMaxTimeoutMult: most },
+            settings: { ...CHARTED, suspicionMult: mult, suspicionMaxTimeoutMult: max },
           }))
         ),
       },
@@ -95,10 +95,10 @@ function boundsOf(settings: SwimSettings): Bounds {
     // Some broadcasts reach only one node per round.
     drainMs: (names) => names * 64 * settings.gossipIntervalMs + 60_000,
     // The maximum suspicion timeout, plus the slowest probes before and after it.
-    blameMs: (nodes) => suspicionMs(2 * nodes) + slowestProbesMs,
+    faultWindowMs: (nodes) => suspicionMs(2 * nodes) + slowestProbesMs,
     // A node that misses a refutation spreads the death in its next push/pull. Allow a second
     // interval for the suspicions that this causes.
-    wrongMs: (nodes) => 2 * pushPullIntervalMs(2 * nodes, settings.pushPullIntervalMs),
+    staleSuspicionMs: (nodes) => 2 * pushPullIntervalMs(2 * nodes, settings.pushPullIntervalMs),
   };
 }
 

@@ -10,12 +10,16 @@
  * @module
  */
 import { availableParallelism } from "node:os";
-import { type CampaignResult, joined, SITUATION_SEEDS } from "../../sim/campaign/campaign.ts";
+import {
+  type CampaignResult,
+  mergeCampaigns,
+  SITUATION_SEEDS,
+} from "../../sim/campaign/campaign.ts";
 import { plantedBugs } from "../../sim/planted/all.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
 import { protocols } from "../../sim/protocols/all.ts";
 import { packages, rootFolder, runtime } from "../runtimes.ts";
-import { joinedClusters } from "../../sim/cluster/campaign.ts";
+import { mergeClusterCampaigns } from "../../sim/cluster/campaign.ts";
 import { clusterJobs, type Job, seedJobs, weightOf } from "./jobs.ts";
 import { recordedSeeds } from "./planted.ts";
 import { runJobs, type TimedResult } from "./pool.ts";
@@ -60,7 +64,7 @@ function partOf(job: Job): string {
 /** Builds a batch of new seeds. `more` is the number of earlier batches. */
 function freshSeeds({ name }: AnyProtocol, base: number, more = 0): readonly Job[] {
   const count = FRESH.get(name) ?? SITUATION_SEEDS;
-  const common = { protocol: name, announced: false, mostNodes: MAX_NODES };
+  const common = { protocol: name, announced: false, maxNodes: MAX_NODES };
   return seedJobs({ ...common, kind: "seeds", from: base + more * count, count }, workers);
 }
 
@@ -108,7 +112,7 @@ const jobs: readonly Job[] = [
 const options = {
   workers,
   weight: weightOf,
-  say: (line: string): void => {
+  log: (line: string): void => {
     if (/^(FAIL| {2})|NOT CAUGHT/.test(line)) console.log(`  ${line}`);
   },
 };
@@ -123,7 +127,7 @@ for (const protocol of protocols.values()) await report(protocol);
 const names = results.find(({ job }) => job.kind === "names")?.churned;
 count(names === undefined ? 0 : 1, names === undefined ? 1 : 0);
 console.log(`${NAMES} names: at most ${names?.records[1]} records, ${names?.bytes[1]} bytes`);
-const clusters = joinedClusters(results.flatMap((result) => result.clusters ?? []));
+const clusters = mergeClusterCampaigns(results.flatMap((result) => result.clusters ?? []));
 count(clusters.seeds - clusters.broken.length, clusters.broken.length);
 console.log(`whole clusters: ${clusters.seeds} seeds, ${clusters.broken.length} broken`);
 const agree = new Set(traceHashes.values()).size === 1;
@@ -150,13 +154,13 @@ async function report(protocol: AnyProtocol): Promise<void> {
   const of = (kind: Job["kind"]): readonly TimedResult[] =>
     results.filter(({ job }) => job.kind === kind && "protocol" in job && job.protocol === name);
   const campaigns = (kind: Job["kind"]): CampaignResult =>
-    joined(protocol, of(kind).map(({ campaign }) => campaign!));
+    mergeCampaigns(protocol, of(kind).map(({ campaign }) => campaign!));
   const found = campaigns("regression");
   let fresh = campaigns("seeds");
   for (let more = 1; fresh.missing.length > 0 && more <= MAX_EXTRA_BATCHES; more++) {
     console.log(`${name}: more seeds, to reach: ${fresh.missing.join(", ")}`);
     const further = await runJobs(freshSeeds(protocol, base, more), options);
-    fresh = joined(protocol, [fresh, ...further.map(({ campaign }) => campaign!)]);
+    fresh = mergeCampaigns(protocol, [fresh, ...further.map(({ campaign }) => campaign!)]);
   }
   for (const { seeds, failures } of [found, fresh]) {
     count(seeds - failures.length, failures.length);

@@ -11,7 +11,7 @@
  */
 import { parseArgs } from "node:util";
 import process from "node:process";
-import { describeCoverage, joinedClusters } from "../../sim/cluster/campaign.ts";
+import { describeCoverage, mergeClusterCampaigns } from "../../sim/cluster/campaign.ts";
 import { scenarioNamed } from "../../sim/cluster/scenario.ts";
 import { clusterBugOf, clusterJobs, clusterRunner, type Job } from "./jobs.ts";
 import { resumeJobs } from "./resume.ts";
@@ -68,8 +68,8 @@ process.exit(
 );
 
 async function replay(seed: number): Promise<number> {
-  const { play } = await clusterRunner(values);
-  const { violation, tookMs } = await play(seed, {
+  const { run } = await clusterRunner(values);
+  const { violation, tookMs } = await run(seed, {
     log: (atMs, line) => console.log(`${atMs.toFixed(1).padStart(9)} ${line}`),
   });
   console.log(
@@ -80,9 +80,9 @@ async function replay(seed: number): Promise<number> {
 
 async function campaign(): Promise<number> {
   const began = performance.now();
-  const say = (line: string) => console.log(line);
-  const results = await resumeJobs(clusterJobs(from, count, values.scenario), { ...options, say });
-  const all = joinedClusters(results.map((one) => one.clusters!));
+  const log = (line: string) => console.log(line);
+  const results = await resumeJobs(clusterJobs(from, count, values.scenario), { ...options, log });
+  const all = mergeClusterCampaigns(results.map((one) => one.clusters!));
   const { seeds, broken, tookMs, counts } = all;
   for (const [what, [times, inSeeds]] of Object.entries(counts).sort()) {
     console.log(`${what.padEnd(12)} ${String(times).padStart(8)} times in ${inSeeds} seeds`);
@@ -108,7 +108,7 @@ async function hunt(): Promise<number> {
     count,
     bug: name,
   }));
-  const results = await resumeJobs(jobs, { ...options, say: (line) => console.log(line) });
+  const results = await resumeJobs(jobs, { ...options, log: (line) => console.log(line) });
   let found = 0;
   console.log("| planted bug | defect | seeds | detected by |\n| --- | --- | ---: | --- |");
   bugs.forEach(({ name, what }, i) => {

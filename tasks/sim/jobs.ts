@@ -5,19 +5,24 @@
  */
 import { readFile } from "node:fs/promises";
 import { swim } from "../../gossip/swim/swim.ts";
-import { campaign, type CampaignResult, drawn, joined } from "../../sim/campaign/campaign.ts";
+import {
+  campaign,
+  type CampaignResult,
+  drawn,
+  mergeCampaigns,
+} from "../../sim/campaign/campaign.ts";
 import { churn, type ChurnResult } from "../../sim/campaign/churn.ts";
 import {
   type ClusterCampaign,
   type ClusterCampaignOptions,
-  playClusters,
+  runClusters,
 } from "../../sim/cluster/campaign.ts";
-import { playCluster } from "../../sim/cluster/play.ts";
+import { runCluster } from "../../sim/cluster/run.ts";
 import { type Scenario, scenarioNamed } from "../../sim/cluster/scenario.ts";
 import { describePlan, type Plan } from "../../sim/campaign/plan.ts";
 import { plantedBugs } from "../../sim/planted/all.ts";
 import type { ClusterBug } from "../../sim/planted/cluster.ts";
-import { type Caught, describeCaught, hunt } from "../../sim/planted/hunt.ts";
+import { type Caught, describeCaught, searchForBug } from "../../sim/planted/search.ts";
 import { plant, plantInCluster } from "../../sim/planted/load.ts";
 import type { PlantedBug } from "../../sim/planted/patch.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
@@ -39,7 +44,7 @@ export type Job =
     readonly from: number;
     readonly count: number;
     readonly nodes?: number;
-    readonly mostNodes?: number;
+    readonly maxNodes?: number;
     /** A bug to plant. The job then stops at the first failure. */
     readonly bug?: string;
   }
@@ -126,16 +131,16 @@ export interface JobResult {
   readonly clusters?: ClusterCampaign;
 }
 
-/** Runs a job, passing failures and announced plans to `say`. */
-export async function perform(job: Job, say: (line: string) => void): Promise<JobResult> {
+/** Runs a job, passing failures and announced plans to `log`. */
+export async function perform(job: Job, log: (line: string) => void): Promise<JobResult> {
   switch (job.kind) {
     case "seeds": {
-      const { from, count, nodes, mostNodes, bug, announced } = job;
+      const { from, count, nodes, maxNodes, bug, announced } = job;
       const shipped = protocolOf(job.protocol);
       const protocol = bug === undefined ? shipped : await plant(shipped, bugOf(shipped, bug));
       const sizes = {
         ...(nodes === undefined ? {} : { nodes }),
-        ...(mostNodes === undefined ? {} : { mostNodes }),
+        ...(maxNodes === undefined ? {} : { maxNodes }),
       };
       return {
         campaign: campaign({
@@ -143,8 +148,8 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
           plans: drawn(protocol, { ...sizes, from, count }),
           stopAtFailure: bug !== undefined,
           replayFlags: bug === undefined ? "" : ` --bug ${bug}`,
-          say,
-          ...(announced ? { began: (plan: Plan) => say(describePlan(plan)) } : {}),
+          log,
+          ...(announced ? { began: (plan: Plan) => log(describePlan(plan)) } : {}),
         }),
       };
     }
@@ -156,21 +161,21 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
           protocol,
           plans: [plan],
           replayFlags: ` --regression --entry ${i + 1}`,
-          say,
-          ...(job.announced ? { began: (plan: Plan) => say(describePlan(plan)) } : {}),
+          log,
+          ...(job.announced ? { began: (plan: Plan) => log(describePlan(plan)) } : {}),
         })
       );
-      return { campaign: joined(protocol, results) };
+      return { campaign: mergeCampaigns(protocol, results) };
     }
     case "hunt": {
       const protocol = protocolOf(job.protocol);
       const bug = bugOf(protocol, job.bug);
-      const caught = hunt(await plant(protocol, bug), bug, job);
-      say(describeCaught(caught));
+      const caught = searchForBug(await plant(protocol, bug), bug, job);
+      log(describeCaught(caught));
       return { caught };
     }
     case "clusters":
-      return { clusters: await playClusters({ ...job, say, ...await clusterRunner(job) }) };
+      return { clusters: await runClusters({ ...job, log, ...await clusterRunner(job) }) };
     case "names": {
       const { names } = job;
       try {
@@ -178,7 +183,7 @@ export async function perform(job: Job, say: (line: string) => void): Promise<Jo
         return { churned: churn({ seed: 1, strategy, nodes: 8, names, everyMs: 2000 }) };
       } catch (error) {
         if (!(error instanceof ViolationError)) throw error;
-        say(`FAIL seed=1 invariant=${error.invariant} (${error.kind}): ${error.message}`);
+        log(`FAIL seed=1 invariant=${error.invariant} (${error.kind}): ${error.message}`);
         return {};
       }
     }
@@ -191,18 +196,18 @@ export async function clusterRunner(
     readonly scenario?: string | undefined;
     readonly bug?: string | undefined;
   },
-): Promise<Required<Pick<ClusterCampaignOptions, "play" | "stopAtFailure" | "flags">>> {
+): Promise<Required<Pick<ClusterCampaignOptions, "run" | "stopAtFailure" | "flags">>> {
   const scenario = await scenarioNamed(name);
   const flags = name === undefined ? "" : ` --scenario ${name}`;
   if (bug === undefined) {
     return {
-      play: (seed, options) => playCluster(seed, { ...options, scenario }),
+      run: (seed, options) => runCluster(seed, { ...options, scenario }),
       stopAtFailure: false,
       flags,
     };
   }
-  const play = await plantInCluster(clusterBugOf(scenario, bug), name);
-  return { play, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
+  const run = await plantInCluster(clusterBugOf(scenario, bug), name);
+  return { run, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
 }
 
 /** @throws {RangeError} When the name is unknown. */

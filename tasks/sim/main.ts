@@ -16,9 +16,9 @@ import { availableParallelism } from "node:os";
 import { dirname } from "node:path";
 import { parseArgs } from "node:util";
 import process from "node:process";
-import { EXIT, joined, replayCommand } from "../../sim/campaign/campaign.ts";
+import { EXIT, mergeCampaigns, replayCommand } from "../../sim/campaign/campaign.ts";
 import { describePlan, type Plan } from "../../sim/campaign/plan.ts";
-import { playAny } from "../../sim/campaign/play.ts";
+import { runAnyPlan } from "../../sim/campaign/run.ts";
 import { plantedBugs } from "../../sim/planted/all.ts";
 import { plant } from "../../sim/planted/load.ts";
 import type { PlantedBug } from "../../sim/planted/patch.ts";
@@ -97,7 +97,7 @@ if (exactNodes !== undefined && maxNodes !== undefined) {
 }
 const sizes = {
   ...(exactNodes === undefined ? {} : { nodes: integer("nodes", exactNodes, 1) }),
-  ...(maxNodes === undefined ? {} : { mostNodes: integer("most-nodes", maxNodes, 1) }),
+  ...(maxNodes === undefined ? {} : { maxNodes: integer("most-nodes", maxNodes, 1) }),
 };
 const count = integer("seeds", values.seeds, 1);
 const rounds = integer("rounds", values.rounds, 1);
@@ -132,10 +132,10 @@ function bugNamed(name: string): PlantedBug {
 
 async function writeCharts(): Promise<never> {
   const [file = `sim-${shipped.name}.html`] = positionals;
-  if ("play" in shipped) return usage(`Cannot report as there are no charts of ${shipped.name}`);
-  await writeReport(shipped, file, { say: (line) => console.log(line) });
+  if ("run" in shipped) return usage(`Cannot report as there are no charts of ${shipped.name}`);
+  await writeReport(shipped, file, { log: (line) => console.log(line) });
   console.log(`wrote ${file}`);
-  process.exit(EXIT.fine);
+  process.exit(EXIT.ok);
 }
 
 async function searchPlanted(): Promise<never> {
@@ -146,11 +146,11 @@ async function searchPlanted(): Promise<never> {
     rounds,
     workers,
     file: values.resume,
-    say: (line) => console.log(line),
+    log: (line) => console.log(line),
   });
   for (const line of summaryOf(found)) console.log(line);
   if (values.record) await record(shipped, found);
-  process.exit(found.every(({ caught }) => caught) ? EXIT.fine : EXIT.safety);
+  process.exit(found.every(({ caught }) => caught) ? EXIT.ok : EXIT.safety);
 }
 
 async function replay(): Promise<void> {
@@ -170,7 +170,7 @@ async function replay(): Promise<void> {
   for (const { id, fault, atMs, forMs, details } of plan.actions) {
     console.log(`  ${id}: at ${atMs} ms, for ${forMs} ms: ${fault} ${JSON.stringify(details)}`);
   }
-  const outcome = playAny(protocol, plan);
+  const outcome = runAnyPlan(protocol, plan);
   const { violation, step, atMs, traceHash, recoveredMs } = outcome;
   if (violation === undefined) {
     console.log(`ok: step ${step}, ${atMs} ms, recovered in ${recoveredMs} ms, trace ${traceHash}`);
@@ -198,9 +198,9 @@ async function selectedPlan(protocol: AnyProtocol): Promise<Plan> {
 
 async function run(): Promise<void> {
   const began = performance.now();
-  const say = (line: string) => console.log(line);
-  const results = await resumeJobs(jobs(), { workers, weight: weightOf, say, file: values.resume });
-  const result = joined(shipped, results.map(({ campaign }) => campaign!));
+  const log = (line: string) => console.log(line);
+  const results = await resumeJobs(jobs(), { workers, weight: weightOf, log, file: values.resume });
+  const result = mergeCampaigns(shipped, results.map(({ campaign }) => campaign!));
   const report = reportOf(shipped, result, performance.now() - began);
   print(report);
   if (values.json !== undefined) {

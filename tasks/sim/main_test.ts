@@ -58,7 +58,7 @@ describe("deno task sim", needs("read", "run", "env"), () => {
     const [found] = await regression("swim");
     const options = { nodes: 3, only: [], quietAtMs: 8000 };
     const commands = [
-      replayCommand({ protocol: "raft", seed: 4, asked: 5 }, options),
+      replayCommand({ protocol: "raft", seed: 4, requestedNodes: 5 }, options),
       replayCommand(found!, options, " --regression --entry 1"),
     ];
     for (const command of commands) {
@@ -93,7 +93,7 @@ describe("runJobs()", needs("read", "run", "env"), () => {
     const runs = [];
     for (const workers of [1, 2]) {
       const lines: string[] = [];
-      const done = await runJobs(jobs, { workers, say: (line) => void lines.push(line) });
+      const done = await runJobs(jobs, { workers, log: (line) => void lines.push(line) });
       runs.push({ lines, results: done.map(({ campaign }) => campaign) });
     }
     assertEquals(runs[0]!.lines.length, 3);
@@ -121,7 +121,7 @@ describe("resumeJobs()", needs("read", "write", "run", "env"), () => {
         const done = await resumeJobs(jobs, {
           file,
           workers: 1,
-          say: (line) => void lines.push(line),
+          log: (line) => void lines.push(line),
         });
         return { lines, done };
       };

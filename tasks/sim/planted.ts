@@ -7,7 +7,7 @@
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { median } from "../../kit/pure/median.ts";
-import { type Caught, CAUGHT_HEADS } from "../../sim/planted/hunt.ts";
+import { type Caught, CAUGHT_HEADER } from "../../sim/planted/search.ts";
 import type { PlantedBug } from "../../sim/planted/patch.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
 import type { Job } from "./jobs.ts";
@@ -24,7 +24,7 @@ export interface SearchAllOptions {
   /** See `ResumeJobsOptions`. */
   readonly file?: string | undefined;
   /** Called with the result for each bug. */
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** Searches for planted bugs. */
@@ -33,7 +33,7 @@ export async function searchAll(
   bugs: readonly PlantedBug[],
   { from, rounds, ...options }: SearchAllOptions,
 ): Promise<readonly Caught[]> {
-  options.say(CAUGHT_HEADS);
+  options.log(CAUGHT_HEADER);
   const found = await resumeJobs(
     bugs.map(({ name }): Job => ({
       kind: "hunt",

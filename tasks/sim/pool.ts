@@ -15,7 +15,7 @@ export interface RunJobsOptions {
   /** Number of threads. @default {one per core} */
   readonly workers?: number;
   /** Receives the jobs' output, in job order. */
-  readonly say?: (line: string) => void;
+  readonly log?: (line: string) => void;
   /**
    * Jobs with a greater weight start first. By default they start in order.
    */
@@ -32,9 +32,9 @@ export type TimedResult = JobResult & {
 };
 
 /** Runs and times a job. */
-export async function performTimed(job: Job, say: (line: string) => void): Promise<TimedResult> {
+export async function performTimed(job: Job, log: (line: string) => void): Promise<TimedResult> {
   const [began, cpuBegan] = [performance.now(), threadCpuMs()];
-  const result = await perform(job, say);
+  const result = await perform(job, log);
   return { ...result, elapsedMs: performance.now() - began, cpuMs: threadCpuMs() - cpuBegan };
 }
 
@@ -50,7 +50,7 @@ export async function runJobs(
   jobs: readonly Job[],
   options: RunJobsOptions = {},
 ): Promise<readonly TimedResult[]> {
-  const { workers = availableParallelism(), say = () => {}, weight = () => 0 } = options;
+  const { workers = availableParallelism(), log = () => {}, weight = () => 0 } = options;
   const order = jobs.map((job, i) => ({ i, weight: weight(job) }))
     .sort((a, b) => b.weight - a.weight || a.i - b.i)
     .map(({ i }) => i);
@@ -58,14 +58,14 @@ export async function runJobs(
   const waiting: string[][] = jobs.map(() => []);
   let head = 0;
   const onLine = (i: number, line: string): void => {
-    if (i === head) say(line);
+    if (i === head) log(line);
     else waiting[i]!.push(line);
   };
   const onResult = (i: number, result: TimedResult): void => {
     results[i] = result;
     options.done?.(jobs[i]!, result);
     while (head < jobs.length && results[head] !== undefined) {
-      for (const line of waiting[++head] ?? []) say(line);
+      for (const line of waiting[++head] ?? []) log(line);
     }
   };
   const threads = Math.min(workers, jobs.length);

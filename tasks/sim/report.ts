@@ -14,14 +14,14 @@ import type { Protocol } from "../../sim/protocol.ts";
 export async function writeReport(
   protocol: Protocol,
   file: string,
-  options: { readonly scale?: ChartScale; readonly say: (line: string) => void },
+  options: { readonly scale?: ChartScale; readonly log: (line: string) => void },
 ): Promise<void> {
   const day = new Date().toISOString().slice(0, 10);
   const page = pageOf({
     title: `${protocol.name} in the simulator`,
     about: `Made by "deno task sim --protocol ${protocol.name} --report" on ${day}. ` +
       "Virtual time: the figures are the same on any machine.",
-    charts: chartsOf(protocol, options.scale ?? FULL_SCALE, options.say),
+    charts: chartsOf(protocol, options.scale ?? FULL_SCALE, options.log),
   });
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, page);

@@ -35,7 +35,7 @@ export async function resumeJobs(
   }
   const rest = jobs.filter((job) => !saved.has(keyOf(job)));
   if (rest.length < jobs.length) {
-    options.say?.(`resumed: ${jobs.length - rest.length} of ${jobs.length} jobs`);
+    options.log?.(`resumed: ${jobs.length - rest.length} of ${jobs.length} jobs`);
   }
   let written = Promise.resolve();
   await runJobs(rest, {

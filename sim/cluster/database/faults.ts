@@ -65,7 +65,7 @@ export class DatabaseFaults implements Workload {
   async #switchOn(): Promise<void> {
     const { world } = this;
     await this.wait(1_000 + 3_000 * world.random());
-    world.say("switches persistence on");
+    world.report("switches persistence on");
     this.persists = true;
     if (world.chance(0.3)) this.model.untilMs.readOnly = world.time.nowMs + 8 * TIMES.leaseMs;
     for (const slot of world.slots) {
@@ -82,14 +82,14 @@ export class DatabaseFaults implements Workload {
     world.after(3_000 * world.random(), () => {
       const draw = world.random();
       if (draw < 0.2) {
-        world.say("kills-all");
+        world.report("kills-all");
         for (const process of [...world.living.values()]) restart(world, process);
       } else if (draw < 0.35) this.#rewind();
       else if (draw < 0.5) this.#backup = model.tables.contents;
       else {
         const fault = OUTAGES[world.int(OUTAGES.length)]!;
         const untilMs = model.untilMs[fault] = world.time.nowMs + 5_000 * world.random() ** 2;
-        world.say(`database-${fault} until ${untilMs.toFixed(0)}`);
+        world.report(`database-${fault} until ${untilMs.toFixed(0)}`);
         if (fault !== "slow" && world.chance(0.3)) {
           this.keys.untilMs[fault === "readOnly" ? "full" : fault] = untilMs;
         }
@@ -103,7 +103,7 @@ export class DatabaseFaults implements Workload {
    */
   #rewind(): void {
     if (this.invariants.state.partitions.some(({ loading }) => loading)) return;
-    this.world.say("database-rewound");
+    this.world.report("database-rewound");
     this.model.restore(this.#backup);
   }
 }

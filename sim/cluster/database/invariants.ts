@@ -54,7 +54,7 @@ export class DatabaseInvariants implements Workload {
     if (rows > MAX_ROWS) this.#world.fail(`a transaction has ${rows} rows`);
   }
 
-  look(): string | undefined {
+  checkInvariants(): string | undefined {
     const { nowMs } = this.#world.time;
     if (this.#checked === this.#model.tables.contents && nowMs < this.#dueMs) return undefined;
     this.#dueMs = nowMs + CHECK_INTERVAL_MS;

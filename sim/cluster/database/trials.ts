@@ -35,7 +35,7 @@ export class DatabaseTrials implements Workload {
       (await this.#cluster.store("counts").increment("n", 1, { id: "once" })).value;
     await count();
     await trials[Math.floor(this.draw * trials.length)]!.call(this);
-    world.say("replaces all members");
+    world.report("replaces all members");
     for (const process of this.#living) world.kill(process);
     world.startAll();
     await this.#settled();
@@ -77,7 +77,7 @@ export class DatabaseTrials implements Workload {
     const { world, model } = this.#faults;
     const backup = world.chance(0.3) ? new Map() : model.tables.contents;
     await this.#write("rewound");
-    world.say("trial-rewind");
+    world.report("trial-rewind");
     model.restore(backup);
     if (
       world.chance(0.5) && this.#cluster.partitions.every(({ replicas }) => replicas.length > 1)
@@ -94,7 +94,7 @@ export class DatabaseTrials implements Workload {
     const [backup, revision] = [model.tables.contents, keys.revision];
     await this.#write("failed over");
     await this.#cluster.setting("changed").set(true);
-    world.say("trial-failover");
+    world.report("trial-failover");
     model.untilMs.away = keys.untilMs.away = world.time.nowMs + 1.1 * leaseMs;
     model.restore(backup);
     keys.restore(revision);
@@ -104,7 +104,7 @@ export class DatabaseTrials implements Workload {
 
   async #readOnly(): Promise<void> {
     const { world, model } = this.#faults;
-    world.say("trial-read-only");
+    world.report("trial-read-only");
     model.untilMs.readOnly = world.time.nowMs + 3 * leaseMs;
     const writing = this.#write("held back");
     // A new leader cannot fence now, so it must not commit.
@@ -127,7 +127,7 @@ export class DatabaseTrials implements Workload {
   async #policies(): Promise<void> {
     const { world, sentKeys, model } = this.#faults;
     const cluster = this.#cluster;
-    world.say("trial-policies");
+    world.report("trial-policies");
     const fill = (name: string, options: object) =>
       Promise.all(KEYS.map((key) => cluster.store(name, options).set(key, key)));
     await Promise.all([
@@ -151,7 +151,7 @@ export class DatabaseTrials implements Workload {
   }
 
   async #burst(): Promise<void> {
-    this.#faults.world.say("trial-burst");
+    this.#faults.world.report("trial-burst");
     await this.#write("burst", Array.from({ length: 80 }, (_, at) => keyIn(0, `${at}-`)));
     await this.#retry();
   }
@@ -161,7 +161,7 @@ export class DatabaseTrials implements Workload {
     const { world } = this.#faults;
     const caller = this.#living.find(({ cluster }) => !cluster.isReplica("n"));
     if (caller === undefined) return;
-    world.say("trial-retry");
+    world.report("trial-retry");
     const holders = this.#living.filter(({ cluster }) => cluster.isReplica("n"));
     await caller.cluster.store("retried").set("n", 0);
     for (const { addr } of holders) world.cut(addr, caller.addr);
@@ -175,7 +175,7 @@ export class DatabaseTrials implements Workload {
 
   async #refusal(): Promise<void> {
     const faults = this.#faults;
-    faults.world.say("trial-refusal");
+    faults.world.report("trial-refusal");
     faults.world.kill(this.#living.at(-1)!);
     faults.persists = false;
     faults.world.startAll();
@@ -186,7 +186,7 @@ export class DatabaseTrials implements Workload {
   /** Closes all members right after writes with leader-only acknowledgement. */
   async #close(): Promise<void> {
     const { world, model } = this.#faults;
-    world.say("trial-close");
+    world.report("trial-close");
     await this.#write("before");
     model.untilMs.readOnly = world.time.nowMs + 1.5 * leaseMs;
     await this.#write("flushed", KEYS, { confirm: "leader" });

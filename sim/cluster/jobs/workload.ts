@@ -32,7 +32,7 @@ export class JobsWorkload implements Workload {
   readonly #lost = new Set<number>();
   readonly #clusters = new Set<string>();
   readonly #delaysReplication: boolean;
-  #isCalm = false;
+  #faultsEnded = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -49,7 +49,7 @@ export class JobsWorkload implements Workload {
     for (const name of SINGLETONS.filter(declares)) {
       elect(process.cluster, name, (held) =>
         this.#hold(process, name, held, async () => {
-          if (!this.#isCalm && random() < 0.1) throw new Error("the task failed");
+          if (!this.#faultsEnded && random() < 0.1) throw new Error("the task failed");
           await new Promise((resolve) => held.signal.addEventListener("abort", resolve));
           await elapse(process, random() * 300);
         }));
@@ -77,7 +77,7 @@ export class JobsWorkload implements Workload {
   }
 
   async run(process: Process, random: Prng): Promise<void> {
-    while (!process.closing && !this.#isCalm) {
+    while (!process.closing && !this.#faultsEnded) {
       this.#waiting.add(process);
       await (random() < 0.75 ? this.#lock(process, random) : this.#claim(process)).catch(
         (error) => {
@@ -89,8 +89,8 @@ export class JobsWorkload implements Workload {
     }
   }
 
-  calm(): void {
-    this.#isCalm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   unsettled(): string | undefined {
@@ -159,8 +159,8 @@ export class JobsWorkload implements Workload {
       for (const { addr } of others) world.reconnect(leader.addr, addr);
     });
     return () => {
-      if (!isDelayed || this.#isCalm || world.living.get(leader.addr) !== leader) return false;
-      world.say(`crashes ${leader.name}, which has just granted ${name}`);
+      if (!isDelayed || this.#faultsEnded || world.living.get(leader.addr) !== leader) return false;
+      world.report(`crashes ${leader.name}, which has just granted ${name}`);
       restart(world, leader);
       return true;
     };
@@ -169,7 +169,7 @@ export class JobsWorkload implements Workload {
   async #claim(process: Process): Promise<void> {
     const name = `claim ${Math.floor(this.#world.time.nowMs / 4_000)}`;
     if (!await coordinator(process.cluster).shouldRun(name, 600_000)) return;
-    this.#world.say(`claims: ${process.name} has ${name}`);
+    this.#world.report(`claims: ${process.name} has ${name}`);
     this.#onlyOnce(process, name, name);
   }
 
@@ -179,7 +179,7 @@ export class JobsWorkload implements Workload {
     held: Held,
     work: () => Promise<void>,
   ): Promise<void> {
-    this.#world.say(`holds: ${process.name} has ${name}, token ${held.token}`);
+    this.#world.report(`holds: ${process.name} has ${name}, token ${held.token}`);
     const holders = this.#holders.get(name) ?? new Set();
     for (const other of holders) {
       if (!this.#excludes(other)) continue;
@@ -191,7 +191,7 @@ export class JobsWorkload implements Workload {
     const holder = { ...held, process, session: process.strategy!.session };
     this.#tokens.set(name, held.token);
     this.#holders.set(name, holders.add(holder));
-    if (this.#isCalm) this.#recovered.add(name);
+    if (this.#faultsEnded) this.#recovered.add(name);
     await work().finally(() => holders.delete(holder));
   }
 

@@ -21,7 +21,7 @@ export class QueueWorkload implements Workload {
   readonly #queues = new Map<Process, Queue<string>>();
   /** The keys of a lost partition are replaced by unused ones. */
   #keys: string[];
-  #isCalm = false;
+  #faultsEnded = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -32,7 +32,7 @@ export class QueueWorkload implements Workload {
 
   committed(state: State): void {
     for (const partition of this.#losses.committed(state)) {
-      this.#world.say(`retires the tasks of partition ${partition}, which was lost`);
+      this.#world.report(`retires the tasks of partition ${partition}, which was lost`);
       for (const entry of this.#ledger.entries.values()) {
         entry.isLost ||= entry.partition === partition;
       }
@@ -51,7 +51,7 @@ export class QueueWorkload implements Workload {
 
   async run(process: Process, random: Prng): Promise<void> {
     const tasks = this.#queues.get(process);
-    while (tasks !== undefined && !process.closing && !this.#isCalm) {
+    while (tasks !== undefined && !process.closing && !this.#faultsEnded) {
       const call = random() < 0.85
         ? this.#burst(process, tasks, random)
         : this.#operate(tasks, random);
@@ -60,8 +60,8 @@ export class QueueWorkload implements Workload {
     }
   }
 
-  calm(): void {
-    this.#isCalm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   async finish(): Promise<string | undefined> {
@@ -102,7 +102,7 @@ export class QueueWorkload implements Workload {
       timeoutMs: TIMEOUT_MS,
     });
     process.sim.clock.setTimer(random() * 20_000, () => {
-      if (process.closing || this.#isCalm) return;
+      if (process.closing || this.#faultsEnded) return;
       void worker.close({ signal: release.signal });
       if (random() < 0.5) release.abort();
       this.#work(process, tasks, random);
@@ -123,10 +123,12 @@ export class QueueWorkload implements Workload {
     const timeoutMs = clock.now() + TIMEOUT_MS;
     const isGivenUp = () => released.aborted || clock.now() >= timeoutMs;
     const run: Run = { process, session, attempt, token, signal, isGivenUp, outcome: "running" };
-    world.say(`runs ${id} of ${entry.key} on ${process.name}: attempt ${attempt}, token ${token}`);
+    world.report(
+      `runs ${id} of ${entry.key} on ${process.name}: attempt ${attempt}, token ${token}`,
+    );
     world.fail(data === `data of ${id}` ? this.#ledger.start(entry, run) : `${id} has ${data}`);
-    await sleep(process, this.#isCalm ? 1 : random() ** 6 * 1.2 * TIMEOUT_MS);
-    const fails = entry.isDoomed || (!this.#isCalm && random() < 0.15);
+    await sleep(process, this.#faultsEnded ? 1 : random() ** 6 * 1.2 * TIMEOUT_MS);
+    const fails = entry.isDoomed || (!this.#faultsEnded && random() < 0.15);
     const isReleased = signal.aborted || (fails && process.closing);
     run.outcome = isReleased ? "interrupted" : fails ? "failed" : "done";
     if (fails) throw new Error("the task failed");

@@ -14,7 +14,7 @@ const ENTRIES = ["a", "b", "c", "d", "e", "f"];
 class EtcdFaults implements Workload {
   readonly #world: ClusterWorld;
   readonly model: EtcdModel;
-  #calm = false;
+  #faultsEnded = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -23,8 +23,8 @@ class EtcdFaults implements Workload {
     if (world.chance(0.8)) void this.#disturb();
   }
 
-  calm(): void {
-    this.#calm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   unsettled(): string | undefined {
@@ -55,11 +55,11 @@ class EtcdFaults implements Workload {
     const { model } = this;
     for (;;) {
       await this.#wait(world.random() * 4_000);
-      if (this.#calm) return;
+      if (this.#faultsEnded) return;
       const untilMs = world.time.nowMs + world.random() ** 2 * 5_000;
       const { addr, name } = world.slots[world.int(world.slots.length)]!;
       const fault = (["away", "full", "flaky", "cut", "cut", "watch"] as const)[world.int(6)]!;
-      world.say(`etcd-${fault} ${fault === "cut" ? name : "all"} until ${untilMs.toFixed(0)}`);
+      world.report(`etcd-${fault} ${fault === "cut" ? name : "all"} until ${untilMs.toFixed(0)}`);
       if (fault === "cut") model.cutUntilMs.set(addr, untilMs);
       else if (fault === "watch") model.dropWatches(world.chance(0.5));
       else model.untilMs[fault] = untilMs;
@@ -72,7 +72,7 @@ class EtcdFaults implements Workload {
     const { living, time } = this.#world;
     const sessions = () => [...living.values()].map(({ strategy }) => strategy!.session).join();
     const before = sessions();
-    this.#world.say("etcd-outage");
+    this.#world.report("etcd-outage");
     this.model.untilMs.away = time.nowMs + 1.5 * TIMES.evictAfterMs;
     await this.#wait(1.1 * TIMES.leaseMs);
     if ([...living.values()].some(({ strategy }) => strategy!.holdsLease)) {
@@ -86,7 +86,7 @@ class EtcdFaults implements Workload {
     const world = this.#world;
     const all = [...world.living.values()];
     const lone = all.find(({ strategy }) => strategy!.controller?.self)!;
-    world.say(`etcd-only for the controller ${lone.name}`);
+    world.report(`etcd-only for the controller ${lone.name}`);
     world.isolate(lone);
     await this.#wait(3 * TIMES.leaseMs);
     const out = all.find((one) => one !== lone && !one.strategy!.holdsLease);
@@ -104,12 +104,12 @@ class EtcdFaults implements Workload {
     for (const key of ENTRIES) await cluster.store("kept").set(key, key);
     await cluster.setting("kept").set(true);
     if (world.chance(0.2)) {
-      world.say("etcd-deleted");
+      world.report("etcd-deleted");
       model.write(
         [keys.state, keys.controller].slice(0, 1 + world.int(2)).map((key) => [key, undefined]),
       );
     } else {
-      world.say(`etcd-restored to ${backup} of ${model.revision}`);
+      world.report(`etcd-restored to ${backup} of ${model.revision}`);
       model.untilMs.away = world.time.nowMs + 1.1 * TIMES.leaseMs;
       model.restore(backup);
       // Other clients may advance the revision back to its previous value.

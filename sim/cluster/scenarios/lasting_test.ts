@@ -3,12 +3,12 @@ import { readFile } from "node:fs/promises";
 import { describe, it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
 import { patched } from "../../planted/patch.ts";
-import { playCluster } from "../play.ts";
+import { runCluster } from "../run.ts";
 import { scenario } from "./lasting.ts";
 
 describe("lasting partial failures", () => {
   it("do not stop progress", { timeout: 300_000 }, async () => {
-    const { violation, counts } = await playCluster(2, { scenario });
+    const { violation, counts } = await runCluster(2, { scenario });
     assertEquals(violation, undefined, "deno task sim:cluster --scenario lasting --seed 2");
     assert(counts["progress"]! > 0);
   });
@@ -17,7 +17,7 @@ describe("lasting partial failures", () => {
     "include stalls that a member with a slow clock can detect",
     { timeout: 300_000 },
     async () => {
-      const { violation } = await playCluster(100146, { scenario });
+      const { violation } = await runCluster(100146, { scenario });
       assertEquals(violation, undefined, "deno task sim:cluster --scenario lasting --seed 100146");
     },
   );

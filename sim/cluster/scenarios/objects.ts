@@ -24,7 +24,7 @@ class ObjectsWorkload implements Workload, SharedState {
   readonly world: ClusterWorld;
   readonly audits: Audit[];
   readonly idleMs: number;
-  isCalm = false;
+  faultsEnded = false;
   readonly users: Map<Process, User> = new Map();
   readonly #losses: Losses;
   /** The clusters seen so far. Comparing tokens across clusters is left to `Checker`. */
@@ -69,7 +69,7 @@ class ObjectsWorkload implements Workload, SharedState {
   #replaceAudits(partition: number): void {
     const { world } = this;
     for (const audit of this.active.filter(({ key }) => partitionOf(key) === partition)) {
-      world.say(`retires ${audit.key}: partition ${partition} was lost`);
+      world.report(`retires ${audit.key}: partition ${partition} was lost`);
       world.fail(audit.retire());
       this.audits.push(new Audit(keyIn(partition, `${audit.key}-`), audit.kind, world));
     }
@@ -79,12 +79,12 @@ class ObjectsWorkload implements Workload, SharedState {
     for (const { client } of this.users.get(process)!.subscribers) client.closedWith ??= [1006, ""];
   }
 
-  look(): string | undefined {
+  checkInvariants(): string | undefined {
     return this.world.excused ? undefined : this.audits.find(({ overlap }) => overlap)?.overlap;
   }
 
-  calm(): void {
-    this.isCalm = true;
+  endFaults(): void {
+    this.faultsEnded = true;
   }
 
   async finish(): Promise<string | undefined> {
@@ -97,7 +97,7 @@ class ObjectsWorkload implements Workload, SharedState {
         const missing = typeof read === "string" ? read : audit.missing(read);
         if (missing !== undefined && world.time.nowMs < untilMs) await user.sleep(500);
         else {
-          world.say(`audits ${audit.key}`);
+          world.report(`audits ${audit.key}`);
           world.fail(typeof read === "string" ? read : audit.violation(read) ?? missing);
           break;
         }

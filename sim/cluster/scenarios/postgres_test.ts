@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { playCluster } from "../play.ts";
+import { runCluster } from "../run.ts";
 import { scenario } from "./postgres.ts";
 
 describe("simulated clusters on a model of PostgreSQL", () => {
   for (const seed of [1, 2]) {
     it(`hold every invariant with seed ${seed}`, { timeout: 120_000 }, async () => {
-      const { violation } = await playCluster(seed, { scenario });
+      const { violation } = await runCluster(seed, { scenario });
       assertEquals(
         violation,
         undefined,

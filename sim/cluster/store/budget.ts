@@ -38,7 +38,7 @@ export class Budget implements Workload {
   /** The budget of each running process, in bytes. */
   readonly #running = new Map<Process, number>();
   #serial = 0;
-  #isCalm = false;
+  #faultsEnded = false;
   #isOver = false;
 
   constructor(world: ClusterWorld) {
@@ -61,7 +61,7 @@ export class Budget implements Workload {
     this.#running.delete(process);
   }
 
-  look(): string | undefined {
+  checkInvariants(): string | undefined {
     for (const [process, limitBytes] of this.#running) {
       const { usage, maxBytes } = replicasOf(process);
       if (usage.pinnedBytes > limitBytes) {
@@ -79,9 +79,9 @@ export class Budget implements Workload {
     this.#running.set(process, limitBytes);
     if (process.sim.awake) process.sim.setWall(-random() * SKEW_MS);
     for (;;) {
-      await sleep(process, this.#isCalm ? TIMES.leaseMs : random() ** 2 * 400);
+      await sleep(process, this.#faultsEnded ? TIMES.leaseMs : random() ** 2 * 400);
       if (process.closing || this.#isOver) return;
-      await (this.#isCalm ? this.#repair(process) : this.#operate(process, random)).catch(
+      await (this.#faultsEnded ? this.#repair(process) : this.#operate(process, random)).catch(
         (error) => {
           if (isFull(error)) this.#world.fail(`a read or delete failed: ${error.message}`);
           else if (error.name !== "ClusterError" && error.name !== "StoppedError") throw error;
@@ -90,8 +90,8 @@ export class Budget implements Workload {
     }
   }
 
-  calm(): void {
-    this.#isCalm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   async finish(): Promise<string | undefined> {
@@ -123,7 +123,10 @@ export class Budget implements Workload {
       const value = await (draw < 0.1 ? keptOn(process).take(key) : keptOn(process).get(key));
       const isTaken = draw >= 0.1 && !this.#kept.has(key);
       // The store may be cleared after the fault phase.
-      return expect(value === valueOf(key) || isTaken || this.#isCalm, `entry ${key} was lost`);
+      return expect(
+        value === valueOf(key) || isTaken || this.#faultsEnded,
+        `entry ${key} was lost`,
+      );
     }
     const store = draw < 0.55 ? cacheOn(process) : keptOn(process);
     const isKept = draw >= 0.7;

@@ -43,7 +43,7 @@ export class StoreClients implements Workload {
     for (const partition of this.#losses.committed(state)) {
       this.#keys = this.#keys.map((key) => {
         if (partitionOf(key) !== partition) return key;
-        this.#world.say(`retires ${key}: partition ${partition} was lost`);
+        this.#world.report(`retires ${key}: partition ${partition} was lost`);
         this.#history.retire(key);
         return keyIn(partition, `${key}-`);
       });
@@ -62,7 +62,7 @@ export class StoreClients implements Workload {
     }
   }
 
-  calm(): void {
+  endFaults(): void {
     this.#mayPause = false;
   }
 
@@ -208,7 +208,7 @@ export class StoreClients implements Workload {
   #getAfterPause(process: Process, key: string): Promise<void> {
     if (!this.#mayPause || !process.cluster.isLeader(key)) return this.#get(process, key);
     this.#mayPause = false;
-    this.#world.say(`pauses ${process.name}, which reads ${key} as soon as it wakes`);
+    this.#world.report(`pauses ${process.name}, which reads ${key} as soon as it wakes`);
     this.#world.pause(process, 3 * TIMES.leaseMs, false);
     return new Promise((resolve) => process.sim.run(() => resolve(this.#get(process, key))));
   }

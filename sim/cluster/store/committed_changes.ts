@@ -21,7 +21,7 @@ export class CommittedChanges implements Workload {
   }
 
   attach(process: Process): void {
-    internalsOf(process.cluster, "look")
+    internalsOf(process.cluster, "inspect")
       .onStart(({ persistence }) => this.#replicas.set(process, persistence.replicas));
   }
 
@@ -37,7 +37,7 @@ export class CommittedChanges implements Workload {
     this.#state = state;
   }
 
-  look(): string | undefined {
+  checkInvariants(): string | undefined {
     for (let partition = 0; partition < this.#inSync.length; partition++) {
       if (this.#inSync[partition]!.length === 0) continue;
       for (const process of this.#world.living.values()) {

@@ -7,7 +7,7 @@ import type { ClusterWorld } from "../world.ts";
 export class DiskFaults implements Workload {
   readonly #world: ClusterWorld;
   readonly #hasVolatileData: boolean;
-  #isCalm = false;
+  #faultsEnded = false;
 
   /** @param hasVolatileData Whether the application has data that a restart loses. */
   constructor(world: ClusterWorld, hasVolatileData: boolean) {
@@ -20,7 +20,9 @@ export class DiskFaults implements Workload {
     const world = this.#world;
     if (world.disks === undefined || !world.chance(0.025)) return;
     world.time.at(world.time.nowMs, () => {
-      if (!this.#isCalm && world.living.get(process.addr) === process) this.#injectFault(process);
+      if (!this.#faultsEnded && world.living.get(process.addr) === process) {
+        this.#injectFault(process);
+      }
     });
   }
 
@@ -33,8 +35,8 @@ export class DiskFaults implements Workload {
     if (lost >= 0) this.#world.fail(`partition ${lost} is lost although all disks are intact`);
   }
 
-  calm(): void {
-    this.#isCalm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
     for (const { data } of this.#world.disks?.values() ?? []) data.failure = undefined;
   }
 
@@ -46,20 +48,20 @@ export class DiskFaults implements Workload {
     const draw = world.random();
     if (draw < 0.3) {
       data.failure = world.chance(0.5) ? "ENOSPC" : "EIO";
-      world.say(`breaks the disk of ${process.name} for a while: ${data.failure}`);
+      world.report(`breaks the disk of ${process.name} for a while: ${data.failure}`);
       return void later(4_000, () => data.failure = undefined);
     }
     if (draw < 0.45) {
-      world.say(`empties the data of ${process.name}`);
+      world.report(`empties the data of ${process.name}`);
       world.kill(process);
       data.empty();
     } else if (draw < 0.6) {
-      world.say("stops all");
+      world.report("stops all");
       for (const one of [...world.living.values()]) world.end(one, "close");
     } else {
-      world.say("blackout");
+      world.report("blackout");
       for (const one of [...world.living.values()]) world.kill(one);
     }
-    later(1_000, () => this.#isCalm || world.startAll());
+    later(1_000, () => this.#faultsEnded || world.startAll());
   }
 }

@@ -30,7 +30,7 @@ export class LocalReadChecks implements Workload {
   /** Indexed by partition. A lost partition gets a new counter. */
   readonly #counters: Counter[] = [0, 1].map((id) => ({ key: keyIn(id), floor: 0 }));
   #isOver = false;
-  #isCalm = false;
+  #faultsEnded = false;
 
   constructor(world: ClusterWorld, etcd: EtcdModel | undefined) {
     this.etcd = etcd;
@@ -49,17 +49,17 @@ export class LocalReadChecks implements Workload {
     while (!process.closing && !this.#isOver) {
       await this.#increment(process, random() < 0.8 ? 0 : 1).catch(() => {});
       await sleep(process, random() * 800);
-      if (random() > 0.01 || this.#isCalm || process.closing || !process.sim.awake) continue;
-      this.#world.say(`announces the exit of ${process.name}, which keeps running`);
+      if (random() > 0.01 || this.#faultsEnded || process.closing || !process.sim.awake) continue;
+      this.#world.report(`announces the exit of ${process.name}, which keeps running`);
       announceExit(runtimeOf(process)!);
     }
   }
 
-  calm(): void {
-    this.#isCalm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
-  look(): string | undefined {
+  checkInvariants(): string | undefined {
     for (const [partition, counter] of this.#counters.entries()) {
       for (const process of this.#world.living.values()) {
         const value = readLocally(process, partition, counter.key);
@@ -111,7 +111,7 @@ export class LocalReadChecks implements Workload {
     if (restore === undefined) return;
     await this.#increment(leader, 0);
     await sleep(leader, leaseMs / 2);
-    world.say(`rewinds the data of ${follower.name}`);
+    world.report(`rewinds the data of ${follower.name}`);
     world.kill(follower);
     restore();
     world.start(follower);
@@ -124,7 +124,7 @@ export class LocalReadChecks implements Workload {
     const wallMs = Math.max(...world.living.values().map(({ sim }) => sim.wallMs()));
     for (const { sim } of world.living.values()) sim.setWall(wallMs - sim.wallMs());
     const behindMs = MAX_SKEW_MS * (world.chance(0.5) ? 0.5 : 10);
-    world.say(`sets the clock of ${follower.name} by ${-behindMs}`);
+    world.report(`sets the clock of ${follower.name} by ${-behindMs}`);
     follower.sim.setWall(-behindMs);
     const store = leader.cluster.store(STORE);
     await store.set(key, 1, { ttlMs: leaseMs });
@@ -145,7 +145,7 @@ export class LocalReadChecks implements Workload {
     const runtime = runtimeOf(leader)!;
     const { number: on, synced: before } = runtime.state.partitions[0]!;
     const synced = before.map(({ member }) => member).filter((id) => nameOf(id) !== follower.name);
-    world.say(`drops the replica of ${follower.name}, which does not learn of it`);
+    world.report(`drops the replica of ${follower.name}, which does not learn of it`);
     if (this.etcd === undefined) world.isolate(follower);
     else this.etcd.cutUntilMs.set(follower.addr, world.time.nowMs + 3 * leaseMs);
     await runtime.propose({ type: "assign", changes: [{ partition: 0, on, synced }], atMs: 0 });

@@ -23,7 +23,7 @@ export function majorityLoss(world: ClusterWorld): Workload {
         isArmed = false;
         return world.after(0, () => {
           const others = [...world.living.values()].filter((one) => !spared.includes(one));
-          world.say(`restarts ${others.map(({ name }) => name)} while a replica lags`);
+          world.report(`restarts ${others.map(({ name }) => name)} while a replica lags`);
           for (const process of others) restart(world, process);
         });
       }

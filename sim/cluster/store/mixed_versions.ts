@@ -10,7 +10,7 @@ export function mixedVersions(world: ClusterWorld): Workload {
     // An old release that was never a member is refused by a cluster of new ones.
     expectsRefusal: ({ state }, error) =>
       state === undefined && `${error}`.includes(`supports at most ${oldLevel}:`),
-    calm: () => upgradeRefused(world),
+    endFaults: () => upgradeRefused(world),
   };
 }
 

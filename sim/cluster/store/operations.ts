@@ -21,7 +21,7 @@ export class Operations implements Workload {
   /** The models of a lost partition are replaced. */
   readonly #models = new Map<number, readonly ReturnType<Model>[]>();
   #serial = 0;
-  #isCalm = false;
+  #faultsEnded = false;
   #isOver = false;
   #hasCrashed = false;
 
@@ -40,7 +40,7 @@ export class Operations implements Workload {
     for (;;) {
       await sleep(process, random() ** 2 * 400);
       if (process.closing || this.#isOver) return;
-      if (this.#isCalm) {
+      if (this.#faultsEnded) {
         this.#repair(process);
         continue;
       }
@@ -68,8 +68,8 @@ export class Operations implements Workload {
     }
   }
 
-  calm(): void {
-    this.#isCalm = true;
+  endFaults(): void {
+    this.#faultsEnded = true;
   }
 
   async finish(): Promise<string | undefined> {
@@ -82,11 +82,11 @@ export class Operations implements Workload {
   }
 
   #crash(process: Process): void {
-    if (this.#hasCrashed || this.#isCalm || this.#world.living.get(process.addr) !== process) {
+    if (this.#hasCrashed || this.#faultsEnded || this.#world.living.get(process.addr) !== process) {
       return;
     }
     this.#hasCrashed = true;
-    this.#world.say(`crashes ${process.name} right after a commit`);
+    this.#world.report(`crashes ${process.name} right after a commit`);
     restart(this.#world, process);
   }
 

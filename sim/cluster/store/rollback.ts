@@ -142,7 +142,7 @@ export class Rollback implements Workload {
     const [addr, restore] = [...restores][world.int(restores.size)]!;
     const process = world.living.get(addr);
     if (process === undefined) return;
-    world.say(`rewinds the disk of ${process.name}`);
+    world.report(`rewinds the disk of ${process.name}`);
     // Rewinding a partition's only replica loses its latest writes.
     for (const [partition, { synced }] of this.#latest.partitions.entries()) {
       const [only, other] = synced.map(({ member }) => member);
@@ -165,7 +165,7 @@ export class Rollback implements Workload {
   /** The crashed member still has its session, so the plan makes it the only replica. */
   #drainAllBut(name: string): void {
     const world = this.#world;
-    world.say(`drains all but ${name}`);
+    world.report(`drains all but ${name}`);
     for (const other of world.living.values()) {
       if (other.name === name) continue;
       world.call(other, `drain(${other.name})`, (cluster) => cluster.drain(other.name));
@@ -174,7 +174,7 @@ export class Rollback implements Workload {
 
   #restoreAll(restores: ReadonlyMap<string, () => void>): void {
     const world = this.#world;
-    world.say("restores all disks");
+    world.report("restores all disks");
     for (const process of [...world.living.values()]) world.kill(process);
     for (const addr of world.disks!.keys()) if (!restores.has(addr)) world.disks!.delete(addr);
     for (const restore of restores.values()) restore();

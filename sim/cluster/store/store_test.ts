@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { playCluster } from "../play.ts";
+import { runCluster } from "../run.ts";
 import { scenario as budget } from "../scenarios/budget.ts";
 import { scenario as operations } from "../scenarios/operations.ts";
 import { scenario as rollback } from "../scenarios/rollback.ts";
@@ -8,13 +8,13 @@ import { scenario } from "../scenarios/store.ts";
 
 describe("simulated stores", () => {
   it("keep acknowledged writes", { timeout: 300_000 }, async () => {
-    const { violation, counts } = await playCluster(2, { scenario });
+    const { violation, counts } = await runCluster(2, { scenario });
     assertEquals(violation, undefined, "deno task sim:cluster --scenario store --seed 2");
     assert(counts["checked"]! > 0);
   });
 
   it("expire, evict and count as their models do", { timeout: 300_000 }, async () => {
-    const { violation, counts } = await playCluster(2, { scenario: operations });
+    const { violation, counts } = await runCluster(2, { scenario: operations });
     assertEquals(violation, undefined, "deno task sim:cluster --scenario operations --seed 2");
     assert(counts["checked"]! > 0);
   });
@@ -23,7 +23,7 @@ describe("simulated stores", () => {
     "may drop a listed replica whose restored disk holds an earlier one",
     { timeout: 300_000 },
     async () => {
-      const { violation } = await playCluster(100196, { scenario: rollback });
+      const { violation } = await runCluster(100196, { scenario: rollback });
       assertEquals(violation, undefined, "deno task sim:cluster --scenario rollback --seed 100196");
     },
   );
@@ -32,7 +32,7 @@ describe("simulated stores", () => {
     // Not every schedule fills a member during its faults.
     for (let seed = 2, refused = 0; refused === 0; seed++) {
       assert(seed < 8, "no seed had a refused write");
-      const { violation, counts } = await playCluster(seed, { scenario: budget });
+      const { violation, counts } = await runCluster(seed, { scenario: budget });
       assertEquals(violation, undefined, `deno task sim:cluster --scenario budget --seed ${seed}`);
       refused = counts["refused"] ?? 0;
     }

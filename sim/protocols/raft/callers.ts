@@ -1,11 +1,11 @@
 import type { Entry, Index, NodeId, Term } from "../../../raft/core/entry.ts";
 import type { RaftEffect } from "../../../raft/core/contract.ts";
 import { ViolationError } from "../../violation.ts";
-import type { Answer, KeyValue } from "./key_value.ts";
+import type { CommandResult, KeyValue } from "./key_value.ts";
 
 /** The outcome of a command or a read. */
 export type Reply =
-  | { readonly type: "done"; readonly answer: Answer; readonly at: number }
+  | { readonly type: "done"; readonly result: CommandResult; readonly at: number }
   /** The request did not and will not take effect. */
   | { readonly type: "refused"; readonly leader: NodeId | undefined; readonly reason: string }
   | { readonly type: "unknown" };
@@ -85,7 +85,7 @@ export class Callers {
   }
 
   /** Handles an applied entry. Returns whether it displaced a pending proposal at its index. */
-  applied({ index, term }: Entry, done: { readonly answer: Answer } | undefined): boolean {
+  applied({ index, term }: Entry, done: { readonly result: CommandResult } | undefined): boolean {
     const waiting = this.#waiting.get(index);
     if (waiting === undefined) return false;
     this.#waiting.delete(index);
@@ -93,7 +93,7 @@ export class Callers {
       waiting.reply({ type: "refused", leader: this.#leader(), reason: "dropped" });
       return true;
     }
-    waiting.reply({ type: "done", answer: done.answer, at: this.#registers.effective });
+    waiting.reply({ type: "done", result: done.result, at: this.#registers.effective });
     return false;
   }
 
@@ -112,8 +112,8 @@ export class Callers {
     const due = this.#ready.filter(({ index }) => index <= applied);
     this.#ready = this.#ready.filter(({ index }) => index > applied);
     for (const { reading: { key, reply } } of due) {
-      const answer = this.#registers.read(key) as Answer;
-      reply({ type: "done", answer, at: this.#registers.effective });
+      const result = this.#registers.read(key) as CommandResult;
+      reply({ type: "done", result, at: this.#registers.effective });
     }
   }
 

@@ -1,7 +1,7 @@
 import { isMember } from "../../../raft/core/group/config.ts";
 import type { ClusterConfig, Index, NodeId } from "../../../raft/core/entry.ts";
 import type { RaftStatus } from "../../../raft/core/status.ts";
-import type { Surroundings } from "./process/machine.ts";
+import type { Environment } from "./process/machine.ts";
 import type { RaftProcess } from "./process/raft_process.ts";
 
 /** A change that a leader has appended. */
@@ -9,7 +9,7 @@ interface AppendedChange {
   /** The leader. */
   readonly id: NodeId;
   /** Whether any link is partitioned. */
-  readonly isParted: boolean;
+  readonly isPartitioned: boolean;
   readonly before: ClusterConfig;
   readonly after: ClusterConfig;
 }
@@ -17,10 +17,10 @@ interface AppendedChange {
 /** Tracks the configurations that one process adopts. */
 export class Changes {
   #before: { readonly config: ClusterConfig; readonly index: Index };
-  readonly #world: Surroundings;
+  readonly #world: Environment;
 
   /** Starts from the recovered configuration. */
-  constructor({ config, configIndex }: RaftStatus, world: Surroundings) {
+  constructor({ config, configIndex }: RaftStatus, world: Environment) {
     this.#before = { config, index: configIndex };
     this.#world = world;
   }
@@ -30,12 +30,12 @@ export class Changes {
     { config, index }: { readonly config: ClusterConfig; readonly index: Index },
     { id, status: { term, role }, machine, issued }: RaftProcess,
   ): void {
-    const { met, count, isParted } = this.#world;
+    const { storageIds, count, isPartitioned } = this.#world;
     const before = this.#before;
     this.#before = { config, index };
-    machine.storages.changed(config, index, met);
+    machine.storages.changed(config, index, storageIds);
     if (role !== "leader") return;
-    const change = { id, isParted: isParted(), before: before.config, after: config };
+    const change = { id, isPartitioned: isPartitioned(), before: before.config, after: config };
     for (const situation of changeSituations(change)) count(situation);
     const isOlder = (issued.term(before.index) ?? term) < term;
     if (before.config.autoLeave && !config.autoLeave && isOlder) count("auto-leave retried");
@@ -43,13 +43,13 @@ export class Changes {
 }
 
 /** Returns the coverage situations that a configuration change reaches. */
-function changeSituations({ id, isParted, before, after }: AppendedChange): string[] {
+function changeSituations({ id, isPartitioned, before, after }: AppendedChange): string[] {
   const votes = (config: ClusterConfig, node: NodeId): boolean => config.voters.includes(node);
   const gone = before.voters.filter((node) => !votes(after, node));
   const stays = (node: NodeId): boolean =>
     after.learners.includes(node) || after.learnersNext.includes(node);
   const situations: string[] = [];
-  if (isParted) situations.push("group changed during a partition");
+  if (isPartitioned) situations.push("group changed during a partition");
   for (const node of gone) {
     const who = node === id ? "leader" : "member";
     situations.push(`${who} ${stays(node) ? "demoted" : "removed"}`);

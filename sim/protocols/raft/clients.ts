@@ -6,11 +6,11 @@ import type { Settings } from "../../protocol.ts";
 import { encodeCommand } from "./key_value.ts";
 import type { Group } from "./group.ts";
 import type { Reply } from "./callers.ts";
-import { slotOf } from "./mail.ts";
+import { slotOf } from "./network.ts";
 import { numberIn } from "./settings.ts";
 
 /** Time that a client waits for a response before it retries or gives up. */
-const PATIENCE_MS = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 const ATTEMPTS = 4;
 /** Maximum delay between a request and its cancellation. */
 const CANCELLED_WITHIN_US = 30_000;
@@ -25,7 +25,7 @@ export class Clients {
   /** Whether clients start new operations. */
   isOpen = true;
   /** Number of successful operations. */
-  answered = 0;
+  succeeded = 0;
   readonly #group: Group;
   readonly #settings: Settings;
   readonly #random: Prng;
@@ -48,9 +48,9 @@ export class Clients {
    * Sends one request from each new client, starting at the leader, since non-members cannot
    * redirect.
    */
-  askOnceMore(): void {
+  sendFinalRequests(): void {
     const slot = this.#group.leader?.slot;
-    for (let client = 100; client < 104; client++) this.#ask(client, 1, slot);
+    for (let client = 100; client < 104; client++) this.#request(client, 1, slot);
   }
 
   /** Counts the cancelled requests that took effect anyway. */
@@ -64,11 +64,11 @@ export class Clients {
     const { simulation } = this.#group;
     const us = numberIn(this.#settings, "thinkMs") * 2000 * this.#random();
     simulation.at(simulation.now + Math.ceil(us) + 1, () => {
-      if (this.isOpen) this.#ask(client, sequence);
+      if (this.isOpen) this.#request(client, sequence);
     });
   }
 
-  #ask(client: number, sequence: number, first?: number): void {
+  #request(client: number, sequence: number, first?: number): void {
     const random = this.#random;
     const { simulation } = this.#group;
     const key = `k${between(random, 0, numberIn(this.#settings, "keys") - 1)}`;
@@ -93,7 +93,7 @@ export class Clients {
       : value;
     const recording = this.recorder.invoke(client, kind, key, argument, simulation.now);
     this.pending++;
-    let isMaybe = false;
+    let mayHaveApplied = false;
     let isOver = false;
     let attempt = 0;
     const end = (act: () => void): void => {
@@ -105,7 +105,7 @@ export class Clients {
     };
     const giveUp = (): void =>
       end(() => {
-        if (isMaybe) recording.unknown(simulation.now);
+        if (mayHaveApplied) recording.unknown(simulation.now);
         else recording.fail(simulation.now);
       });
     // A cancelled operation has an unknown outcome.
@@ -141,30 +141,30 @@ export class Clients {
         });
       };
       if (process === undefined) return again(undefined);
-      const came = (reply: Reply): void => {
+      const onReply = (reply: Reply): void => {
         if (isOver) return;
         if (reply.type === "done") {
           return end(() => this.#done(recording, { kind, reply, at: simulation.now }));
         }
         if (reply.type === "refused") return again(reply.leader);
-        isMaybe = true;
+        mayHaveApplied = true;
         again(undefined);
       };
       // The response is delayed, so it may arrive after the next attempt.
       const later = (reply: Reply): void => {
-        simulation.at(simulation.now + 500, () => came(reply));
+        simulation.at(simulation.now + 500, () => onReply(reply));
       };
       if (reads) process.read(key, { byRound: kind === "leaderRead" }, later);
       else process.propose([command], later);
-      simulation.at(simulation.now + PATIENCE_MS * 1000, () => {
+      simulation.at(simulation.now + RESPONSE_TIMEOUT_MS * 1000, () => {
         if (isOver || mine !== attempt) return;
-        isMaybe = true;
+        mayHaveApplied = true;
         again(undefined);
       });
     };
     if (first !== undefined) return send(first);
     // Include deposed leaders that have not stepped down yet.
-    const leaders = this.#group.running.filter(({ seen }) => seen.role === "leader");
+    const leaders = this.#group.running.filter(({ lastStep }) => lastStep.role === "leader");
     const leader = leaders.length === 0 ? undefined : oneOf(random, leaders).slot;
     const isDirect = kind !== "followerRead" && leader !== undefined && chance(random, 0.9);
     send(isDirect ? leader : this.#anySlot());
@@ -182,12 +182,12 @@ export class Clients {
       readonly at: number;
     },
   ): void {
-    this.answered++;
+    this.succeeded++;
     if (kind === "write") return recording.ok(at);
     if (kind !== "cas" && kind !== "append") {
       this.readAt.set(recording.id, reply.at);
       this.#group.count(`served: ${kind}`);
     }
-    recording.ok(at, reply.answer as Result);
+    recording.ok(at, reply.result as Result);
   }
 }

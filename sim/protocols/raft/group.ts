@@ -8,13 +8,13 @@ import { Simulation } from "../../simulation.ts";
 import { ViolationError } from "../../violation.ts";
 import { Ledger } from "./ledger.ts";
 import { drawRates, MachineClock } from "./process/machine_clock.ts";
-import { Mail, slotOf } from "./mail.ts";
-import type { Machine, Surroundings } from "./process/machine.ts";
+import { RaftNetwork, slotOf } from "./network.ts";
+import type { Environment, Machine } from "./process/machine.ts";
 import { RaftProcess } from "./process/raft_process.ts";
 import { isQuorum } from "./overlap.ts";
 import { rot } from "./faults/rot.ts";
 import { Rules } from "./rules.ts";
-import { foundingEntry, storagesAmong, Stray } from "./faults/strays.ts";
+import { bootstrapEntry, storagesAmong, WipedNode } from "./faults/wiped_node.ts";
 import { coreOptionsOf, leaseDriftOf, numberIn, withTiming, worldOptionsOf } from "./settings.ts";
 
 /** Number of spare machines that can be added to the group. */
@@ -24,18 +24,18 @@ export const SPARES = 3;
 export class Group {
   readonly simulation: Simulation;
   readonly ledger: Ledger = new Ledger();
-  readonly network: Mail;
+  readonly network: RaftNetwork;
   readonly machines: readonly Machine[];
   /** Occurrences of each situation. */
   readonly situations = new Map<string, number>();
   /** Number of initial voters, whose slots start at 0. */
-  readonly founders: number;
+  readonly initialVoters: number;
   readonly #processes: (RaftProcess | undefined)[];
   readonly #plan: Plan;
   readonly #crashes: Prng;
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #losses: Prng;
-  #stray: Stray | undefined;
+  #wipedNode: WipedNode | undefined;
   /** Percentage of operations that clients cancel. */
   cancelPercent = 0;
 
@@ -43,19 +43,19 @@ export class Group {
   constructor(plan: Plan) {
     this.#plan = plan;
     const simulation = this.simulation = new Simulation(plan.seed);
-    this.founders = plan.nodes;
+    this.initialVoters = plan.nodes;
     this.#crashes = simulation.random("crashes");
     this.#losses = simulation.random("losses");
     const at = (slot: number): RaftProcess | undefined => this.at(slot);
-    this.network = new Mail(plan, simulation, {
+    this.network = new RaftNetwork(plan, simulation, {
       at,
-      hears: (slot) => at(slot) ?? this.#strayAt(slot),
+      receiverAt: (slot) => at(slot) ?? this.#wipedNodeAt(slot),
       count: (situation) => this.count(situation),
     });
     const syncUs = numberIn(plan.settings, "syncUs");
-    const founders = Array.from({ length: plan.nodes }, (_, slot) => `n${slot}`);
-    const entry = foundingEntry(founders);
-    const founding = decodeConfig(entry.data);
+    const initialVoters = Array.from({ length: plan.nodes }, (_, slot) => `n${slot}`);
+    const entry = bootstrapEntry(initialVoters);
+    const bootstrap = decodeConfig(entry.data);
     this.machines = Array.from({ length: plan.nodes + SPARES }, (_, slot) => ({
       id: `n${slot}`,
       slot,
@@ -63,10 +63,10 @@ export class Group {
       snapshots: [],
       durable: undefined,
       torn: [],
-      cuts: [],
-      lives: 0,
+      truncations: [],
+      incarnations: 0,
       storage: `disk ${slot}`,
-      storages: storagesAmong(slot < plan.nodes ? founding : emptyConfig),
+      storages: storagesAmong(slot < plan.nodes ? bootstrap : emptyConfig),
       lost: undefined,
       timing: { election: 1, heartbeat: 1 },
       clock: new MachineClock(1000 * slot),
@@ -74,28 +74,28 @@ export class Group {
       diskUs: { write: 20, sync: syncUs, usualSync: syncUs },
     }));
     this.#processes = this.machines.map(() => undefined);
-    const met = this.machines.map(({ id, storage }) => [id, storage] as const);
+    const storageIds = this.machines.map(({ id, storage }) => [id, storage] as const);
     for (const { storages } of this.machines.slice(0, plan.nodes)) {
-      storages.changed(founding, 1, met);
+      storages.changed(bootstrap, 1, storageIds);
     }
-    this.ledger.writes("founders", entry, 0);
-    this.ledger.commits("founders", entry, 1);
+    this.ledger.writes("bootstrap", entry, 0);
+    this.ledger.commits("bootstrap", entry, 1);
     this.#world = {
       simulation,
       ledger: this.ledger,
       rules: new Rules(this.ledger, (id) => this.machines.find((m) => m.id === id)?.durable),
       random: simulation.random("disks"),
       count: (situation) => this.count(situation),
-      met,
-      isParted: () => this.network.skies.parted,
+      storageIds,
+      isPartitioned: () => this.network.conditions.isPartitioned,
       send: (from, message) => this.network.send(from, message),
       sendSnapshot: (from, to, snapshot) => this.network.sendSnapshot(from, to, snapshot),
       died: (process) => this.crash(process.slot),
-      founders,
+      initialVoters,
       ...worldOptionsOf(plan.settings),
     };
     const drift = leaseDriftOf(plan.settings);
-    if (drift !== undefined) this.#wander(drift, simulation.random("clocks"));
+    if (drift !== undefined) this.#driftClocks(drift, simulation.random("clocks"));
   }
 
   /** The current time in microseconds. */
@@ -111,8 +111,10 @@ export class Group {
   get leader(): RaftProcess | undefined {
     let leader: RaftProcess | undefined;
     for (const process of this.running) {
-      const { role, term } = process.seen;
-      if (role === "leader" && (leader === undefined || term > leader.seen.term)) leader = process;
+      const { role, term } = process.lastStep;
+      if (role === "leader" && (leader === undefined || term > leader.lastStep.term)) {
+        leader = process;
+      }
     }
     return leader;
   }
@@ -132,7 +134,7 @@ export class Group {
     const machine = this.machines[slot]!;
     if (this.#processes[slot] !== undefined || machine.lost !== undefined) return;
     this.simulation.trace.integer(-1 - slot);
-    if (machine.lives > 0) {
+    if (machine.incarnations > 0) {
       this.count("restart");
       if (machine.snapshots.length > 0) this.count("restart with a snapshot");
       if (machine.torn.length > 0) this.count("restart with a write in progress");
@@ -208,28 +210,28 @@ export class Group {
     this.crash(slot);
     machine.lost = "wiped";
     this.count("disk lost");
-    if (this.#stray !== undefined || slot >= this.founders) return;
-    this.#stray = new Stray(machine, coreOptionsOf(this.#plan.settings), {
+    if (this.#wipedNode !== undefined || slot >= this.initialVoters) return;
+    this.#wipedNode = new WipedNode(machine, coreOptionsOf(this.#plan.settings), {
       ...this.#world,
       sends: ({ process }, message) => this.network.send(process, message),
     });
   }
 
   /** Stops the wiped node. */
-  stopStray(): void {
-    this.#stray?.process.kill();
-    this.#stray = undefined;
+  stopWipedNode(): void {
+    this.#wipedNode?.process.kill();
+    this.#wipedNode = undefined;
   }
 
   /**
    * Returns the wiped node on a machine, but only while it is a member. After its removal the name
    * is free, and peers would send it the whole log to announce the removal.
    */
-  #strayAt(slot: number): RaftProcess | undefined {
-    const stray = this.#stray;
-    if (stray?.machine.slot !== slot) return undefined;
-    if (isMember(this.ledger.config!, stray.machine.id)) return stray.process;
-    this.stopStray();
+  #wipedNodeAt(slot: number): RaftProcess | undefined {
+    const wipedNode = this.#wipedNode;
+    if (wipedNode?.machine.slot !== slot) return undefined;
+    if (isMember(this.ledger.config!, wipedNode.machine.id)) return wipedNode.process;
+    this.stopWipedNode();
     return undefined;
   }
 
@@ -245,10 +247,10 @@ export class Group {
    * Varies clock rates within the lease's drift bound, so the slowest clock changes every few
    * terms.
    */
-  #wander(drift: number, random: Prng): void {
+  #driftClocks(drift: number, random: Prng): void {
     this.setRates(drawRates(random, drift, this.machines.length));
     const electionUs = 1000 * numberIn(this.#plan.settings, "electionTimeoutMs");
     const afterUs = Math.floor(electionUs * (2 + 4 * random()));
-    this.simulation.at(this.now + afterUs, () => this.#wander(drift, random));
+    this.simulation.at(this.now + afterUs, () => this.#driftClocks(drift, random));
   }
 }

@@ -19,11 +19,11 @@ export interface Command {
 }
 
 /** A command's result: whether a compare-and-set succeeded, or the new value. */
-export type Answer = string | boolean | null;
+export type CommandResult = string | boolean | null;
 
 interface Session {
   sequence: number;
-  answer: Answer;
+  result: CommandResult;
 }
 
 const encoder = new TextEncoder();
@@ -44,29 +44,29 @@ export class KeyValue {
 
   /** Applies a command unless it is a duplicate. Returns `undefined` if its session has a newer one. */
   apply(data: Uint8Array):
-    | { readonly command: Command; readonly answer: Answer; readonly isFresh: boolean }
+    | { readonly command: Command; readonly result: CommandResult; readonly isFresh: boolean }
     | undefined {
     const command = JSON.parse(decoder.decode(data)) as Command;
     const { client, sequence, key, kind, argument } = command;
     const session = this.#sessions.get(client);
     if (session !== undefined && sequence <= session.sequence) {
       if (sequence < session.sequence) return undefined;
-      return { command, answer: session.answer, isFresh: false };
+      return { command, result: session.result, isFresh: false };
     }
     const held = this.#registers.get(key) ?? null;
-    let answer: Answer = null;
+    let result: CommandResult = null;
     let next: Value = held;
     if (kind === "write") next = argument as Value;
-    else if (kind === "append") answer = next = appended(held, argument as Value);
+    else if (kind === "append") result = next = appended(held, argument as Value);
     else {
       const [expected, replacement] = argument as readonly [Value, Value];
-      answer = held === expected;
-      if (answer) next = replacement;
+      result = held === expected;
+      if (result) next = replacement;
     }
     this.#set(key, next);
-    this.#remember(client, { sequence, answer });
+    this.#remember(client, { sequence, result });
     this.effective++;
-    return { command, answer, isFresh: true };
+    return { command, result, isFresh: true };
   }
 
   /** Reads a register. */
@@ -103,9 +103,9 @@ export class KeyValue {
 
   #remember(client: number, session: Session): void {
     const before = this.#sessions.get(client);
-    if (before !== undefined) this.digest ^= hash(`s${client} ${before.sequence} ${before.answer}`);
+    if (before !== undefined) this.digest ^= hash(`s${client} ${before.sequence} ${before.result}`);
     this.#sessions.set(client, session);
-    this.digest ^= hash(`s${client} ${session.sequence} ${session.answer}`);
+    this.digest ^= hash(`s${client} ${session.sequence} ${session.result}`);
   }
 }
 

@@ -51,12 +51,15 @@ export class Ledger {
   lastLedTerm = 0;
 
   /** Election Safety: at most one incarnation of one node leads a term. */
-  leads(term: Term, life: string): void {
+  leads(term: Term, incarnation: string): void {
     const known = this.#leaders.get(term);
     if (known !== undefined) {
-      throw new ViolationError("election-safety", `${life} leads term ${term}, as ${known} did`);
+      throw new ViolationError(
+        "election-safety",
+        `${incarnation} leads term ${term}, as ${known} did`,
+      );
     }
-    this.#leaders.set(term, life);
+    this.#leaders.set(term, incarnation);
     this.lastLedTerm = Math.max(this.lastLedTerm, term);
   }
 

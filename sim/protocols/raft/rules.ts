@@ -14,10 +14,10 @@ import { isQuorum } from "./overlap.ts";
 const ONE_ENTRY = 1000;
 
 /** One incarnation of a node, as seen by the invariants. */
-export interface WatchedLife {
+export interface ObservedProcess {
   readonly id: NodeId;
   /** The node's name and incarnation number. */
-  readonly life: string;
+  readonly incarnation: string;
   /** The log including all issued writes. */
   readonly issued: LogModel;
   /** The durable part of the log. */
@@ -25,11 +25,11 @@ export interface WatchedLife {
   readonly settings: RaftSettings;
   readonly status: RaftStatus;
   /** The state after the previous step. */
-  seen: Seen;
+  lastStep: StepState;
 }
 
 /** The state that is compared between consecutive steps. */
-export interface Seen {
+export interface StepState {
   readonly role: Role;
   readonly term: Term;
   readonly commit: Index;
@@ -51,17 +51,18 @@ export class Rules {
    * Checks a write before it is issued: Leader Append-Only, Log Matching, no truncation of
    * committed entries, and at most one uncommitted configuration change.
    */
-  writing(life: WatchedLife, effect: Persist): void {
-    const { issued, seen, status, id } = life;
-    const reigns = seen.role === "leader" && status.role === "leader" && seen.term === status.term;
-    if (reigns && (effect.truncateFrom !== undefined || effect.resetLog)) {
+  checkWrite(process: ObservedProcess, effect: Persist): void {
+    const { issued, lastStep, status, id } = process;
+    const remainsLeader = lastStep.role === "leader" && status.role === "leader" &&
+      lastStep.term === status.term;
+    if (remainsLeader && (effect.truncateFrom !== undefined || effect.resetLog)) {
       throw new ViolationError("leader-append-only", `${id} truncates its log as leader`);
     }
     const { entries, truncateFrom, resetLog, snapshot } = effect;
-    if (truncateFrom !== undefined && truncateFrom <= seen.commit) {
+    if (truncateFrom !== undefined && truncateFrom <= lastStep.commit) {
       throw new ViolationError(
         "commit-kept",
-        `${id} truncates from ${truncateFrom}, but ${seen.commit} is committed`,
+        `${id} truncates from ${truncateFrom}, but ${lastStep.commit} is committed`,
       );
     }
     const first = entries[0];
@@ -78,7 +79,7 @@ export class Rules {
       prevTerm = entry.term;
       if (entry.kind === "config") configs++;
     }
-    if (configs > 0 && reigns) {
+    if (configs > 0 && remainsLeader) {
       for (let index = status.commitIndex + 1; index < first.index; index++) {
         if (issued.entry(index)?.kind === "config") configs++;
       }
@@ -95,7 +96,7 @@ export class Rules {
    * Checks that a node votes once per term, and sends votes and acknowledgements only when they are
    * durable. `claimed` is the term of the acknowledged entry, if it is still in the log.
    */
-  leaving({ id, durable }: WatchedLife, m: Message, claimed: Term | undefined): void {
+  checkSend({ id, durable }: ObservedProcess, m: Message, claimed: Term | undefined): void {
     const { term, votedFor } = durable.hard;
     const unsafe = (claim: string): never => {
       throw new ViolationError(
@@ -119,7 +120,7 @@ export class Rules {
   }
 
   /** Checks, before a write becomes durable, that it neither lowers the term nor changes a vote. */
-  durable({ id, durable }: WatchedLife, { hardState }: Persist): void {
+  durable({ id, durable }: ObservedProcess, { hardState }: Persist): void {
     if (hardState === undefined) return;
     const { term, votedFor } = durable.hard;
     if (hardState.term < term) {
@@ -134,13 +135,13 @@ export class Rules {
   }
 
   /** Checks that no node halts, and Election Safety and Leader Completeness for a new leader. */
-  told({ id, life, issued, status }: WatchedLife, effect: RaftEffect): void {
+  checkEffect({ id, incarnation, issued, status }: ObservedProcess, effect: RaftEffect): void {
     if (effect.type === "halt") throw new ViolationError("no-halt", `${id}: ${effect.detail}`);
     if (effect.type === "refused" && effect.reason === "twoLeaders") {
       throw new ViolationError("election-safety", `${id}: ${effect.detail}`);
     }
     if (effect.type !== "role" || effect.role !== "leader") return;
-    this.#ledger.leads(effect.term, life);
+    this.#ledger.leads(effect.term, incarnation);
     const voted = (node: NodeId): boolean =>
       node === id || this.#ledger.voted(node, effect.term, id);
     if (!isQuorum(status.config, voted)) {
@@ -162,25 +163,27 @@ export class Rules {
   /**
    * Checks index ordering, the commit rules, follower progress and resource bounds after a step.
    */
-  stepped(life: WatchedLife, input: RaftInput): void {
-    const { status, seen, issued } = life;
+  stepped(process: ObservedProcess, input: RaftInput): void {
+    const { status, lastStep, issued } = process;
     const { id, term, commitIndex, appliedIndex, lastIndex, durableIndex } = status;
     const broken = (what: string): never => {
       throw new ViolationError("indices-in-order", `${id}: ${what}`);
     };
-    if (term < seen.term) broken(`term ${term} after ${seen.term}`);
-    if (commitIndex < seen.commit) broken(`commit ${commitIndex} after ${seen.commit}`);
-    if (appliedIndex < seen.applied) broken(`applied ${appliedIndex} after ${seen.applied}`);
+    if (term < lastStep.term) broken(`term ${term} after ${lastStep.term}`);
+    if (commitIndex < lastStep.commit) broken(`commit ${commitIndex} after ${lastStep.commit}`);
+    if (appliedIndex < lastStep.applied) {
+      broken(`applied ${appliedIndex} after ${lastStep.applied}`);
+    }
     if (commitIndex > lastIndex) broken(`commit ${commitIndex} of ${lastIndex}`);
     if (appliedIndex > commitIndex) broken(`applied ${appliedIndex}, commit ${commitIndex}`);
     if (lastIndex !== issued.last) broken(`last ${lastIndex}, written ${issued.last}`);
-    if (durableIndex > Math.max(life.durable.last, status.snapshotIndex)) {
-      broken(`durable ${durableIndex}, on the disk ${life.durable.last}`);
+    if (durableIndex > Math.max(process.durable.last, status.snapshotIndex)) {
+      broken(`durable ${durableIndex}, on the disk ${process.durable.last}`);
     }
     if (input.type === "message" && input.message.type === "append") {
       const { prevIndex, entries, commit } = input.message;
       const compared = Math.min(commit, prevIndex + entries.length);
-      if (commitIndex > Math.max(seen.commit, compared)) {
+      if (commitIndex > Math.max(lastStep.commit, compared)) {
         throw new ViolationError(
           "commits-compared",
           `${id} commits ${commitIndex} on an append that verifies only ${
@@ -189,17 +192,17 @@ export class Rules {
         );
       }
     }
-    const { snapshot } = life.durable;
-    if (appliedIndex > Math.max(life.durable.last, snapshot?.index ?? 0)) {
-      broken(`applied ${appliedIndex}, on the disk ${life.durable.last}`);
+    const { snapshot } = process.durable;
+    if (appliedIndex > Math.max(process.durable.last, snapshot?.index ?? 0)) {
+      broken(`applied ${appliedIndex}, on the disk ${process.durable.last}`);
     }
-    if (commitIndex > seen.commit) this.#committed(life, seen.commit);
-    if (status.role === "leader") this.#leader(life);
-    this.#bounded(life);
-    life.seen = { role: status.role, term, commit: commitIndex, applied: appliedIndex };
+    if (commitIndex > lastStep.commit) this.#committed(process, lastStep.commit);
+    if (status.role === "leader") this.#leader(process);
+    this.#bounded(process);
+    process.lastStep = { role: status.role, term, commit: commitIndex, applied: appliedIndex };
   }
 
-  #committed({ id, issued, status }: WatchedLife, before: Index): void {
+  #committed({ id, issued, status }: ObservedProcess, before: Index): void {
     let isNew = false;
     for (let index = Math.max(before, issued.base) + 1; index <= status.commitIndex; index++) {
       const entry = issued.entry(index);
@@ -227,7 +230,7 @@ export class Rules {
   }
 
   /** Checks that each follower durably stores the entry at its match index. */
-  #leader({ id, status, issued }: WatchedLife): void {
+  #leader({ id, status, issued }: ObservedProcess): void {
     for (const { id: peer, match, next } of status.progress) {
       if (match >= next) {
         throw new ViolationError(
@@ -251,7 +254,7 @@ export class Rules {
   }
 
   /** Checks the limits on pending reads and in-flight appends. */
-  #bounded({ status, settings }: WatchedLife): void {
+  #bounded({ status, settings }: ObservedProcess): void {
     const { id, pendingReads, progress } = status;
     const over = (what: string): never => {
       throw new ViolationError("bounded", `${id}: ${what}`);

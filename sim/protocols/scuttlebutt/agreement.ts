@@ -4,7 +4,7 @@ import { coreOf } from "./core_of.ts";
 import type { Wiretap } from "./wiretap.ts";
 
 /** Number of rounds without a delta after which gossip counts as idle. */
-const SILENT_ROUNDS = 10;
+const IDLE_ROUNDS = 10;
 
 /**
  * Eventually all nodes agree on every node's generation and version (`maps-agree`), and packets
@@ -20,22 +20,22 @@ export function agreement(
       const running = [...cluster.alive()].filter(({ phase }) => phase === "running");
       for (const owner of running) {
         const { generation, version } = coreOf(owner).localNode;
-        for (const life of running) {
-          if (life === owner || life.clusterName !== owner.clusterName) continue;
-          const held = coreOf(life).node(owner.name);
+        for (const proc of running) {
+          if (proc === owner || proc.clusterName !== owner.clusterName) continue;
+          const held = coreOf(proc).node(owner.name);
           if (held?.generation === generation && held.version === version) continue;
           return {
             invariant: "maps-agree",
-            detail: `${life.name} holds ${owner.name} at ${held?.generation}/${held?.version}, ` +
+            detail: `${proc.name} holds ${owner.name} at ${held?.generation}/${held?.version}, ` +
               `but the owner is at ${generation}/${version}`,
           };
         }
       }
-      const silentMs = (cluster.now - tap.lastBlockAt) / 1000;
-      if (silentMs >= SILENT_ROUNDS * gossipIntervalMs) return undefined;
+      const idleMs = (cluster.now - tap.lastBlockAt) / 1000;
+      if (idleMs >= IDLE_ROUNDS * gossipIntervalMs) return undefined;
       return {
         invariant: "falls-silent",
-        detail: `packets carry entries, the last one ${Math.floor(silentMs)} ms ago`,
+        detail: `packets carry entries, the last one ${Math.floor(idleMs)} ms ago`,
       };
     },
   };

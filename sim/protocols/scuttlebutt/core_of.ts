@@ -1,8 +1,8 @@
 import type { ScuttlebuttCore } from "../../../gossip/scuttlebutt/core.ts";
 import type { MemberProcess } from "../../process/member_process.ts";
-import type { Life } from "../../observation.ts";
+import type { ProcessInfo } from "../../observation.ts";
 
 /** Returns the core of a process that runs Scuttlebutt. */
-export function coreOf(life: Life): ScuttlebuttCore {
-  return (life as MemberProcess).core as ScuttlebuttCore;
+export function coreOf(proc: ProcessInfo): ScuttlebuttCore {
+  return (proc as MemberProcess).core as ScuttlebuttCore;
 }

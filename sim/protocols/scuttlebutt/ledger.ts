@@ -1,13 +1,13 @@
 import type { MemberProcess } from "../../process/member_process.ts";
-import type { Life } from "../../observation.ts";
+import type { ProcessInfo } from "../../observation.ts";
 import { coreOf } from "./core_of.ts";
 
 /** The application's writes to each process. */
-const written = new WeakMap<Life, Map<string, string>>();
+const written = new WeakMap<ProcessInfo, Map<string, string>>();
 
 /** Returns the expected keys of a process. */
-export function ledgerOf(life: Life): ReadonlyMap<string, string> {
-  return written.get(life) ?? NOTHING;
+export function ledgerOf(proc: ProcessInfo): ReadonlyMap<string, string> {
+  return written.get(proc) ?? NO_KEYS;
 }
 
 /** Sets a key as the application would, or deletes it for `undefined`. Ignored after a leave. */
@@ -27,4 +27,4 @@ export function write(process: MemberProcess, key: string, value: string | undef
   });
 }
 
-const NOTHING: ReadonlyMap<string, string> = new Map();
+const NO_KEYS: ReadonlyMap<string, string> = new Map();

@@ -1,5 +1,5 @@
 import type { ScuttlebuttSettings } from "../../../gossip/scuttlebutt/options.ts";
-import type { Life, Watcher } from "../../observation.ts";
+import type { ProcessInfo, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 import { coreOf } from "./core_of.ts";
 
@@ -17,35 +17,35 @@ const SPARE_ROUNDS = 3;
  */
 export function memory(settings: ScuttlebuttSettings): Watcher {
   const names = new Map<string, Set<string>>();
-  const steps = new WeakMap<Life, number>();
-  const begun = new WeakMap<Life, number>();
+  const steps = new WeakMap<ProcessInfo, number>();
+  const begun = new WeakMap<ProcessInfo, number>();
   return {
-    started(life) {
-      const { clusterName, name } = life;
+    started(proc) {
+      const { clusterName, name } = proc;
       names.set(clusterName, (names.get(clusterName) ?? new Set()).add(name));
-      begun.set(life, life.localMs);
+      begun.set(proc, proc.localMs);
     },
-    stepped(life) {
-      const core = coreOf(life);
+    stepped(proc) {
+      const core = coreOf(proc);
       if (!Number.isFinite(core.deadline)) {
-        throw new ViolationError("deadline", `${life.name} has the deadline ${core.deadline}`);
+        throw new ViolationError("deadline", `${proc.name} has the deadline ${core.deadline}`);
       }
-      const step = (steps.get(life) ?? 0) + 1;
-      steps.set(life, step);
+      const step = (steps.get(proc) ?? 0) + 1;
+      steps.set(proc, step);
       if (step % EVERY !== 0) return;
       const fail = (detail: string): never => {
-        throw new ViolationError("memory", `${life.name} ${detail}`);
+        throw new ViolationError("memory", `${proc.name} ${detail}`);
       };
-      const { alive, dead, left } = life.stats;
+      const { alive, dead, left } = proc.stats;
       const records = alive + dead + left;
-      const count = names.get(life.clusterName)!.size;
+      const count = names.get(proc.clusterName)!.size;
       if (records > count) fail(`holds ${records} records of ${count} names`);
       const stats = core.scuttlebuttStats;
       if (stats.graves > settings.maxGraves) fail(`keeps ${stats.graves} node tombstones`);
       if (stats.digestBytes > ENTRY_BYTES * records) {
         fail(`has a digest of ${stats.digestBytes} bytes for ${records} records`);
       }
-      const rounds = (life.localMs - begun.get(life)!) / (0.94 * settings.gossipIntervalMs);
+      const rounds = (proc.localMs - begun.get(proc)!) / (0.94 * settings.gossipIntervalMs);
       if (stats.rounds > rounds + SPARE_ROUNDS) fail(`began ${stats.rounds} rounds`);
     },
   };

@@ -1,36 +1,36 @@
 import type { GossipEffect } from "../../../gossip/strategy.ts";
 import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/state/model.ts";
-import type { Life, Watcher } from "../../observation.ts";
+import type { ProcessInfo, Watcher } from "../../observation.ts";
 
 /** Maps each name and generation to its processes. Usually there is one, which is authoritative. */
 export class Owners implements Watcher {
   /** By cluster, name and generation. */
-  readonly #owners = new Map<string, Map<string, Map<number, Set<Life>>>>();
+  readonly #owners = new Map<string, Map<string, Map<number, Set<ProcessInfo>>>>();
 
   /** See {@link Watcher.started}. */
-  started(life: Life): void {
-    this.#add(life, life.generation);
+  started(proc: ProcessInfo): void {
+    this.#add(proc, proc.generation);
   }
 
   /** Records a raised generation. A process emits this event before it gossips that generation. */
-  effect(life: Life, effect: GossipEffect): void {
+  effect(proc: ProcessInfo, effect: GossipEffect): void {
     if (effect.type !== "event") return;
     const event = effect.event as ScuttlebuttEvent;
-    if (event.type === "conflict" && event.id === life.name) this.#add(life, event.generation);
+    if (event.type === "conflict" && event.id === proc.name) this.#add(proc, event.generation);
   }
 
   /**
    * Returns the processes that used a generation. If two collided, both are valid until one detects
    * the conflict.
    */
-  of(clusterName: string, id: string, generation: number): ReadonlySet<Life> {
-    return this.#owners.get(clusterName)?.get(id)?.get(generation) ?? NOBODY;
+  of(clusterName: string, id: string, generation: number): ReadonlySet<ProcessInfo> {
+    return this.#owners.get(clusterName)?.get(id)?.get(generation) ?? NO_OWNERS;
   }
 
-  #add(life: Life, generation: number): void {
-    const names = entryOf(this.#owners, life.clusterName, () => new Map());
-    const generations = entryOf(names, life.name, () => new Map());
-    entryOf(generations, generation, () => new Set<Life>()).add(life);
+  #add(proc: ProcessInfo, generation: number): void {
+    const names = entryOf(this.#owners, proc.clusterName, () => new Map());
+    const generations = entryOf(names, proc.name, () => new Map());
+    entryOf(generations, generation, () => new Set<ProcessInfo>()).add(proc);
   }
 }
 
@@ -40,4 +40,4 @@ function entryOf<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   return value;
 }
 
-const NOBODY: ReadonlySet<Life> = new Set();
+const NO_OWNERS: ReadonlySet<ProcessInfo> = new Set();

@@ -6,7 +6,7 @@ import type {
 } from "../../../gossip/scuttlebutt/state/model.ts";
 import type { ScuttlebuttSettings } from "../../../gossip/scuttlebutt/options.ts";
 import type { GossipEffect } from "../../../gossip/strategy.ts";
-import type { Facts, Life, Watcher } from "../../observation.ts";
+import type { Facts, ProcessInfo, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 import { coreOf } from "./core_of.ts";
 import type { Owners } from "./owners.ts";
@@ -38,38 +38,38 @@ export interface ReplicasOptions {
  */
 export class Replicas implements Watcher {
   readonly #options: ReplicasOptions;
-  readonly #held = new WeakMap<Life, Map<string, Replica>>();
-  readonly #steps = new WeakMap<Life, number>();
+  readonly #held = new WeakMap<ProcessInfo, Map<string, Replica>>();
+  readonly #steps = new WeakMap<ProcessInfo, number>();
 
   constructor(options: ReplicasOptions) {
     this.#options = options;
   }
 
   /** See {@link Watcher.effect}. */
-  effect(life: Life, effect: GossipEffect): void {
-    if (effect.type === "event") this.#event(life, effect.event as ScuttlebuttEvent);
+  effect(proc: ProcessInfo, effect: GossipEffect): void {
+    if (effect.type === "event") this.#event(proc, effect.event as ScuttlebuttEvent);
   }
 
   /** See {@link Watcher.stepped}. */
-  stepped(life: Life): void {
-    const steps = (this.#steps.get(life) ?? 0) + 1;
-    this.#steps.set(life, steps);
-    const held = this.#heldBy(life);
-    if (steps % Math.ceil((held.size + 1) / RECORDS_PER_STEP) === 0) this.#check(life, held);
+  stepped(proc: ProcessInfo): void {
+    const steps = (this.#steps.get(proc) ?? 0) + 1;
+    this.#steps.set(proc, steps);
+    const held = this.#heldBy(proc);
+    if (steps % Math.ceil((held.size + 1) / RECORDS_PER_STEP) === 0) this.#check(proc, held);
   }
 
-  #event(life: Life, event: ScuttlebuttEvent): void {
+  #event(proc: ProcessInfo, event: ScuttlebuttEvent): void {
     if (event.type === "conflict") return;
     const { id, generation } = event;
     const fail = (detail: string): never => {
-      throw new ViolationError("events-replay", `${life.name}: ${event.type} of ${id} ${detail}`);
+      throw new ViolationError("events-replay", `${proc.name}: ${event.type} of ${id} ${detail}`);
     };
-    if (id === life.name) fail("is about itself");
-    const held = this.#heldBy(life);
+    if (id === proc.name) fail("is about itself");
+    const held = this.#heldBy(proc);
     const known = held.get(id);
     if (event.type === "join") {
       if (known !== undefined && known.goneAt < 0) fail("although it is already known");
-      if (known?.generation === generation) this.#risen(life, id, known);
+      if (known?.generation === generation) this.#checkReturn(proc, id, known);
       held.set(id, {
         generation,
         version: 0,
@@ -110,89 +110,89 @@ export class Replicas implements Watcher {
   }
 
   /** While its tombstone exists, a removed generation may return only with a newer heartbeat. */
-  #risen(life: Life, id: string, known: Replica): void {
+  #checkReturn(proc: ProcessInfo, id: string, known: Replica): void {
     const { facts, settings } = this.#options;
     // A small `maxGraves` evicts tombstones early, and the local clock may be off by 20 %.
     const remembered = settings.maxGraves >= 1024 &&
       facts.now - known.goneAt < settings.graveyardMs * 800;
     if (!remembered) return;
     const fail = (why: string): never => {
-      throw new ViolationError("no-ghosts", `${life.name} readmits ${id} ${why}`);
+      throw new ViolationError("no-ghosts", `${proc.name} readmits ${id} ${why}`);
     };
     if (known.left) fail("although that generation left");
-    const record = coreOf(life).node(id);
+    const record = coreOf(proc).node(id);
     if (record?.generation === known.generation && record.heartbeat <= known.heartbeat) {
       fail(`with heartbeat ${record.heartbeat}, which it had before it was removed`);
     }
   }
 
-  #check(life: Life, held: Map<string, Replica>): void {
-    const core = coreOf(life);
+  #check(proc: ProcessInfo, held: Map<string, Replica>): void {
+    const core = coreOf(proc);
     const nodes = core.nodes();
     const up: string[] = [];
     let records = 0;
     for (const meta of nodes) {
-      if (meta.id === life.name) {
+      if (meta.id === proc.name) {
         if (!meta.left) up.push(meta.id);
         continue;
       }
       const known = held.get(meta.id);
       if (known === undefined || known.goneAt >= 0) {
-        throw new ViolationError("events-replay", `${life.name} holds ${meta.id} without a join`);
+        throw new ViolationError("events-replay", `${proc.name} holds ${meta.id} without a join`);
       }
       records++;
       if (!meta.left && !meta.down) up.push(meta.id);
-      this.#compare(life, meta, known);
+      this.#compare(proc, meta, known);
     }
     for (const [id, { goneAt }] of records === held.size ? [] : held) {
       if (goneAt >= 0 || core.node(id) !== undefined) continue;
-      throw new ViolationError("events-replay", `${life.name} removed ${id} without an event`);
+      throw new ViolationError("events-replay", `${proc.name} removed ${id} without an event`);
     }
     const { peers } = core;
     if (up.length === peers.length && peers.every(({ name }, i) => name === up[i])) return;
     throw new ViolationError(
       "events-replay",
-      `${life.name} lists ${peers.length} peers, and holds ${up.length} nodes that are up`,
+      `${proc.name} lists ${peers.length} peers, and holds ${up.length} nodes that are up`,
     );
   }
 
-  #compare(life: Life, meta: NodeMetadata, known: Replica): void {
+  #compare(proc: ProcessInfo, meta: NodeMetadata, known: Replica): void {
     const { id, generation, version, heartbeat, left, down } = meta;
     if (generation !== known.generation || left !== known.left || down !== known.down) {
       throw new ViolationError(
         "events-replay",
-        `${life.name} holds ${id} as ${generation}, left ${left}, down ${down}; its events say ${known.generation}, ${known.left}, ${known.down}`,
+        `${proc.name} holds ${id} as ${generation}, left ${left}, down ${down}; its events say ${known.generation}, ${known.left}, ${known.down}`,
       );
     }
     if (version < known.version || heartbeat < known.heartbeat) {
       throw new ViolationError(
         "versions-grow",
-        `the version or heartbeat of ${id} decreased on ${life.name}`,
+        `the version or heartbeat of ${id} decreased on ${proc.name}`,
       );
     }
     const moved = version !== known.version;
     if (!moved && heartbeat === known.heartbeat) return;
     known.version = version;
     known.heartbeat = heartbeat;
-    const truth = this.#truth(life, meta);
+    const truth = this.#truth(proc, meta);
     if (truth !== undefined && (version > truth.version || heartbeat > truth.heartbeat)) {
       throw new ViolationError(
         "versions-grow",
-        `${life.name} has ${id} at version ${version}, heartbeat ${heartbeat}, but the owner is at ${truth.version} and ${truth.heartbeat}`,
+        `${proc.name} has ${id} at version ${version}, heartbeat ${heartbeat}, but the owner is at ${truth.version} and ${truth.heartbeat}`,
       );
     }
     if (!moved) return;
-    const state = coreOf(life).node(id)!;
-    checkEvents(life, state, known.keys);
-    if (truth !== undefined) checkPrefix(life, state, truth);
+    const state = coreOf(proc).node(id)!;
+    checkEvents(proc, state, known.keys);
+    if (truth !== undefined) checkPrefix(proc, state, truth);
   }
 
-  #truth(life: Life, { id, generation }: NodeMetadata): NodeState | undefined {
-    const owners = this.#options.owners.of(life.clusterName, id, generation);
+  #truth(proc: ProcessInfo, { id, generation }: NodeMetadata): NodeState | undefined {
+    const owners = this.#options.owners.of(proc.clusterName, id, generation);
     if (owners.size === 0) {
       throw new ViolationError(
         "versions-grow",
-        `${life.name} has ${id} at the unknown generation ${generation}`,
+        `${proc.name} has ${id} at the unknown generation ${generation}`,
       );
     }
     if (owners.size > 1) return undefined;
@@ -200,20 +200,20 @@ export class Replicas implements Watcher {
     return undefined;
   }
 
-  #heldBy(life: Life): Map<string, Replica> {
-    let held = this.#held.get(life);
-    if (held === undefined) this.#held.set(life, held = new Map());
+  #heldBy(proc: ProcessInfo): Map<string, Replica> {
+    let held = this.#held.get(proc);
+    if (held === undefined) this.#held.set(proc, held = new Map());
     return held;
   }
 }
 
 /** Checks that replaying the events yields the replica's keys. */
-function checkEvents(life: Life, state: NodeState, keys: ReadonlyMap<string, string>): void {
+function checkEvents(proc: ProcessInfo, state: NodeState, keys: ReadonlyMap<string, string>): void {
   let live = 0;
   let last = 0;
   for (const { key, value, version, internal, deleted } of state.entries) {
     if (version <= last) {
-      throw new ViolationError("prefix", `${life.name}: ${state.id} is unsorted`);
+      throw new ViolationError("prefix", `${proc.name}: ${state.id} is unsorted`);
     }
     last = version;
     if (internal || deleted) continue;
@@ -221,13 +221,13 @@ function checkEvents(life: Life, state: NodeState, keys: ReadonlyMap<string, str
     if (keys.get(key) === value) continue;
     throw new ViolationError(
       "events-replay",
-      `${life.name} has a value for ${key} of ${state.id} that differs from its events`,
+      `${proc.name} has a value for ${key} of ${state.id} that differs from its events`,
     );
   }
   if (live === keys.size) return;
   throw new ViolationError(
     "events-replay",
-    `${life.name} has ${live} keys of ${state.id}, but its events yield ${keys.size}`,
+    `${proc.name} has ${live} keys of ${state.id}, but its events yield ${keys.size}`,
   );
 }
 
@@ -235,19 +235,19 @@ function checkEvents(life: Life, state: NodeState, keys: ReadonlyMap<string, str
  * Checks that a replica has all of the owner's entries up to its version, and no others once it has
  * caught up.
  */
-function checkPrefix(life: Life, state: NodeState, truth: NodeState): void {
+function checkPrefix(proc: ProcessInfo, state: NodeState, truth: NodeState): void {
   const mine = new Map(state.entries.map((entry) => [entry.key, entry]));
   for (const entry of truth.entries) {
     if (entry.version > state.version || same(mine.get(entry.key), entry)) continue;
     throw new ViolationError(
       "prefix",
-      `${life.name} is at version ${state.version} of ${state.id}, without its ${entry.key} of version ${entry.version}`,
+      `${proc.name} is at version ${state.version} of ${state.id}, without its ${entry.key} of version ${entry.version}`,
     );
   }
   if (state.version === truth.version && mine.size !== truth.entries.length) {
     throw new ViolationError(
       "prefix",
-      `${life.name} holds ${mine.size} entries of ${state.id}, which has ${truth.entries.length}`,
+      `${proc.name} holds ${mine.size} entries of ${state.id}, which has ${truth.entries.length}`,
     );
   }
 }

@@ -1,9 +1,12 @@
 import type { ScuttlebuttEvent } from "../../../gossip/scuttlebutt/state/model.ts";
 import type { GossipEffect } from "../../../gossip/strategy.ts";
 import { COMPACT_KEY } from "../../../gossip/scuttlebutt/state/model.ts";
-import type { Packet as Said, StreamMessage } from "../../../gossip/scuttlebutt/messages.ts";
+import type {
+  Packet as DecodedPacket,
+  StreamMessage,
+} from "../../../gossip/scuttlebutt/messages.ts";
 import type { Cluster } from "../../cluster.ts";
-import type { Life, Message, Packet, Watcher } from "../../observation.ts";
+import type { Message, Packet, ProcessInfo, Watcher } from "../../observation.ts";
 import type { SituationCounter } from "../../campaign/situations.ts";
 import { coreOf } from "./core_of.ts";
 import type { Listener } from "./wiretap.ts";
@@ -37,8 +40,8 @@ export const SCUTTLEBUTT_SITUATIONS: readonly string[] = Object.freeze([
 export class ScuttlebuttSituations implements Watcher, Listener {
   readonly #cluster: Cluster;
   readonly #counter: SituationCounter;
-  readonly #gone = new WeakMap<Life, Map<string, number>>();
-  readonly #compactions = new WeakMap<Life, number>();
+  readonly #gone = new WeakMap<ProcessInfo, Map<string, number>>();
+  readonly #compactions = new WeakMap<ProcessInfo, number>();
 
   constructor(cluster: Cluster, counter: SituationCounter) {
     this.#cluster = cluster;
@@ -46,19 +49,19 @@ export class ScuttlebuttSituations implements Watcher, Listener {
   }
 
   /** See {@link Listener.packet}. */
-  packet(said: Said, { from }: Packet): void {
+  packet(decoded: DecodedPacket, { from }: Packet): void {
     const counter = this.#counter;
-    if (said.type === "fin") counter.hit("response to an acknowledgement");
-    if (said.type === "reject") return;
-    if ("digest" in said) {
-      const listed = said.digest.filter(({ want }) => !want).length;
-      if (listed < said.known) counter.hit("page of a digest");
-      if (listed < said.digest.length) counter.hit("unknown node requested");
-    } else if ("wants" in said && said.wants.some(({ want }) => want)) {
+    if (decoded.type === "fin") counter.hit("response to an acknowledgement");
+    if (decoded.type === "reject") return;
+    if ("digest" in decoded) {
+      const listed = decoded.digest.filter(({ want }) => !want).length;
+      if (listed < decoded.known) counter.hit("page of a digest");
+      if (listed < decoded.digest.length) counter.hit("unknown node requested");
+    } else if ("wants" in decoded && decoded.wants.some(({ want }) => want)) {
       counter.hit("unknown node requested");
     }
-    if (!("delta" in said)) return;
-    for (const { id, more, entries } of said.delta) {
+    if (!("delta" in decoded)) return;
+    for (const { id, more, entries } of decoded.delta) {
       if (more) counter.hit("entry too large for a packet");
       const last = entries.at(-1)?.version;
       if (last !== undefined && last < coreOf(from).node(id)!.version) {
@@ -68,25 +71,27 @@ export class ScuttlebuttSituations implements Watcher, Listener {
   }
 
   /** See {@link Listener.stream}. */
-  stream(said: readonly StreamMessage[], _message: Message): void {
-    const [first] = said;
+  stream(decoded: readonly StreamMessage[], _message: Message): void {
+    const [first] = decoded;
     if (first?.type === "sync") this.#counter.hit("sync by stream");
   }
 
   /** See {@link Watcher.stepped}. */
-  stepped(life: Life): void {
-    const core = coreOf(life);
+  stepped(proc: ProcessInfo): void {
+    const core = coreOf(proc);
     const marker = core.localNode.entries.at(-1);
-    if (marker?.key !== COMPACT_KEY || this.#compactions.get(life) === marker.version) return;
-    this.#compactions.set(life, marker.version);
+    if (marker?.key !== COMPACT_KEY || this.#compactions.get(proc) === marker.version) return;
+    this.#compactions.set(proc, marker.version);
     this.#counter.hit("compaction");
-    if (this.#cluster.network.skies.parted) this.#counter.hit("compaction during a partition");
+    if (this.#cluster.network.conditions.isPartitioned) {
+      this.#counter.hit("compaction during a partition");
+    }
   }
 
   /** See {@link Watcher.effect}. */
-  effect(life: Life, effect: GossipEffect): void {
+  effect(proc: ProcessInfo, effect: GossipEffect): void {
     const counter = this.#counter;
-    if (effect.type === "event") this.#event(life, effect.event as ScuttlebuttEvent);
+    if (effect.type === "event") this.#event(proc, effect.event as ScuttlebuttEvent);
     else if (effect.type === "refused") {
       const { reason } = effect.refusal;
       if (reason === "gap") counter.hit("gap refused");
@@ -95,9 +100,9 @@ export class ScuttlebuttSituations implements Watcher, Listener {
     }
   }
 
-  #event(life: Life, event: ScuttlebuttEvent): void {
+  #event(proc: ProcessInfo, event: ScuttlebuttEvent): void {
     const counter = this.#counter;
-    const gone = this.#goneOf(life);
+    const gone = this.#goneOf(proc);
     switch (event.type) {
       case "join": {
         const before = gone.get(event.id);
@@ -110,7 +115,7 @@ export class ScuttlebuttSituations implements Watcher, Listener {
       }
       case "expired":
         gone.set(event.id, event.generation);
-        if (coreOf(life).node(event.id) === undefined) {
+        if (coreOf(proc).node(event.id) === undefined) {
           counter.hit("node removed after its expiry");
         }
         break;
@@ -118,7 +123,7 @@ export class ScuttlebuttSituations implements Watcher, Listener {
         counter.hit("node down, then up again");
         break;
       case "leave": {
-        const left = coreOf(life).node(event.id)?.entries.some(({ key }) =>
+        const left = coreOf(proc).node(event.id)?.entries.some(({ key }) =>
           key === "_internal:left"
         );
         if (left === false) counter.hit("leave learnt from a digest");
@@ -126,22 +131,24 @@ export class ScuttlebuttSituations implements Watcher, Listener {
       }
       case "deleteKey": {
         counter.hit("key deleted at another node");
-        const entry = coreOf(life).node(event.id)?.entries.find(({ key }) => key === event.key);
+        const entry = coreOf(proc).node(event.id)?.entries.find(({ key }) => key === event.key);
         if (entry === undefined) counter.hit("live key deleted by a compaction's marker");
         break;
       }
       case "conflict":
         counter.hit(event.persistent ? "generation raised too often" : "local generation raised");
-        if (this.#cluster.network.skies.parted) counter.hit("conflict during a partition");
+        if (this.#cluster.network.conditions.isPartitioned) {
+          counter.hit("conflict during a partition");
+        }
         break;
       case "down":
       case "upsertKey":
     }
   }
 
-  #goneOf(life: Life): Map<string, number> {
-    let gone = this.#gone.get(life);
-    if (gone === undefined) this.#gone.set(life, gone = new Map());
+  #goneOf(proc: ProcessInfo): Map<string, number> {
+    let gone = this.#gone.get(proc);
+    if (gone === undefined) this.#gone.set(proc, gone = new Map());
     return gone;
   }
 }

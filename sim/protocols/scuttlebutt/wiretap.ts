@@ -1,4 +1,7 @@
-import type { Packet as Said, StreamMessage } from "../../../gossip/scuttlebutt/messages.ts";
+import type {
+  Packet as DecodedPacket,
+  StreamMessage,
+} from "../../../gossip/scuttlebutt/messages.ts";
 import {
   decodePacket,
   decodeStream,
@@ -18,9 +21,9 @@ const LONG_EVERY = 16;
 /** Receives the messages that a {@link Wiretap} decodes. */
 export interface Listener {
   /** Called with each packet as it was sent. */
-  packet?(said: Said, packet: Packet): void;
+  packet?(decoded: DecodedPacket, packet: Packet): void;
   /** Called with the messages of each stream request or response. */
-  stream?(said: readonly StreamMessage[], message: Message): void;
+  stream?(decoded: readonly StreamMessage[], message: Message): void;
 }
 
 /**
@@ -56,22 +59,22 @@ export class Wiretap implements Watcher {
       throw new ViolationError("canonical", `${from.name} sends a packet of ${bytes.length} bytes`);
     }
     const tag = this.#tagOf(from.clusterName);
-    const said = read(from.name, () => decodePacket(bytes, tag));
-    if (this.#looks(bytes)) check(from.name, bytes, encodeFrame(said, tag));
-    if ("delta" in said && said.delta.length > 0) this.lastBlockAt = this.#facts.now;
-    for (const listener of this.#listeners) listener.packet?.(said, packet);
+    const decoded = read(from.name, () => decodePacket(bytes, tag));
+    if (this.#isSampled(bytes)) check(from.name, bytes, encodeFrame(decoded, tag));
+    if ("delta" in decoded && decoded.delta.length > 0) this.lastBlockAt = this.#facts.now;
+    for (const listener of this.#listeners) listener.packet?.(decoded, packet);
   }
 
   /** See {@link Watcher.written}. */
   written(message: Message): void {
     const { from, bytes } = message;
     const tag = this.#tagOf(from.clusterName);
-    const said = read(from.name, () => decodeStream(bytes, tag));
-    if (this.#looks(bytes)) check(from.name, bytes, encodeStream(said, tag));
-    for (const listener of this.#listeners) listener.stream?.(said, message);
+    const decoded = read(from.name, () => decodeStream(bytes, tag));
+    if (this.#isSampled(bytes)) check(from.name, bytes, encodeStream(decoded, tag));
+    for (const listener of this.#listeners) listener.stream?.(decoded, message);
   }
 
-  #looks(bytes: Uint8Array): boolean {
+  #isSampled(bytes: Uint8Array): boolean {
     return bytes.length <= SHORT ? this.#short++ % EVERY === 0 : this.#long++ % LONG_EVERY === 0;
   }
 

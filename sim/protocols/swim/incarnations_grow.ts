@@ -1,6 +1,6 @@
 import { generationOf } from "../../../gossip/swim/members/generation.ts";
 import type { Tapped } from "./tapped.ts";
-import type { Life, Watcher } from "../../observation.ts";
+import type { ProcessInfo, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 
 interface Issued {
@@ -21,67 +21,69 @@ interface Highest {
  * that the node announced for that name and generation.
  */
 export function incarnationsGrow({ tap, settings }: Tapped): Watcher {
-  const issued = new Map<Life, Map<number, Issued>>();
+  const issued = new Map<ProcessInfo, Map<number, Issued>>();
   const highest = new Map<string, Highest>();
   const fail = (detail: string): never => {
     throw new ViolationError("incarnations-grow", detail);
   };
-  const announce = (life: Life, generation: number, incarnation: number): void => {
-    let lives = issued.get(life);
-    if (lives === undefined) issued.set(life, lives = new Map());
-    let own = lives.get(generation);
-    if (own === undefined) lives.set(generation, own = { seen: new Set(), max: 0 });
+  const announce = (proc: ProcessInfo, generation: number, incarnation: number): void => {
+    let generations = issued.get(proc);
+    if (generations === undefined) issued.set(proc, generations = new Map());
+    let own = generations.get(generation);
+    if (own === undefined) generations.set(generation, own = { seen: new Set(), max: 0 });
     if (own.seen.has(incarnation)) return;
     if (incarnation < own.max) {
-      fail(`${life.name} announces incarnation ${incarnation} after ${own.max}`);
+      fail(`${proc.name} announces incarnation ${incarnation} after ${own.max}`);
     }
     own.seen.add(incarnation);
     own.max = incarnation;
-    let most = highest.get(life.name);
-    if (most === undefined) {
-      most = { ofAll: 0, of: new Map(), latest: generation, ofLatest: 0 };
-      highest.set(life.name, most);
+    let maximum = highest.get(proc.name);
+    if (maximum === undefined) {
+      maximum = { ofAll: 0, of: new Map(), latest: generation, ofLatest: 0 };
+      highest.set(proc.name, maximum);
     }
-    most.ofAll = Math.max(most.ofAll, incarnation);
-    most.latest = generation;
-    most.ofLatest = Math.max(most.of.get(generation) ?? 0, incarnation);
-    most.of.set(generation, most.ofLatest);
+    maximum.ofAll = Math.max(maximum.ofAll, incarnation);
+    maximum.latest = generation;
+    maximum.ofLatest = Math.max(maximum.of.get(generation) ?? 0, incarnation);
+    maximum.of.set(generation, maximum.ofLatest);
   };
   // A leave message can be the first to announce an incarnation, if it replaces a queued
   // refutation.
-  const depart = ({ name }: Life, incarnation: number): void => {
+  const depart = ({ name }: ProcessInfo, incarnation: number): void => {
     const known = highest.get(name);
     if (known !== undefined) known.ofAll = Math.max(known.ofAll, incarnation);
     else highest.set(name, { ofAll: incarnation, of: new Map(), latest: -1, ofLatest: 0 });
   };
   const claim = (
-    life: Life,
+    proc: ProcessInfo,
     name: string,
     { generation, incarnation }: { readonly generation?: number; readonly incarnation: number },
   ): void => {
     const known = highest.get(name);
-    const most = generation === undefined
+    const maximum = generation === undefined
       ? known?.ofAll
       : generation === known?.latest
       ? known.ofLatest
       : known?.of.get(generation);
-    if (incarnation > (most ?? 0)) {
+    if (incarnation > (maximum ?? 0)) {
       const about = generation === undefined ? name : `${name}/${generation}`;
-      fail(`${life.name} says that ${about} has incarnation ${incarnation}, above ${most ?? 0}`);
+      fail(
+        `${proc.name} claims that ${about} has incarnation ${incarnation}, above ${maximum ?? 0}`,
+      );
     }
   };
   const alive = (
-    life: Life,
+    proc: ProcessInfo,
     name: string,
-    news: {
+    update: {
       readonly meta: Uint8Array | undefined;
       readonly incarnation: number;
     },
   ): void => {
-    const generation = generationOf(news.meta);
+    const generation = generationOf(update.meta);
     if (generation === undefined) return;
-    if (name === life.name) announce(life, generation, news.incarnation);
-    else claim(life, name, { generation, incarnation: news.incarnation });
+    if (name === proc.name) announce(proc, generation, update.incarnation);
+    else claim(proc, name, { generation, incarnation: update.incarnation });
   };
   if (!settings.announceGeneration) return {};
   return {

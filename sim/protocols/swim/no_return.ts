@@ -1,25 +1,25 @@
 import { generationOf } from "../../../gossip/swim/members/generation.ts";
 import type { Tapped } from "./tapped.ts";
-import type { Life, Watcher } from "../../observation.ts";
+import type { ProcessInfo, Watcher } from "../../observation.ts";
 import { gained, lost } from "../../view_change.ts";
-import { ofEachName } from "./of_each_name.ts";
+import { perProcessMap } from "./per_process_map.ts";
 import { ViolationError } from "../../violation.ts";
 
 /** Maximum delay of a response, allowing for paused processes and slow networks. */
 const GRACE_MS = 90_000;
 
-const UNSAID = -1;
+const UNKNOWN_GENERATION = -1;
 
 /** One process's view of a peer, and the time at which it removed that peer. */
-interface Belief {
-  /** The generation that the process last gossiped, or {@link UNSAID}. */
+interface PeerRecord {
+  /** The generation that the process last gossiped, or {@link UNKNOWN_GENERATION}. */
   generation: number;
   incarnation: number;
   gone: boolean;
   /** The local time at which the peer was removed from the view. */
   lostAtMs: number;
   /** Whether a packet from the peer has arrived since its removal. */
-  heard: boolean;
+  hadContact: boolean;
 }
 
 /**
@@ -29,73 +29,82 @@ interface Belief {
  */
 export function noReturn({ facts, tap, settings }: Tapped): Watcher {
   const { gossipToTheDeadMs, collectedMemoryMs } = settings;
-  const beliefs = ofEachName<Belief>();
-  const beliefOf = (life: Life, name: string): Belief => {
-    const view = beliefs(life);
-    let belief = view.get(name);
-    if (belief === undefined) {
-      belief = {
-        generation: UNSAID,
+  const records = perProcessMap<PeerRecord>();
+  const recordOf = (proc: ProcessInfo, name: string): PeerRecord => {
+    const view = records(proc);
+    let record = view.get(name);
+    if (record === undefined) {
+      record = {
+        generation: UNKNOWN_GENERATION,
         incarnation: 0,
         gone: false,
         lostAtMs: Infinity,
-        heard: false,
+        hadContact: false,
       };
-      view.set(name, belief);
+      view.set(name, record);
     }
-    return belief;
+    return record;
   };
   const ran = (name: string): boolean =>
-    facts.livesOf(name).some(({ endedAt }) => endedAt > facts.now - GRACE_MS * 1000);
-  const gone = (belief: Belief, incarnation: number): void => {
-    if (belief.generation === UNSAID) return;
-    belief.incarnation = Math.max(belief.incarnation, incarnation);
-    belief.gone = true;
+    facts.processesNamed(name).some(({ endedAt }) => endedAt > facts.now - GRACE_MS * 1000);
+  const gone = (record: PeerRecord, incarnation: number): void => {
+    if (record.generation === UNKNOWN_GENERATION) return;
+    record.incarnation = Math.max(record.incarnation, incarnation);
+    record.gone = true;
   };
-  const mayReturn = (life: Life, name: string, { lostAtMs, heard }: Belief): boolean => {
-    const agoMs = life.localMs - lostAtMs;
+  const mayReturn = (
+    proc: ProcessInfo,
+    name: string,
+    { lostAtMs, hadContact }: PeerRecord,
+  ): boolean => {
+    const agoMs = proc.localMs - lostAtMs;
     if (agoMs >= 0 && agoMs < gossipToTheDeadMs) return false;
-    if (agoMs >= 0 && agoMs < collectedMemoryMs && !heard) return false;
+    if (agoMs >= 0 && agoMs < collectedMemoryMs && !hadContact) return false;
     return ran(name);
   };
-  const alive = (life: Life, name: string, generation: number, incarnation: number): void => {
-    const belief = beliefOf(life, name);
+  const alive = (
+    proc: ProcessInfo,
+    name: string,
+    generation: number,
+    incarnation: number,
+  ): void => {
+    const record = recordOf(proc, name);
     if (
-      belief.gone && belief.generation === generation && incarnation <= belief.incarnation &&
-      !mayReturn(life, name, belief)
+      record.gone && record.generation === generation && incarnation <= record.incarnation &&
+      !mayReturn(proc, name, record)
     ) {
       throw new ViolationError(
         "no-return",
-        `${life.name} revived ${name} at ${generation}/${incarnation}`,
+        `${proc.name} revived ${name} at ${generation}/${incarnation}`,
       );
     }
-    belief.generation = generation;
-    belief.incarnation = incarnation;
-    belief.gone = false;
+    record.generation = generation;
+    record.incarnation = incarnation;
+    record.gone = false;
   };
   if (!settings.announceGeneration) return {};
   return {
-    viewed(life, change) {
+    viewed(proc, change) {
       for (const { name } of lost(change)) {
-        const belief = beliefOf(life, name);
-        belief.lostAtMs = life.localMs;
-        belief.heard = false;
+        const record = recordOf(proc, name);
+        record.lostAtMs = proc.localMs;
+        record.hadContact = false;
       }
       // A permitted return creates a new record, possibly at an older incarnation. A dead message
       // may replace its broadcast before it is sent.
       for (const { name } of gained(change)) {
-        const belief = beliefs(life).get(name);
-        if (belief?.gone === true && mayReturn(life, name, belief)) belief.incarnation = 0;
+        const record = records(proc).get(name);
+        if (record?.gone === true && mayReturn(proc, name, record)) record.incarnation = 0;
       }
     },
-    delivered(life, { from }) {
-      const belief = beliefs(life).get(from.name);
-      if (belief !== undefined) belief.heard = true;
+    delivered(proc, { from }) {
+      const record = records(proc).get(from.name);
+      if (record !== undefined) record.hadContact = true;
     },
     sent(packet) {
       const { from } = packet;
       for (const message of tap.packet(packet)) {
-        if (message.type === "dead") gone(beliefOf(from, message.node), message.incarnation);
+        if (message.type === "dead") gone(recordOf(from, message.node), message.incarnation);
         else if (message.type === "alive" && message.node !== from.name) {
           const generation = generationOf(message.meta);
           if (generation !== undefined) alive(from, message.node, generation, message.incarnation);
@@ -110,11 +119,11 @@ export function noReturn({ facts, tap, settings }: Tapped): Watcher {
         if (name === from.name) continue;
         const generation = generationOf(meta);
         if (state === 2 || state === 3) {
-          const belief = beliefOf(from, name);
-          if (generation !== undefined && belief.generation === UNSAID) {
-            belief.generation = generation;
+          const record = recordOf(from, name);
+          if (generation !== undefined && record.generation === UNKNOWN_GENERATION) {
+            record.generation = generation;
           }
-          gone(belief, incarnation);
+          gone(record, incarnation);
         } else if (generation !== undefined) alive(from, name, generation, incarnation);
       }
     },

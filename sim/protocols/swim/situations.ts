@@ -1,6 +1,6 @@
 import type { GossipEffect } from "../../../gossip/strategy.ts";
 import type { Cluster } from "../../cluster.ts";
-import type { Life, Packet, Watcher } from "../../observation.ts";
+import type { Packet, ProcessInfo, Watcher } from "../../observation.ts";
 import type { SituationCounter } from "../../campaign/situations.ts";
 import type { Wiretap } from "./wiretap.ts";
 
@@ -20,7 +20,7 @@ export const SWIM_SITUATIONS: readonly string[] = Object.freeze([
   "conflict of two nodes with one name",
 ]);
 
-interface Asked {
+interface IndirectProbe {
   readonly target: string;
   nacks: number;
   helpers: number;
@@ -31,7 +31,7 @@ export class SwimSituations implements Watcher {
   readonly #cluster: Cluster;
   readonly #tap: Wiretap;
   readonly #counter: SituationCounter;
-  readonly #indirect = new WeakMap<Life, Map<number, Asked>>();
+  readonly #indirect = new WeakMap<ProcessInfo, Map<number, IndirectProbe>>();
   readonly #accusers = new Map<string, Set<string>>();
 
   constructor(cluster: Cluster, tap: Wiretap, counter: SituationCounter) {
@@ -45,11 +45,11 @@ export class SwimSituations implements Watcher {
     const { from } = packet;
     for (const message of this.#tap.packet(packet)) {
       if (message.type === "indirectPing") {
-        let asked = this.#indirect.get(from);
-        if (asked === undefined) this.#indirect.set(from, asked = new Map());
-        const probe = asked.get(message.seqNo);
+        let probes = this.#indirect.get(from);
+        if (probes === undefined) this.#indirect.set(from, probes = new Map());
+        const probe = probes.get(message.seqNo);
         if (probe !== undefined && probe.target === message.node) probe.helpers++;
-        else asked.set(message.seqNo, { target: message.node, nacks: 0, helpers: 1 });
+        else probes.set(message.seqNo, { target: message.node, nacks: 0, helpers: 1 });
       } else if (message.type === "suspect") {
         const accusers = this.#accusers.get(message.node) ?? new Set();
         if (accusers.size === 1 && !accusers.has(message.from)) {
@@ -65,23 +65,23 @@ export class SwimSituations implements Watcher {
   }
 
   /** See {@link Watcher.delivered}. */
-  delivered(life: Life, packet: Packet): void {
-    const asked = this.#indirect.get(life);
-    if (asked === undefined || asked.size === 0 || packet.tampered) return;
+  delivered(proc: ProcessInfo, packet: Packet): void {
+    const probes = this.#indirect.get(proc);
+    if (probes === undefined || probes.size === 0 || packet.tampered) return;
     for (const message of this.#tap.packet(packet)) {
       if (message.type !== "ack" && message.type !== "nack") continue;
-      const probe = asked.get(message.seqNo);
+      const probe = probes.get(message.seqNo);
       if (probe === undefined) continue;
       if (message.type === "nack") probe.nacks++;
       else {
-        asked.delete(message.seqNo);
+        probes.delete(message.seqNo);
         if (packet.from.name !== probe.target) this.#counter.hit("indirect probe succeeds");
       }
     }
   }
 
   /** See {@link Watcher.effect}. */
-  effect(life: Life, effect: GossipEffect): void {
+  effect(proc: ProcessInfo, effect: GossipEffect): void {
     if (effect.type === "conflict") this.#counter.hit("conflict of two nodes with one name");
     else if (effect.type === "refused") {
       const { reason } = effect.refusal;
@@ -90,35 +90,39 @@ export class SwimSituations implements Watcher {
       else if (reason === "label") this.#counter.hit("foreign label refused");
       else if (reason === "crc") this.#counter.hit("checksum refused");
     } else if (effect.type === "counted") {
-      if (effect.counter === "refutation") this.#refuted(life);
-      else if (effect.counter === "probeFailed") this.#failed(life);
+      if (effect.counter === "refutation") this.#refuted(proc);
+      else if (effect.counter === "probeFailed") this.#failed(proc);
     }
   }
 
-  #refuted(life: Life): void {
+  #refuted(proc: ProcessInfo): void {
     this.#counter.hit("refutation");
-    if (this.#cluster.network.skies.parted) this.#counter.hit("refutation during a partition");
-    const rival = this.#counter.lastOf(life.name);
-    if (rival !== undefined && rival !== life || life.generation < this.#oldest(life)) {
+    if (this.#cluster.network.conditions.isPartitioned) {
+      this.#counter.hit("refutation during a partition");
+    }
+    const rival = this.#counter.lastOf(proc.name);
+    if (
+      rival !== undefined && rival !== proc || proc.generation < this.#highestOtherGeneration(proc)
+    ) {
       this.#counter.hit("generation raised above another process");
     }
   }
 
   // Returns the highest generation of the other processes with this name.
-  #oldest(life: Life): number {
-    let most = 0;
-    for (const { generation, id } of this.#cluster.livesOf(life.name)) {
-      if (id !== life.id) most = Math.max(most, generation);
+  #highestOtherGeneration(proc: ProcessInfo): number {
+    let max = 0;
+    for (const { generation, id } of this.#cluster.processesNamed(proc.name)) {
+      if (id !== proc.id) max = Math.max(max, generation);
     }
-    return most;
+    return max;
   }
 
-  #failed(life: Life): void {
-    const asked = this.#indirect.get(life);
-    if (asked === undefined) return;
-    for (const [seqNo, { nacks, helpers }] of asked) {
+  #failed(proc: ProcessInfo): void {
+    const probes = this.#indirect.get(proc);
+    if (probes === undefined) return;
+    for (const [seqNo, { nacks, helpers }] of probes) {
       if (nacks > 0 && nacks === helpers) this.#counter.hit("probe fails with nacks only");
-      asked.delete(seqNo);
+      probes.delete(seqNo);
     }
   }
 }

@@ -1,10 +1,10 @@
 import { suspicionTimeoutMs } from "../../../gossip/swim/formulas.ts";
-import type { Life, Watcher } from "../../observation.ts";
+import type { ProcessInfo, Watcher } from "../../observation.ts";
 import { ViolationError } from "../../violation.ts";
 import type { Tapped } from "./tapped.ts";
 
 /** Broadcast queue length at which a suspicion may expire before it is sent. */
-const CROWD = 50;
+const LONG_QUEUE = 50;
 /** Extra delay allowed before a node is declared dead. */
 const GRACE_MS = 10_000;
 
@@ -17,10 +17,10 @@ export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
   const suspect = (name: string, incarnation: number): void => {
     if (incarnation > (suspected.get(name) ?? 0)) suspected.set(name, incarnation);
   };
-  const awake = (life: Life): boolean => {
-    const longestMs = suspicionTimeoutMs(life.peers.length + 1, settings) *
+  const awake = (proc: ProcessInfo): boolean => {
+    const maxDurationMs = suspicionTimeoutMs(proc.peers.length + 1, settings) *
         settings.suspicionMaxTimeoutMult * 2 + GRACE_MS;
-    return facts.upsetAt(life.slot) < facts.now - longestMs * 1000;
+    return facts.processFaultAt(proc.slot) < facts.now - maxDurationMs * 1000;
   };
   return {
     sent(packet) {
@@ -29,12 +29,14 @@ export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
         if (message.type === "suspect") suspect(message.node, message.incarnation);
         else if (message.type === "dead" && message.from !== message.node) {
           const { node, incarnation } = message;
-          const most = suspected.get(node) ?? 0;
-          if (incarnation <= most) continue;
-          if (message.from === from.name && awake(from) && from.stats.queuedBroadcasts < CROWD) {
+          const max = suspected.get(node) ?? 0;
+          if (incarnation <= max) continue;
+          if (
+            message.from === from.name && awake(from) && from.stats.queuedBroadcasts < LONG_QUEUE
+          ) {
             throw new ViolationError(
               "suspected-first",
-              `${from.name} declares ${node} dead at incarnation ${incarnation}, but it was suspected only up to ${most}`,
+              `${from.name} declares ${node} dead at incarnation ${incarnation}, but it was suspected only up to ${max}`,
             );
           }
           suspect(node, incarnation);

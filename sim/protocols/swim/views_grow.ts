@@ -1,8 +1,8 @@
 import { generationOf } from "../../../gossip/swim/members/generation.ts";
 import type { Tapped } from "./tapped.ts";
-import type { Life, Watcher } from "../../observation.ts";
+import type { ProcessInfo, Watcher } from "../../observation.ts";
 import { lost } from "../../view_change.ts";
-import { ofEachName } from "./of_each_name.ts";
+import { perProcessMap } from "./per_process_map.ts";
 import { ViolationError } from "../../violation.ts";
 
 interface Entry {
@@ -24,16 +24,16 @@ function forget(entry: Entry): void {
 
 /** A member record's generation never decreases, nor does its incarnation within a generation. */
 export function viewsGrow({ tap, settings }: Tapped): Watcher {
-  const viewOf = ofEachName<Entry>();
+  const viewOf = perProcessMap<Entry>();
   const hold = (
-    life: Life,
+    proc: ProcessInfo,
     name: string,
-    told: { readonly meta: Uint8Array | undefined; readonly incarnation: number },
+    update: { readonly meta: Uint8Array | undefined; readonly incarnation: number },
   ): Entry | undefined => {
-    const { incarnation } = told;
-    const generation = generationOf(told.meta);
+    const { incarnation } = update;
+    const generation = generationOf(update.meta);
     if (generation === undefined || incarnation === 0) return undefined;
-    const view = viewOf(life);
+    const view = viewOf(proc);
     const known = view.get(name);
     if (known === undefined) {
       const entry = { generation, incarnation };
@@ -44,7 +44,7 @@ export function viewsGrow({ tap, settings }: Tapped): Watcher {
     if (generation < known.generation || back) {
       throw new ViolationError(
         "views-grow",
-        `${life.name} holds ${name} at ${generation}/${incarnation} after ` +
+        `${proc.name} holds ${name} at ${generation}/${incarnation} after ` +
           `${known.generation}/${known.incarnation}`,
       );
     }
@@ -54,9 +54,9 @@ export function viewsGrow({ tap, settings }: Tapped): Watcher {
   };
   if (!settings.announceGeneration) return {};
   return {
-    viewed(life, change) {
+    viewed(proc, change) {
       for (const { name } of lost(change)) {
-        const entry = viewOf(life).get(name);
+        const entry = viewOf(proc).get(name);
         if (entry !== undefined) forget(entry);
       }
     },

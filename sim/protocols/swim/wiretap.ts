@@ -9,7 +9,7 @@ import { MessageType } from "../../../gossip/swim/wire/message_type.ts";
 import { PacketCodec } from "../../../gossip/swim/wire/packet.ts";
 import { StreamCodec } from "../../../gossip/swim/wire/stream.ts";
 import type { Message, Packet } from "../../observation.ts";
-import { HeardBefore } from "./heard.ts";
+import { DecodeCache } from "./decode_cache.ts";
 
 /** Checksum overhead: one type byte and four CRC bytes. */
 const CRC_BYTES = 5;
@@ -27,7 +27,7 @@ interface Codecs {
  */
 export class Wiretap {
   readonly #codecs = new Map<string, Codecs>();
-  readonly #heard = new HeardBefore();
+  readonly #cache = new DecodeCache();
   #packetBytes: Uint8Array | undefined;
   #packetMessages: readonly PacketMessage[] = [];
   #streamBytes: Uint8Array | undefined;
@@ -77,7 +77,7 @@ export class Wiretap {
     const messages: PacketMessage[] = [];
     try {
       for (let i = 1; i < bounds.length; i++) {
-        messages.push(this.#heard.message(bytes, bounds[i - 1]!, bounds[i]!));
+        messages.push(this.#cache.message(bytes, bounds[i - 1]!, bounds[i]!));
       }
     } catch (error) {
       if (error instanceof DecodeError) return undefined;

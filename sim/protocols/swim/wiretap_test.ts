@@ -6,7 +6,7 @@ import { VERSIONS } from "../../../gossip/swim/members/member.ts";
 import type { PacketMessage } from "../../../gossip/swim/messages.ts";
 import { encodeMessage } from "../../../gossip/swim/wire/messages_codec.ts";
 import { PacketCodec } from "../../../gossip/swim/wire/packet.ts";
-import { fakeLife } from "../../_harness.ts";
+import { fakeProcess } from "../../_harness.ts";
 import { Wiretap } from "./wiretap.ts";
 
 const message: fc.Arbitrary<PacketMessage> = fc.tuple(fc.nat({ max: 5 }), fc.nat({ max: 2 })).map(
@@ -39,7 +39,7 @@ describe("Wiretap", () => {
           const codec = new PacketCodec({ label, compression, random: () => 0.5 });
           const [whole] = codec.seal(messages.map(encodeMessage), { crc: crc && cut === null });
           const bytes = cut === null ? whole! : whole!.slice(0, cut);
-          const from = fakeLife({ name: "a", clusterName: label });
+          const from = fakeProcess({ name: "a", clusterName: label });
           const read = taps.get(label)!.packet({ from, to: "10.0.0.9:80", bytes, tampered: false });
           assertEquals(read, codec.open(bytes).messages);
         },
@@ -53,7 +53,7 @@ describe("Wiretap", () => {
     const dead = encodeMessage({ type: "dead", node: "b", incarnation: 1, from: "c" });
     const suspect = encodeMessage({ type: "suspect", node: "b", incarnation: 1, from: "c" });
     const tap = new Wiretap();
-    const from = fakeLife({ name: "a" });
+    const from = fakeProcess({ name: "a" });
     const read = (...parts: readonly Uint8Array[]): readonly PacketMessage[] => {
       const [bytes] = codec.seal(parts, { crc: true });
       return tap.packet({ from, to: "10.0.0.9:80", bytes: bytes!, tampered: false });

@@ -11,8 +11,8 @@ import { type GroupFault, repeated } from "./group_site.ts";
 export const diskLoss: GroupFault = {
   name: "diskLoss",
   weight: 3,
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: {
       node: between(random, 0, nodes - 1),
       leader: between(random, 0, 1),
@@ -32,13 +32,13 @@ export const diskLoss: GroupFault = {
     let isOver = false;
     later(numberOf(details, "afterMs"), () => {
       if (isOver) return;
-      cluster.stopStray();
+      cluster.stopWipedNode();
       stop = repeated(site, numberOf(details, "everyMs"), () => replaceLost(cluster));
     });
     return () => {
       isOver = true;
       stop?.();
-      cluster.stopStray();
+      cluster.stopWipedNode();
     };
   },
 };

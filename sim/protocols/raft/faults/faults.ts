@@ -17,7 +17,7 @@ import { slowLink } from "../../../faults/slow_link.ts";
 import { type GroupFault, type GroupSite, repeated } from "./group_site.ts";
 import { isolatedLeaders } from "./isolated_leaders.ts";
 import { diskLoss } from "./disk_loss.ts";
-import { cancellations, oldMessages } from "./old_news.ts";
+import { cancellations, oldMessages } from "./old_messages.ts";
 import { replacements } from "./replacements.ts";
 import { rollingRestart } from "./rolling_restart.ts";
 import { slowCpu } from "./slow_cpu.ts";
@@ -47,8 +47,8 @@ const crash: GroupFault = {
 const crashMidStep: GroupFault = {
   name: "crashMidStep",
   weight: 4,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { everyMs: oneOf(random, [100, 300, 1000]), within: oneOf(random, [3, 10, 100]) },
   }),
   begin: (site, { details }) => {
@@ -59,7 +59,7 @@ const crashMidStep: GroupFault = {
       }
       const process = chance(random, 0.4) ? cluster.leader : oneOf(random, cluster.running);
       if (process !== undefined) {
-        process.effectsToLive = between(random, 1, numberOf(details, "within"));
+        process.effectsUntilCrash = between(random, 1, numberOf(details, "within"));
       }
     });
   },
@@ -84,8 +84,8 @@ const massRestart: GroupFault = {
 const pause: GroupFault = {
   name: "pause",
   weight: 2,
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 100, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 100, maxDurationMs),
     details: { node: between(random, 0, nodes - 1), leader: between(random, 0, 1) },
   }),
   // Pauses are safe with leases, because a paused process's clock keeps running.
@@ -101,8 +101,8 @@ const pause: GroupFault = {
 
 const clockSkew: GroupFault = {
   name: "clockSkew",
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { percents: Array.from({ length: nodes }, () => between(random, 80, 120)) },
   }),
   begin: ({ cluster, leaseDrift }, { details }) => {
@@ -130,8 +130,8 @@ const clockJump: GroupFault = {
 const slowDisk: GroupFault = {
   name: "slowDisk",
   weight: 2,
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { node: between(random, 0, nodes - 1), syncMs: oneOf(random, [5, 50, 300, 2000]) },
   }),
   begin: ({ cluster, nodes }, { details }) => {
@@ -178,8 +178,8 @@ const diskError: GroupFault = {
 const transfers: GroupFault = {
   name: "transfers",
   weight: 2,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { everyMs: oneOf(random, [20, 200, 1000]) },
   }),
   begin: (site, { details }) => {
@@ -194,8 +194,8 @@ const transfers: GroupFault = {
 const campaigns: GroupFault = {
   name: "campaigns",
   weight: 3,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { everyMs: oneOf(random, [20, 100, 500]) },
   }),
   begin: (site, { details }) => {
@@ -210,8 +210,8 @@ const campaigns: GroupFault = {
 
 const forgetLeader: GroupFault = {
   name: "forgetLeader",
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { everyMs: oneOf(random, [50, 500]) },
   }),
   begin: (site, { details }) =>
@@ -222,8 +222,8 @@ const forgetLeader: GroupFault = {
 
 const snapshots: GroupFault = {
   name: "snapshots",
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { everyMs: oneOf(random, [20, 200]) },
   }),
   begin: (site, { details }) =>
@@ -237,8 +237,8 @@ const snapshots: GroupFault = {
 const configChanges: GroupFault = {
   name: "configChanges",
   weight: 6,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { everyMs: oneOf(random, [20, 100, 500]) },
   }),
   begin: (site, { details }) => {

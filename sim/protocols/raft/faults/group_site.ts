@@ -1,9 +1,9 @@
 import type { Prng } from "../../../../kit/pure/prng.ts";
-import type { Fault, WeatherSite } from "../../../fault.ts";
+import type { Fault, NetworkSite } from "../../../fault.ts";
 import type { Group } from "../group.ts";
 
 /** The target of a Raft fault. */
-export interface GroupSite extends WeatherSite {
+export interface GroupSite extends NetworkSite {
   readonly cluster: Group;
   readonly random: Prng;
   /** Schedules a callback, which is skipped if the fault phase has ended. */

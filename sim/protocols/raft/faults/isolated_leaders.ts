@@ -7,8 +7,8 @@ import { clockRates } from "../process/machine_clock.ts";
 export const isolatedLeaders: GroupFault = {
   name: "isolatedLeaders",
   weight: 6,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 2000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 2000, maxDurationMs),
     details: {
       everyMs: oneOf(random, [500, 1000, 3000]),
       // Both directions, outbound only or inbound only.
@@ -25,10 +25,10 @@ export const isolatedLeaders: GroupFault = {
       heal();
       const slot = cluster.leader?.slot;
       if (slot === undefined) return;
-      if (site.leaseDrift !== undefined) temptLease(site, slot, site.leaseDrift);
+      if (site.leaseDrift !== undefined) stressLease(site, slot, site.leaseDrift);
       const island = new Set([slot]);
       if (numberOf(details, "company") === 1) island.add(between(random, 0, nodes - 1));
-      heal = cluster.network.skies.begin({
+      heal = cluster.network.conditions.begin({
         cut: true,
         covers: (from, to) =>
           (ways !== 2 && island.has(from) && !island.has(to)) ||
@@ -47,7 +47,7 @@ export const isolatedLeaders: GroupFault = {
  * and the others as fast, a peer keeps campaigning (sometimes after a leadership transfer), and
  * clients keep reading from the old leader.
  */
-function temptLease(site: GroupSite, slot: number, leaseDrift: number): void {
+function stressLease(site: GroupSite, slot: number, leaseDrift: number): void {
   const { cluster, random, later, electionMs } = site;
   const rateOf = clockRates(leaseDrift);
   cluster.setRates(cluster.machines.map((_, other) => rateOf(other === slot ? -1 : 1)));

@@ -21,10 +21,10 @@ export class LastingFault {
     this.#group = group;
     this.#slot = plan.seed % plan.nodes;
     const { settings } = plan;
-    const isPatient = settings["preVote"] === true && settings["checkQuorum"] === true;
+    const resistsDisruption = settings["preVote"] === true && settings["checkQuorum"] === true;
     const kind = String(settings["lasting"] ?? "");
     // Without PreVote and CheckQuorum, a node that receives nothing disrupts every leader.
-    this.#kind = kind === "oneWay" && !isPatient ? "" : kind;
+    this.#kind = kind === "oneWay" && !resistsDisruption ? "" : kind;
     const machine = group.machines[this.#slot]!;
     if (this.#kind === "slowDisk") {
       machine.diskUs.sync = 3000 * numberIn(settings, "electionTimeoutMs");
@@ -38,7 +38,7 @@ export class LastingFault {
     } else if (this.#kind === "oneWay") {
       const other = (this.#slot + 1) % plan.nodes;
       const [from, to] = plan.seed % 3 === 0 ? [other, this.#slot] : [this.#slot, other];
-      const end = group.network.skies.begin({
+      const end = group.network.conditions.begin({
         cut: true,
         covers: (a, b) => a === from && b === to,
       });
@@ -49,7 +49,7 @@ export class LastingFault {
   }
 
   /** Heals the fault unless the other nodes are a quorum in every active configuration. */
-  settle(): void {
+  healIfNoQuorum(): void {
     if (this.#heal === undefined) return;
     const { id } = this.#group.machines[this.#slot]!;
     const others = (node: NodeId): boolean =>
@@ -77,7 +77,7 @@ export class LastingFault {
   }
 
   /** Records that the group recovered while the fault was active. */
-  endured(): void {
+  countRecovery(): void {
     if (this.#heal !== undefined) this.#group.count(`recovered despite: ${this.#kind}`);
   }
 

@@ -12,8 +12,8 @@ import type { RaftProcess } from "../process/raft_process.ts";
 export const replacements: GroupFault = {
   name: "replacements",
   weight: 4,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: {
       everyMs: oneOf(random, [100, 300, 1000]),
       cutPercent: oneOf(random, [0, 30, 60]),
@@ -31,7 +31,7 @@ export const replacements: GroupFault = {
       if (leader === undefined || leader.isPaused) return;
       if (chance(random, numberOf(details, "cutPercent") / 100)) {
         const apart = between(random, 0, nodes - 1);
-        heal = cluster.network.skies.begin({
+        heal = cluster.network.conditions.begin({
           cut: true,
           covers: (from, to) => (from === apart) !== (to === apart),
         });

@@ -6,8 +6,8 @@ import type { GroupFault } from "./group_site.ts";
 export const slowCpu: GroupFault = {
   name: "slowCpu",
   weight: 2,
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: {
       node: between(random, 0, nodes - 1),
       leader: between(random, 0, 1),

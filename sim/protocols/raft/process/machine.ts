@@ -27,10 +27,10 @@ export interface Machine {
   /** The log acknowledged as durable, or `undefined` before the first start. */
   durable: LogModel | undefined;
   /** The most recent log truncations. */
-  readonly cuts: { readonly atUs: number; readonly from: Index }[];
+  readonly truncations: { readonly atUs: number; readonly from: Index }[];
   /** The writes that were not yet durable at the last crash. */
   torn: readonly Persist[];
-  lives: number;
+  incarnations: number;
   /** The storage identity, which changes when the disk is wiped. */
   readonly storage: string;
   /** The persisted storage identities of its peers. */
@@ -47,15 +47,18 @@ export interface Machine {
 }
 
 /** Number of log truncations to remember. */
-const CUTS = 50;
+const MAX_TRUNCATIONS = 50;
 
-export function noteCut({ cuts }: Machine, cut: Machine["cuts"][number]): void {
-  cuts.push(cut);
-  if (cuts.length > CUTS) cuts.shift();
+export function recordTruncation(
+  { truncations }: Machine,
+  cut: Machine["truncations"][number],
+): void {
+  truncations.push(cut);
+  if (truncations.length > MAX_TRUNCATIONS) truncations.shift();
 }
 
 /** The services that the simulation provides to a process. */
-export interface Surroundings {
+export interface Environment {
   readonly simulation: Simulation;
   readonly ledger: Ledger;
   readonly rules: Rules;
@@ -69,9 +72,9 @@ export interface Surroundings {
     snapshot: StoredSnapshot,
   ) => void;
   /** Each machine's original storage identity, as if all had exchanged handshakes. */
-  readonly met: readonly (readonly [NodeId, string])[];
+  readonly storageIds: readonly (readonly [NodeId, string])[];
   /** Whether any link is partitioned. */
-  readonly isParted: () => boolean;
+  readonly isPartitioned: () => boolean;
   /** Called when a disk failure or an injected crash ends the process. */
   readonly died: (process: RaftProcess) => void;
   /** Number of applied entries between snapshots. */
@@ -79,6 +82,6 @@ export interface Surroundings {
   /** Maximum time to apply a batch of entries, in microseconds. */
   readonly applyUs: number;
   /** The nodes that bootstrap the group. The others start with an empty log. */
-  readonly founders: readonly NodeId[];
+  readonly initialVoters: readonly NodeId[];
   readonly segmentBytes: number;
 }

@@ -42,8 +42,8 @@ export class MachineClock {
  */
 export function clockRates(leaseDrift: number | undefined): (share: number) => number {
   // Rates 1 + x and 1 - x have relative drift d when x = d / (2 - d). Use 90 % of that bound.
-  const most = leaseDrift === undefined ? 0.2 : 0.9 * leaseDrift / (2 - leaseDrift);
-  return (share) => 1 + share * most;
+  const max = leaseDrift === undefined ? 0.2 : 0.9 * leaseDrift / (2 - leaseDrift);
+  return (share) => 1 + share * max;
 }
 
 /** Chooses `count` clock rates, each nominal or at an extreme of the permitted range. */

@@ -7,7 +7,7 @@ import type { WalOptions } from "../../../../raft/wal/core/wal_contract.ts";
 import { LogOnDisk } from "../../../disk/log_on_disk.ts";
 import { ViolationError } from "../../../violation.ts";
 import { LogModel } from "./log_model.ts";
-import type { Machine, StoredSnapshot, Surroundings } from "./machine.ts";
+import type { Environment, Machine, StoredSnapshot } from "./machine.ts";
 
 type LogEffects = ReturnType<LogOnDisk["step"]>;
 type Lane = LogOnDisk["lanes"][number];
@@ -47,7 +47,7 @@ export class ProcessDisk {
   /** The durable part of the log. */
   readonly durable: LogModel;
   readonly #machine: Machine;
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #owner: DiskOwner;
   readonly #log: LogOnDisk;
   readonly #writes: { readonly effect: Persist; readonly then: RaftEffect[] }[] = [];
@@ -62,7 +62,7 @@ export class ProcessDisk {
    *
    * @throws {ViolationError} When durable data is missing or altered.
    */
-  constructor(machine: Machine, world: Surroundings, owner: DiskOwner) {
+  constructor(machine: Machine, world: Environment, owner: DiskOwner) {
     this.#machine = machine;
     this.#world = world;
     this.#owner = owner;
@@ -145,11 +145,11 @@ export class ProcessDisk {
     const machine = this.#machine;
     const { opened, unmarked } = this.#log.recovery;
     if (machine.durable === undefined) {
-      const { founders } = this.#world;
-      if (!founders.includes(machine.id)) return opened;
-      const founding = bootstrapState(founders.map((id) => ({ id, address: `${id}:1` })));
-      this.#writeNow({ entries: founding.entries, hardState: founding.hardState });
-      return founding;
+      const { initialVoters } = this.#world;
+      if (!initialVoters.includes(machine.id)) return opened;
+      const bootstrap = bootstrapState(initialVoters.map((id) => ({ id, address: `${id}:1` })));
+      this.#writeNow({ entries: bootstrap.entries, hardState: bootstrap.hardState });
+      return bootstrap;
     }
     const found = new LogModel(opened).signature;
     const model = machine.durable.copy();
@@ -203,9 +203,9 @@ export class ProcessDisk {
         }
         this.#unsynced = [];
       }
-      for (const behind of then) {
+      for (const dependent of then) {
         if (owner.isDead) return;
-        owner.act(behind);
+        owner.act(dependent);
       }
       if (!owner.isDead) owner.persisted(effect.token);
     }

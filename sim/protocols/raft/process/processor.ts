@@ -3,27 +3,27 @@ import type { Simulation } from "../../../simulation.ts";
 /** Inbox length at which further messages are dropped. */
 const BACKLOG = 2000;
 /** Inbox length at which a slow process counts as lagging. */
-const BEHIND = 10;
+const LAG_THRESHOLD = 10;
 
-export interface ProcessorOptions<Sight> {
+export interface ProcessorOptions<Captured> {
   readonly machine: { readonly stepUs: number };
   /** Captures the current state. */
-  readonly look: () => Sight;
+  readonly capture: () => Captured;
   readonly simulation: Simulation;
   /** Counts a situation. */
   readonly count: (situation: string) => void;
 }
 
 /** Runs a process's tasks immediately, or queues them while it is slow or paused. */
-export class Processor<Sight> {
-  readonly #options: ProcessorOptions<Sight>;
+export class Processor<Captured> {
+  readonly #options: ProcessorOptions<Captured>;
   #inbox: (() => void)[] = [];
   #isPaused = false;
   #isBusy = false;
   #isOver = false;
-  #sight: Sight | undefined;
+  #captured: Captured | undefined;
 
-  constructor(options: ProcessorOptions<Sight>) {
+  constructor(options: ProcessorOptions<Captured>) {
     this.#options = options;
   }
 
@@ -32,8 +32,8 @@ export class Processor<Sight> {
   }
 
   /** The state captured when the current task began. */
-  get sight(): Sight {
-    return this.#sight ?? this.#options.look();
+  get captured(): Captured {
+    return this.#captured ?? this.#options.capture();
   }
 
   /** Runs or queues a task. With `canBeLost`, it is dropped if the inbox is full. */
@@ -44,7 +44,7 @@ export class Processor<Sight> {
     if (isIdle && machine.stepUs === 0) return task();
     if (canBeLost && this.#inbox.length >= BACKLOG) return;
     this.#inbox.push(task);
-    if (this.#isBusy && this.#inbox.length === BEHIND) count("slow process fell behind");
+    if (this.#isBusy && this.#inbox.length === LAG_THRESHOLD) count("slow process fell behind");
     this.#work();
   }
 
@@ -75,17 +75,17 @@ export class Processor<Sight> {
     }
     this.#isBusy = true;
     // A step reads the clock at its start and takes effect at its end, with no task in between.
-    const sight = this.#options.look();
+    const captured = this.#options.capture();
     simulation.at(simulation.now + machine.stepUs, () => {
       this.#isBusy = false;
       if (this.#isPaused) return;
       const task = this.#inbox.shift();
       if (task === undefined) return;
-      this.#sight = sight;
+      this.#captured = captured;
       try {
         task();
       } finally {
-        this.#sight = undefined;
+        this.#captured = undefined;
       }
       this.#work();
     });

@@ -9,11 +9,11 @@ function processorAt(stepMs: number) {
   const machine = { stepUs: stepMs * 1000 };
   const counted: string[] = [];
   const count = (situation: string): void => void counted.push(situation);
-  const look = (): number => simulation.now / 1000;
-  const processor = new Processor({ machine, simulation, count, look });
+  const capture = (): number => simulation.now / 1000;
+  const processor = new Processor({ machine, simulation, count, capture });
   const did: (readonly [string, number, number])[] = [];
   const enter = (name: string, canBeLost = false): void =>
-    processor.enter(() => did.push([name, simulation.now / 1000, processor.sight]), canBeLost);
+    processor.enter(() => did.push([name, simulation.now / 1000, processor.captured]), canBeLost);
   return { simulation, machine, processor, counted, did, enter };
 }
 

@@ -11,28 +11,28 @@ import { Callers, type Reply } from "../callers.ts";
 import { Changes } from "../change_situations.ts";
 import { KeyValue } from "../key_value.ts";
 import type { LogModel } from "./log_model.ts";
-import { type Machine, noteCut, type Surroundings } from "./machine.ts";
+import { type Environment, type Machine, recordTruncation } from "./machine.ts";
 import { ProcessDisk } from "./process_disk.ts";
 import { Processor } from "./processor.ts";
-import type { Seen, WatchedLife } from "../rules.ts";
+import type { ObservedProcess, StepState } from "../rules.ts";
 
 /** One incarnation of a node: the production core and log, a simulated disk and a state machine. */
-export class RaftProcess implements WatchedLife {
+export class RaftProcess implements ObservedProcess {
   readonly id: NodeId;
   readonly slot: number;
-  readonly life: string;
+  readonly incarnation: string;
   readonly machine: Machine;
   readonly settings: RaftSettings;
   readonly registers = new KeyValue();
-  seen: Seen;
+  lastStep: StepState;
   isDead = false;
   /** If positive, the process crashes after this many more effects. */
-  effectsToLive = 0;
+  effectsUntilCrash = 0;
   readonly #core: RaftCore;
   #status: RaftStatus | undefined;
   readonly #disk: ProcessDisk;
   readonly #callers: Callers;
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #tasks: (() => void)[] = [];
   #isRunning = false;
   readonly #alarm: Alarm;
@@ -53,19 +53,19 @@ export class RaftProcess implements WatchedLife {
    *
    * @throws {ViolationError} When durable data is missing or altered.
    */
-  constructor(machine: Machine, options: Readonly<Record<string, unknown>>, world: Surroundings) {
+  constructor(machine: Machine, options: Readonly<Record<string, unknown>>, world: Environment) {
     this.machine = machine;
     this.id = machine.id;
     this.slot = machine.slot;
-    this.life = `${machine.id}#${++machine.lives}`;
+    this.incarnation = `${machine.id}#${++machine.incarnations}`;
     this.#world = world;
     this.settings = raftSettings(options);
     const { simulation, count, ledger } = world;
-    const look = () => ({
+    const capture = () => ({
       nowMs: machine.clock.localMs(simulation.now),
       commit: ledger.commit,
     });
-    this.#processor = new Processor({ machine, simulation, count, look });
+    this.#processor = new Processor({ machine, simulation, count, capture });
     this.#callers = new Callers(this.id, this.registers, () => this.status.leader);
     this.#disk = this.#openDisk();
     const { recovered } = this.#disk;
@@ -73,13 +73,13 @@ export class RaftProcess implements WatchedLife {
     if (snapshot !== undefined) this.#restore(snapshot);
     this.#applied = this.#snapshotAt = snapshot?.index ?? 0;
     const commit = Math.max(hardState.commit, this.#applied);
-    this.seen = { role: "follower", term: hardState.term, commit, applied: this.#applied };
+    this.lastStep = { role: "follower", term: hardState.term, commit, applied: this.#applied };
     this.#core = new RaftCore({
       ...this.settings,
       id: this.id,
       recovered,
-      random: world.simulation.random(`core:${this.life}`),
-      now: this.#processor.sight.nowMs,
+      random: world.simulation.random(`core:${this.incarnation}`),
+      now: this.#processor.captured.nowMs,
     });
     this.#alarm = new Alarm(machine.clock, world.simulation, () => this.#timeout());
     this.#changes = new Changes(this.status, world);
@@ -155,7 +155,7 @@ export class RaftProcess implements WatchedLife {
   ): void {
     this.#processor.enter(() => {
       const read = ++this.#number;
-      const { commit } = this.#processor.sight;
+      const { commit } = this.#processor.captured;
       this.#callers.reads(read, { key, reply, commit });
       this.#run(() => this.#step({ type: "readIndex", read, byRound }));
     });
@@ -181,7 +181,7 @@ export class RaftProcess implements WatchedLife {
     this.#isTakingSnapshot = true;
     const meta = this.#core.snapshotMeta(
       index,
-      `s${index}-${this.machine.lives}-${++this.#number}`,
+      `s${index}-${this.machine.incarnations}-${++this.#number}`,
     );
     this.#world.ledger.snapshots(this.id, meta);
     const state = this.registers.serialize();
@@ -223,7 +223,7 @@ export class RaftProcess implements WatchedLife {
       persisted: (token) => this.#step({ type: "persisted", token }),
       poisoned: () => {
         world.count("disk failed");
-        if (this.seen.role === "leader") world.count("disk failed under a leader");
+        if (this.lastStep.role === "leader") world.count("disk failed under a leader");
         world.died(this);
       },
     });
@@ -255,16 +255,16 @@ export class RaftProcess implements WatchedLife {
   }
 
   #step(input: RaftInput): void {
-    const effects = this.#core.step(input, this.#processor.sight.nowMs);
+    const effects = this.#core.step(input, this.#processor.captured.nowMs);
     this.#status = undefined;
     const world = this.#world;
     const { rules } = world;
-    let behind: RaftEffect[] | undefined;
+    let dependent: RaftEffect[] | undefined;
     for (const effect of effects) {
       if (effect.type === "persist") {
-        rules.writing(this, effect);
+        rules.checkWrite(this, effect);
         if (effect.truncateFrom !== undefined) {
-          noteCut(this.machine, { atUs: world.simulation.now, from: effect.truncateFrom });
+          recordTruncation(this.machine, { atUs: world.simulation.now, from: effect.truncateFrom });
         }
         if (!this.issued.write(effect)) {
           throw new ViolationError(
@@ -272,11 +272,11 @@ export class RaftProcess implements WatchedLife {
             `${this.id} writes non-contiguous entries`,
           );
         }
-      } else if (effect.type !== "send") rules.told(this, effect);
+      } else if (effect.type !== "send") rules.checkEffect(this, effect);
     }
     rules.stepped(this, input);
     for (const effect of effects) {
-      if (this.effectsToLive > 0 && --this.effectsToLive === 0) {
+      if (this.effectsUntilCrash > 0 && --this.effectsUntilCrash === 0) {
         this.#world.count("crash between two effects");
         this.#world.died(this);
       }
@@ -287,8 +287,8 @@ export class RaftProcess implements WatchedLife {
         this.#claims.set(effect.message, this.issued.term(effect.message.index));
       }
       if (effect.type === "persist") {
-        behind = this.#disk.write(effect);
-      } else if (behind !== undefined) behind.push(effect);
+        dependent = this.#disk.write(effect);
+      } else if (dependent !== undefined) dependent.push(effect);
       else this.#act(effect);
     }
     this.#disk.flush();
@@ -298,7 +298,7 @@ export class RaftProcess implements WatchedLife {
     const world = this.#world;
     switch (effect.type) {
       case "send":
-        world.rules.leaving(this, effect.message, this.#claims.get(effect.message));
+        world.rules.checkSend(this, effect.message, this.#claims.get(effect.message));
         world.send(this, effect.message);
         break;
       case "apply":

@@ -6,8 +6,8 @@ import { write } from "../ledger.ts";
 export const keyWrites: Fault = {
   name: "keyWrites",
   weight: 14,
-  draw: (random, { nodes, longestMs }) => ({
-    forMs: between(random, 2000, longestMs),
+  draw: (random, { nodes, maxDurationMs }) => ({
+    forMs: between(random, 2000, maxDurationMs),
     details: {
       node: between(random, 0, 2) === 0 ? between(random, 0, nodes - 1) : -1,
       everyMs: between(random, 20, oneOf(random, [200, 5000])),

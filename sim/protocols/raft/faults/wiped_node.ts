@@ -5,13 +5,13 @@ import type { Message } from "../../../../raft/core/message.ts";
 import { MemberStorages } from "../../../../raft/driver/member_storages.ts";
 import { SimDisk } from "../../../disk/disk.ts";
 import { Ledger } from "../ledger.ts";
-import type { Machine, Surroundings } from "../process/machine.ts";
+import type { Environment, Machine } from "../process/machine.ts";
 import { RaftProcess } from "../process/raft_process.ts";
 import { Rules } from "../rules.ts";
 
 /** Returns the bootstrap entry for the given initial voters. */
-export function foundingEntry(founders: readonly NodeId[]): Entry {
-  return bootstrapState(founders.map((id) => ({ id, address: `${id}:1` }))).entries[0]!;
+export function bootstrapEntry(initialVoters: readonly NodeId[]): Entry {
+  return bootstrapState(initialVoters.map((id) => ({ id, address: `${id}:1` }))).entries[0]!;
 }
 
 /** Creates an empty table of peer storage identities. */
@@ -30,7 +30,7 @@ export function storagesAmong(config: ClusterConfig): MemberStorages {
  * lost its votes and acknowledged entries, so it is not a valid member and is checked against a
  * separate ledger.
  */
-export class Stray {
+export class WipedNode {
   readonly process: RaftProcess;
   readonly machine: Machine;
 
@@ -38,13 +38,13 @@ export class Stray {
   constructor(
     wiped: Machine,
     options: Readonly<Record<string, unknown>>,
-    world: Surroundings & { readonly sends: (from: Stray, message: Message) => void },
+    world: Environment & { readonly sends: (from: WipedNode, message: Message) => void },
   ) {
-    const { founders, simulation } = world;
+    const { initialVoters, simulation } = world;
     const ledger = new Ledger();
-    const entry = foundingEntry(founders);
-    ledger.writes("founders", entry, 0);
-    ledger.commits("founders", entry, 1);
+    const entry = bootstrapEntry(initialVoters);
+    ledger.writes("bootstrap", entry, 0);
+    ledger.commits("bootstrap", entry, 1);
     this.machine = {
       ...wiped,
       disk: new SimDisk(simulation.random(`disk:${wiped.slot}:wiped`)),
@@ -52,7 +52,7 @@ export class Stray {
       durable: undefined,
       torn: [],
       stepUs: 0,
-      lives: 1000 + wiped.lives,
+      incarnations: 1000 + wiped.incarnations,
       storage: `${wiped.storage} wiped`,
       storages: storagesAmong(decodeConfig(entry.data)),
     };

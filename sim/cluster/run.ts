@@ -10,7 +10,7 @@ import { scenario as members } from "./scenarios/members.ts";
 import { ClusterWorld } from "./world.ts";
 
 /** The result of one run. */
-export interface Played {
+export interface ClusterRunResult {
   readonly seed: number;
   readonly violation: string | undefined;
   /** Virtual milliseconds. */
@@ -19,8 +19,8 @@ export interface Played {
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/** Options of {@link playCluster}. */
-export interface ClusterPlayOptions {
+/** Options of {@link runCluster}. */
+export interface ClusterRunOptions {
   /** The workload. @default {that of `scenarios/members.ts`} */
   readonly scenario?: Scenario;
   /** Receives the run's log. */
@@ -33,14 +33,14 @@ export interface ClusterPlayOptions {
 const RECOVERY_MS = 60_000;
 
 /** Runs one seed. */
-export async function playCluster(
+export async function runCluster(
   seed: number,
-  { log, scenario = members, faultsMs = 12_000 }: ClusterPlayOptions = {},
-): Promise<Played> {
+  { log, scenario = members, faultsMs = 12_000 }: ClusterRunOptions = {},
+): Promise<ClusterRunResult> {
   const world = new ClusterWorld(seed, scenario, log);
   let violation: string | undefined;
   try {
-    await play(world, faultsMs);
+    await runPhases(world, faultsMs);
   } catch (error) {
     violation = error instanceof Error ? error.message : String(error);
     world.log(`VIOLATION ${violation}`);
@@ -48,7 +48,7 @@ export async function playCluster(
   return { seed, violation, tookMs: world.time.nowMs, counts: world.counts };
 }
 
-async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
+async function runPhases(world: ClusterWorld, faultsMs: number): Promise<void> {
   const { time } = world;
   world.startSome();
   await time.advance(world.chance(0.6) ? 3_000 : 0);
@@ -58,13 +58,13 @@ async function play(world: ClusterWorld, faultsMs: number): Promise<void> {
     injectFault(world);
   }
   // With all members restarted and the network healed, one healthy cluster must form.
-  world.calm();
+  world.endFaults();
   await until(world, () => [...world.living.values()].every(({ closing }) => !closing));
   world.startAll();
   if (!await until(world, () => world.excused || world.unsettled() === undefined)) {
     throw new Error(`the cluster did not recover: ${world.unsettled()}`);
   }
-  if (world.excused) return world.say("excused: no seed or no majority had the latest state");
+  if (world.excused) return world.report("excused: no seed or no majority had the latest state");
   for (const workload of world.workloads) await finish(world, workload);
 }
 

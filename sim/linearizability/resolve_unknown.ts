@@ -13,7 +13,10 @@ import type { Initial } from "./problem.ts";
  *   observer returned.
  * - With appends, an operation is dropped if its string occurs in no observed value.
  */
-export function settle(given: readonly Operation[], initial: Initial): readonly Operation[] {
+export function resolveUnknown(
+  given: readonly Operation[],
+  initial: Initial,
+): readonly Operation[] {
   let operations = given.filter(({ kind, argument, returned }) =>
     returned !== Infinity || !(isRead(kind) || changesNothing(kind, argument))
   );

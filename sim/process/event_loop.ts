@@ -8,7 +8,7 @@ const TURN_INPUTS = 256;
  * resumes with all due timers and then reads input in batches. `DeadlineTimer` compensates for that
  * order by yielding to I/O after a late timer.
  */
-export class Wakefulness {
+export class EventLoop {
   readonly #simulation: Simulation;
   readonly #woke: () => void;
   #ended = false;

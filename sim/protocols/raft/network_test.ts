@@ -10,32 +10,32 @@ function sending() {
   const group = new Group(draw(raft, { seed: 1, nodes: 3 }));
   for (const { slot } of group.machines) group.start(slot);
   const sender = group.at(0)!;
-  const told: RaftInput[] = [];
+  const reported: RaftInput[] = [];
   sender.feed = (input) => {
-    if (input.type === "snapshotSent") told.push(input);
+    if (input.type === "snapshotSent") reported.push(input);
   };
   group.machines[1]!.diskUs.sync = 500_000;
   const meta = { ...sender.status, index: 1, term: 1, id: "s1" };
   const state = sender.registers.serialize();
   group.network.sendSnapshot(sender, { node: "n1", term: 1 }, { meta, state });
-  return { group, told };
+  return { group, reported };
 }
 
 describe("snapshot transfer", () => {
   it("reports success only after the snapshot is stored", () => {
-    const { group, told } = sending();
+    const { group, reported } = sending();
     group.simulation.run(900_000);
-    assertEquals(told, []);
+    assertEquals(reported, []);
     group.simulation.run(1_200_000);
-    assertEquals(told, [{ type: "snapshotSent", node: "n1", ok: true }]);
+    assertEquals(reported, [{ type: "snapshotSent", node: "n1", ok: true }]);
   });
 
   it("reports failure if the receiver crashes before storing the snapshot", () => {
-    const { group, told } = sending();
+    const { group, reported } = sending();
     group.simulation.run(900_000);
     group.crash(1);
     group.start(1);
     group.simulation.run(1_200_000);
-    assertEquals(told, [{ type: "snapshotSent", node: "n1", ok: false }]);
+    assertEquals(reported, [{ type: "snapshotSent", node: "n1", ok: false }]);
   });
 });

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { describeCoverage, playClusters } from "./campaign.ts";
-import { playCluster } from "./play.ts";
+import { describeCoverage, runClusters } from "./campaign.ts";
+import { runCluster } from "./run.ts";
 
 async function logged(seed: number) {
   const lines: string[] = [];
-  const { violation } = await playCluster(seed, {
+  const { violation } = await runCluster(seed, {
     log: (atMs, text) => void lines.push(`${atMs} ${text}`),
     faultsMs: 3_000,
   });
@@ -13,7 +13,7 @@ async function logged(seed: number) {
   return lines;
 }
 
-describe("playCluster()", () => {
+describe("runCluster()", () => {
   it("is deterministic for a seed", { timeout: 300_000 }, async () => {
     assertEquals(await logged(7), await logged(7));
   });
@@ -23,29 +23,29 @@ describe("playCluster()", () => {
       const spin = () => time.defer(spin);
       return [{ run: spin }];
     };
-    const { violation } = await playCluster(1, { scenario: { workloads } });
+    const { violation } = await runCluster(1, { scenario: { workloads } });
     assertEquals(violation, "Virtual time cannot advance: work keeps deferring more work");
   });
 });
 
-describe("playClusters()", () => {
+describe("runClusters()", () => {
   it("prints the command that replays a failed seed", async () => {
-    const said: string[] = [];
-    const { seeds, broken, counts } = await playClusters({
+    const lines: string[] = [];
+    const { seeds, broken, counts } = await runClusters({
       from: 4,
       count: 3,
-      play: (seed) =>
+      run: (seed) =>
         Promise.resolve({
           seed,
           violation: seed === 5 ? "two lead" : undefined,
           tookMs: 1_000,
           counts: { kills: 2 },
         }),
-      say: (line) => void said.push(line),
+      log: (line) => void lines.push(line),
     });
     assertEquals([seeds, broken], [3, [{ seed: 5, violation: "two lead" }]]);
     assertEquals(counts, { kills: [6, 3] });
-    assertEquals(said, [
+    assertEquals(lines, [
       "FAIL seed=5 at 1000 ms: two lead",
       "  replay: deno task sim:cluster --seed 5",
     ]);

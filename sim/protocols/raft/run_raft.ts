@@ -4,7 +4,7 @@ import { checkLinearizable, describeViolation } from "../../linearizability/chec
 import { operationsOf } from "../../linearizability/history.ts";
 import { describeOperation } from "../../linearizability/operation.ts";
 import type { Plan } from "../../campaign/plan.ts";
-import type { Outcome } from "../../campaign/play.ts";
+import type { Outcome } from "../../campaign/run.ts";
 import { ViolationError } from "../../violation.ts";
 import { Clients } from "./clients.ts";
 import { raftFaults } from "./faults/faults.ts";
@@ -23,7 +23,7 @@ const SEARCH_STEPS = 300_000;
  *
  * @param prepare Called before the first event, to attach watchers.
  */
-export function playRaft(plan: Plan, prepare?: (group: Group) => void): Outcome {
+export function runRaft(plan: Plan, prepare?: (group: Group) => void): Outcome {
   const group = new Group(plan);
   prepare?.(group);
   const { simulation } = group;
@@ -86,7 +86,7 @@ function runFaults(plan: Plan, group: Group): void {
   simulation.run(plan.quietAtMs * 1000);
   isOver = true;
   for (const end of ends) end();
-  group.network.skies.clear();
+  group.network.conditions.clear();
 }
 
 /** Restarts all nodes after the faults, and requires them to converge and serve clients. */
@@ -96,32 +96,32 @@ function recover(plan: Plan, group: Group, clients: Clients): number {
     disk.fault = () => undefined;
     disk.capacityBytes = Infinity;
     const process = group.at(slot);
-    if (process !== undefined) process.effectsToLive = 0;
+    if (process !== undefined) process.effectsUntilCrash = 0;
     if (process?.isPaused) process.resume();
     group.start(slot);
   }
   clients.isOpen = false;
   const lasting = new LastingFault(plan, group);
-  const recoveredMs = settle(plan, group, { clients, lasting });
-  lasting.endured();
+  const recoveredMs = awaitConvergence(plan, group, { clients, lasting });
+  lasting.countRecovery();
   // The healed node must catch up too, unless it has been removed.
-  if (lasting.heal()) settle(plan, group, { clients, lasting });
+  if (lasting.heal()) awaitConvergence(plan, group, { clients, lasting });
   // The group must still serve new requests.
-  const { answered } = clients;
-  clients.askOnceMore();
+  const { succeeded } = clients;
+  clients.sendFinalRequests();
   const electionMs = numberIn(plan.settings, "electionTimeoutMs");
   simulation.run(simulation.now + 40 * electionMs * 1000, () => clients.pending === 0);
   if (clients.pending > 0) {
     throw new ViolationError("answers", "operations are still pending", "liveness");
   }
-  if (clients.answered === answered) {
+  if (clients.succeeded === succeeded) {
     throw new ViolationError("answers", "no operation succeeds", "liveness");
   }
   return recoveredMs;
 }
 
 /** Waits for convergence that lasts ten election timeouts. Returns the milliseconds to converge. */
-function settle(
+function awaitConvergence(
   plan: Plan,
   group: Group,
   { clients, lasting }: { readonly clients: Clients; readonly lasting: LastingFault },
@@ -132,7 +132,8 @@ function settle(
   const boundUs = (60 * electionMs + 30_000) * 1000;
   const everyUs = electionMs * 250;
   // Without both options, a node unaware of its removal can keep disrupting leaders.
-  const isPatient = plan.settings["preVote"] === true && plan.settings["checkQuorum"] === true;
+  const resistsDisruption = plan.settings["preVote"] === true &&
+    plan.settings["checkQuorum"] === true;
   const late = (invariant: string, what: string): never => {
     throw new ViolationError(
       invariant,
@@ -141,11 +142,15 @@ function settle(
     );
   };
   let recoveredMs = 0;
-  for (let isCalm = false; !isCalm;) {
+  for (let isStable = false; !isStable;) {
     for (;;) {
       simulation.run(simulation.now + everyUs);
-      lasting.settle();
-      const difference = disagreement(group, { clients, isPatient, excused: lasting.excused });
+      lasting.healIfNoQuorum();
+      const difference = disagreement(group, {
+        clients,
+        resistsDisruption,
+        excused: lasting.excused,
+      });
       if (difference === "") break;
       if (simulation.now - quietAt > boundUs) late("converges", difference);
     }
@@ -155,8 +160,8 @@ function settle(
     const moved = group.running.find(({ id, status }) =>
       !lasting.excused.has(id) && isMember(config, id) && status.term !== term
     );
-    isCalm = moved === undefined;
-    if (!isCalm && simulation.now - quietAt > boundUs) {
+    isStable = moved === undefined;
+    if (!isStable && simulation.now - quietAt > boundUs) {
       late("calm", `${moved!.id} changed its term`);
     }
   }
@@ -165,9 +170,9 @@ function settle(
 
 function disagreement(
   group: Group,
-  { clients, isPatient, excused }: {
+  { clients, resistsDisruption, excused }: {
     readonly clients: Clients;
-    readonly isPatient: boolean;
+    readonly resistsDisruption: boolean;
     readonly excused: ReadonlySet<string>;
   },
 ): string {
@@ -185,11 +190,11 @@ function disagreement(
     return `${leader.id} committed ${commitIndex} of ${group.ledger.commit}`;
   }
   // The group may need a removed node until its removal is committed.
-  if (!isPatient && isConfigCommitted && config.votersOutgoing.length === 0) {
-    const strangers = group.running.filter(({ id }) => !isMember(config, id));
-    for (const { slot } of strangers) group.crash(slot, true);
+  if (!resistsDisruption && isConfigCommitted && config.votersOutgoing.length === 0) {
+    const nonMembers = group.running.filter(({ id }) => !isMember(config, id));
+    for (const { slot } of nonMembers) group.crash(slot, true);
     // Their messages may still be in flight.
-    if (strangers.length > 0) return `${strangers.length} non-members were running`;
+    if (nonMembers.length > 0) return `${nonMembers.length} non-members were running`;
   }
   if (config.votersOutgoing.length > 0) {
     if (!config.autoLeave) leader.change({ change: { type: "leaveJoint" } });

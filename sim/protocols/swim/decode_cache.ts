@@ -5,14 +5,14 @@ import { decodeMessage } from "../../../gossip/swim/wire/messages_codec.ts";
 /** Size of the direct-mapped cache. Must be a power of two. */
 const SLOTS = 8192;
 /** The message types that are retransmitted as gossip. Others are sent once. */
-const NEWS: ReadonlySet<number> = new Set([
+const GOSSIP_TYPES: ReadonlySet<number> = new Set([
   MessageType.alive,
   MessageType.suspect,
   MessageType.dead,
   MessageType.user,
 ]);
 
-interface Heard {
+interface CacheEntry {
   readonly bytes: Uint8Array;
   readonly message: PacketMessage;
 }
@@ -21,15 +21,15 @@ interface Heard {
  * Caches decoded gossip, since a cluster of n nodes sends each update about n log n times. Equal
  * bytes yield the same frozen message.
  */
-export class HeardBefore {
-  readonly #slots: (Heard | undefined)[] = new Array(SLOTS).fill(undefined);
+export class DecodeCache {
+  readonly #slots: (CacheEntry | undefined)[] = new Array(SLOTS).fill(undefined);
 
   /** The message in `bytes[start, end)`. @throws {DecodeError} As `decodeMessage` does. */
   message(bytes: Uint8Array, start: number, end: number): PacketMessage {
-    if (!NEWS.has(bytes[start]!)) return decodeMessage(bytes.subarray(start, end));
+    if (!GOSSIP_TYPES.has(bytes[start]!)) return decodeMessage(bytes.subarray(start, end));
     const slot = slotOf(bytes, start, end);
-    const heard = this.#slots[slot];
-    if (heard !== undefined && equals(heard.bytes, bytes, start, end)) return heard.message;
+    const cached = this.#slots[slot];
+    if (cached !== undefined && equals(cached.bytes, bytes, start, end)) return cached.message;
     const copy = bytes.slice(start, end);
     const message = decodeMessage(copy);
     this.#slots[slot] = { bytes: copy, message };

@@ -7,8 +7,8 @@ import type { AnyProtocol, Bounds, Protocol, ProtocolWatcher } from "../protocol
 import { SituationCounter } from "./situations.ts";
 import { ViolationError, type ViolationKind } from "../violation.ts";
 
-/** Options of {@link play}. */
-export interface PlayOptions {
+/** Options of {@link runPlan}. */
+export interface RunOptions {
   /** Called before the first event, to attach watchers. */
   readonly prepare?: (cluster: Cluster) => void;
   /** Checks invariants and counts situations. Measurements turn it off. @default {true} */
@@ -38,12 +38,12 @@ export interface Outcome {
 const SETTLED_MS = 20_000;
 
 /** Runs a plan of any protocol. */
-export function playAny(protocol: AnyProtocol, plan: Plan): Outcome {
-  return "play" in protocol ? protocol.play(plan) : play(protocol, plan);
+export function runAnyPlan(protocol: AnyProtocol, plan: Plan): Outcome {
+  return "run" in protocol ? protocol.run(plan) : runPlan(protocol, plan);
 }
 
 /** Runs a gossip plan to completion, deterministically. */
-export function play(protocol: Protocol, plan: Plan, options: PlayOptions = {}): Outcome {
+export function runPlan(protocol: Protocol, plan: Plan, options: RunOptions = {}): Outcome {
   const cluster = clusterOf({
     seed: plan.seed,
     strategy: protocol.strategy(plan.settings),
@@ -135,7 +135,7 @@ function runFaults(
     }
     later(action.atMs, () => {
       let end = fault.begin(site, action);
-      for (const life of cluster.alive()) if (life.effectsToLive > 0) situations.dying(life);
+      for (const proc of cluster.alive()) if (proc.effectsUntilCrash > 0) situations.dying(proc);
       if (end === undefined) return;
       const once = (): void => {
         end?.();
@@ -148,8 +148,8 @@ function runFaults(
   simulation.run(plan.quietAtMs * 1000);
   over = true;
   for (const end of ends) end();
-  cluster.network.skies.clear();
-  for (const life of cluster.alive()) life.effectsToLive = 0;
+  cluster.network.conditions.clear();
+  for (const proc of cluster.alive()) proc.effectsUntilCrash = 0;
   over = false;
   for (const index of wanted) boot(index);
   over = true;
@@ -181,7 +181,7 @@ function recover(
     const settled = recoveredAt + SETTLED_MS * 1000;
     if (!simulation.run(settled, () => !cluster.converged())) break;
   }
-  for (const life of cluster.alive()) checkSharder(life);
+  for (const proc of cluster.alive()) checkSharder(proc);
   const drained = (): boolean => {
     for (const { stats } of cluster.alive()) if (stats.queuedBroadcasts > 0) return false;
     return watchers.every((watcher) => watcher.unsettled?.() === undefined);
@@ -197,18 +197,18 @@ function recover(
     const left = watcher.unsettled?.();
     if (left !== undefined) throw new ViolationError(left.invariant, left.detail, "liveness");
   }
-  for (const life of cluster.alive()) {
-    if (!quiet && life.stats.queuedBroadcasts > 0 && life.peers.length > 1) {
+  for (const proc of cluster.alive()) {
+    if (!quiet && proc.stats.queuedBroadcasts > 0 && proc.peers.length > 1) {
       throw new ViolationError(
         "queues-drain",
-        `${life.name} still has ${life.stats.queuedBroadcasts} queued broadcasts`,
+        `${proc.name} still has ${proc.stats.queuedBroadcasts} queued broadcasts`,
         "liveness",
       );
     }
-    if (life.pendingOperations > 1) {
+    if (proc.pendingOperations > 1) {
       throw new ViolationError(
         "operations-end",
-        `${life.name} waits for ${life.pendingOperations} operations`,
+        `${proc.name} waits for ${proc.pendingOperations} operations`,
         "liveness",
       );
     }

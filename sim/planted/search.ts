@@ -4,10 +4,10 @@ import type { AnyProtocol } from "../protocol.ts";
 import type { PlantedBug } from "./patch.ts";
 
 /** Small clusters run quickly and are enough to expose the bugs. */
-const MOST_NODES = 20;
+const MAX_NODES = 20;
 
-/** Options of {@link hunt}. */
-export interface HuntOptions {
+/** Options of {@link searchForBug}. */
+export interface BugSearchOptions {
   /** The first seed of the first round. */
   readonly from: number;
   /** Number of independent searches, each with different seeds. @default {5} */
@@ -37,24 +37,28 @@ export interface Caught {
 }
 
 /** Runs seeds against a planted bug until an invariant fails, for several rounds. */
-export function hunt(buggy: AnyProtocol, bug: PlantedBug, options: HuntOptions): Caught {
+export function searchForBug(
+  buggy: AnyProtocol,
+  bug: PlantedBug,
+  options: BugSearchOptions,
+): Caught {
   const { from, rounds = 5, maxSeeds = 2000 } = options;
   const seeds: (number | undefined)[] = [];
   const invariants = new Map<string, number>();
   let quickest: Failure | undefined;
   for (let round = 0; round < rounds; round++) {
-    const { failures: [failure], seeds: played } = campaign({
+    const { failures: [failure], seeds: tried } = campaign({
       protocol: buggy,
       plans: drawn(buggy, {
         from: from + round * maxSeeds,
         count: maxSeeds,
-        mostNodes: MOST_NODES,
+        maxNodes: MAX_NODES,
       }),
       stopAtFailure: true,
       maxShrinkRuns: 0,
       twiceEvery: 0,
     });
-    seeds.push(failure === undefined ? undefined : played);
+    seeds.push(failure === undefined ? undefined : tried);
     if (failure === undefined) continue;
     if (quickest === undefined || failure.step < quickest.step) quickest = failure;
     invariants.set(failure.invariant, (invariants.get(failure.invariant) ?? 0) + 1);
@@ -71,7 +75,7 @@ export function hunt(buggy: AnyProtocol, bug: PlantedBug, options: HuntOptions):
 }
 
 /** The column headers for {@link describeCaught}. */
-export const CAUGHT_HEADS: string = `${
+export const CAUGHT_HEADER: string = `${
   "planted bug".padEnd(38)
 }  median  seeds of each round      detected by`;
 

@@ -7,8 +7,8 @@ import { isolatedLeaders } from "./isolated_leaders.ts";
 export const oldMessages: GroupFault = {
   name: "oldMessages",
   weight: 3,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 2000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 2000, maxDurationMs),
     details: {
       everyMs: oneOf(random, [2, 10, 50]),
       count: oneOf(random, [1, 3]),
@@ -20,10 +20,10 @@ export const oldMessages: GroupFault = {
   }),
   begin: (site, { forMs, details }) => {
     const { cluster, random } = site;
-    cluster.network.hoard ??= [];
+    cluster.network.recorded ??= [];
     const stop = repeated(site, numberOf(details, "everyMs"), () => {
       for (let count = numberOf(details, "count"); count > 0; count--) {
-        const packet = oneOf(random, cluster.network.hoard ?? []);
+        const packet = oneOf(random, cluster.network.recorded ?? []);
         if (packet !== undefined) cluster.network.repeat(packet);
       }
     });
@@ -34,7 +34,7 @@ export const oldMessages: GroupFault = {
     return () => {
       stop();
       heal?.();
-      cluster.network.hoard = undefined;
+      cluster.network.recorded = undefined;
     };
   },
 };
@@ -43,8 +43,8 @@ export const oldMessages: GroupFault = {
 export const cancellations: GroupFault = {
   name: "cancellations",
   weight: 2,
-  draw: (random, { longestMs }) => ({
-    forMs: between(random, 1000, longestMs),
+  draw: (random, { maxDurationMs }) => ({
+    forMs: between(random, 1000, maxDurationMs),
     details: { percent: oneOf(random, [5, 30, 80]) },
   }),
   begin: ({ cluster }, { details }) => {
