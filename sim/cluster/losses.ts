@@ -47,12 +47,7 @@ export class Losses {
     if (before?.stored === undefined) return false;
     // A load loses only the writes that the database itself had lost.
     if (persisted === (before.persisted ?? before.stored)) {
-      return stored !== before.stored &&
-        this.#living.values().some(({ strategy }) =>
-          (strategy?.storage as ModelStorage | undefined)?.model.lossyLoads.has(
-            `${partition} ${stored}`,
-          )
-        );
+      return stored !== before.stored && isLossyLoad(this.#living, partition, stored);
     }
     if (stored !== before.stored) return true;
     if (chosen === before.chosen) return false;
@@ -63,4 +58,15 @@ export class Losses {
       )
     );
   }
+}
+
+/** Whether a partition was loaded from a database that had gone back in time and was not yet repaired. */
+export function isLossyLoad(
+  living: ReadonlyMap<string, Process>,
+  partition: number,
+  stored: number | undefined,
+): boolean {
+  return living.values().some(({ strategy }) =>
+    (strategy?.storage as ModelStorage | undefined)?.model.lossyLoads.has(`${partition} ${stored}`)
+  );
 }

@@ -175,6 +175,6 @@ endProgramsAtExit();
 const run = async () =>
   await runTrials(names.filter((name) => name in TRIALS), killCount) +
   await meet(names.filter((name) => name in FAILURES));
-const passed = await Promise.race([run(), lasting(600_000 + 30_000 * killCount, 0)]);
+const passed = await Promise.race([run(), delay(600_000 + 30_000 * killCount, 0)]);
 console.log(`postgres:failures: ${passed} passed, ${names.length - passed} failed`);
 process.exit(passed === names.length ? 0 : 1);

@@ -169,6 +169,7 @@ export class DatabaseTrials implements Workload {
     await this.#faults.wait(leaseMs / 4);
     for (const process of holders) world.kill(process);
     world.heal();
+    if (this.#living.every(({ cluster }) => cluster.self.weight === 0)) world.startAll();
     await counting;
     this.#expected.push(["retried", "n", 1]);
   }

@@ -3,6 +3,7 @@ import type { Held } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { coordinator, elect, exclusive, once } from "../../../objects/jobs/mod.ts";
 import type { Process } from "../process.ts";
+import { isLossyLoad } from "../losses.ts";
 import type { Workload } from "../scenario.ts";
 import { restart } from "../targeted_faults.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -30,6 +31,8 @@ export class JobsWorkload implements Workload {
   readonly #waiting = new Set<Process>();
   /** Nothing is guaranteed for a partition that lost all replicas, or after a re-bootstrap. */
   readonly #lost = new Set<number>();
+  /** The database lost writes of these partitions, so a run may be forgotten or repeated. Locks still exclude. */
+  readonly #rewound = new Set<number>();
   readonly #clusters = new Set<string>();
   readonly #delaysReplication: boolean;
   #faultsEnded = false;
@@ -41,7 +44,10 @@ export class JobsWorkload implements Workload {
 
   committed({ cluster, partitions }: State): void {
     if (cluster !== "") this.#clusters.add(cluster);
-    partitions.forEach(({ lost }, partition) => lost !== undefined && this.#lost.add(partition));
+    partitions.forEach(({ lost, stored }, partition) => {
+      if (lost !== undefined) this.#lost.add(partition);
+      if (isLossyLoad(this.#world.living, partition, stored)) this.#rewound.add(partition);
+    });
   }
 
   attach(process: Process, random: Prng): void {
@@ -102,6 +108,7 @@ export class JobsWorkload implements Workload {
     if (idle !== undefined) return `no member runs ${idle}`;
     const [due] = this.#unfinished;
     if (due === undefined || !this.#isGuaranteed(living[0]!, RETRIED)) return undefined;
+    if (this.#rewound.has(living[0]!.cluster.partition(RETRIED))) return undefined;
     return `the run of ${due} was not finished`;
   }
 
@@ -202,7 +209,9 @@ export class JobsWorkload implements Workload {
   }
 
   #onlyOnce(process: Process, name: string, what: string): void {
-    if (this.#happened.has(what)) this.#fail(process, name, `twice: ${what}`);
+    if (this.#happened.has(what) && !this.#rewound.has(process.cluster.partition(name))) {
+      this.#fail(process, name, `twice: ${what}`);
+    }
     this.#happened.add(what);
   }
 
