@@ -2,7 +2,7 @@ import type { State } from "../../../coordination/core/state.ts";
 import type { Held } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { coordinator, elect, exclusive, once } from "../../../objects/jobs/mod.ts";
-import type { Process } from "../process.ts";
+import { partitionOf, type Process } from "../process.ts";
 import { isLossyLoad } from "../losses.ts";
 import type { Workload } from "../scenario.ts";
 import { restart } from "../targeted_faults.ts";
@@ -31,8 +31,8 @@ export class JobsWorkload implements Workload {
   readonly #waiting = new Set<Process>();
   /** Nothing is guaranteed for a partition that lost all replicas, or after a re-bootstrap. */
   readonly #lost = new Set<number>();
-  /** The database lost writes of these partitions, so a run may be forgotten or repeated. Locks still exclude. */
-  readonly #rewound = new Set<number>();
+  /** Partitions that were loaded after the database lost writes, with the `stored` number of that load. */
+  readonly #rewound = new Map<number, number | undefined>();
   readonly #clusters = new Set<string>();
   readonly #delaysReplication: boolean;
   #faultsEnded = false;
@@ -46,7 +46,13 @@ export class JobsWorkload implements Workload {
     if (cluster !== "") this.#clusters.add(cluster);
     partitions.forEach(({ lost, stored }, partition) => {
       if (lost !== undefined) this.#lost.add(partition);
-      if (isLossyLoad(this.#world.living, partition, stored)) this.#rewound.add(partition);
+      if (stored! <= (this.#rewound.get(partition) ?? 0)) return;
+      if (!isLossyLoad(this.#world.living, partition, stored)) return;
+      this.#rewound.set(partition, stored);
+      // Earlier grants may be among the lost writes. Later ones must exclude each other again.
+      for (const [name, holders] of this.#holders) {
+        if (partitionOf(name) === partition) holders.clear();
+      }
     });
   }
 
