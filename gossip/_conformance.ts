@@ -1,6 +1,6 @@
 /**
- * What every gossip protocol owes the driver, whatever its rules: one suite, run by each of them. A protocol that keeps a criterion in
- * another way says so, with the reason; it is then tested for nothing there that it does not promise.
+ * The conformance suite for the contract between a gossip protocol and its driver. A protocol may
+ * declare a deviation with a reason, which skips that criterion.
  *
  * @module
  */
@@ -10,28 +10,28 @@ import type { GossipCore, GossipEffect, GossipInput, GossipStrategy } from "./st
 import { World, type WorldNode } from "./swim/tests/_harness.ts";
 import { seeded } from "../kit/pure/_harness_seeded.ts";
 
-/** What a protocol keeps in another way, and why. */
+/** The criteria from which a protocol may deviate. */
 export type Deviation =
-  /** Halves that were parted for ten minutes find each other again by themselves. */
-  | "parted halves heal without a join"
-  /** A restart with the same name and an older generation wins in the end. */
+  /** A ten-minute network partition heals without intervention. */
+  | "partitions heal without a join"
+  /** A restart with the same name and an older generation eventually wins. */
   | "restart without a newer generation";
 
 /** Options of {@link conformance}. */
 export interface ConformanceOptions {
   /** The protocol, with settings under which a crash is found within `crashMs`. */
   readonly strategy: GossipStrategy;
-  /** Limit until a crash is known to all of eight nodes, in milliseconds. */
+  /** Time limit for eight nodes to detect a crash, in milliseconds. */
   readonly crashMs: number;
-  /** Limit until a joined node, a state or a goodbye is known to all of eight nodes. */
+  /** Time limit for a join, state change or leave to reach eight nodes. */
   readonly newsMs: number;
-  /** Criteria kept in another way, each with the reason. */
+  /** The reason for each deviation. */
   readonly deviations: Readonly<Partial<Record<Deviation, string>>>;
   /** Packets and requests of nodes of this protocol, of any cluster. */
   readonly seeds?: readonly Uint8Array[];
 }
 
-/** Seven or so virtual minutes: Bun gives a test five seconds unless told otherwise. */
+/** Extends Bun's 5 s default timeout, to simulate about seven minutes. */
 const LONG = { timeout: 120_000 };
 
 function names(nodes: readonly WorldNode[]): readonly string[] {
@@ -55,10 +55,10 @@ export function conformance(options: ConformanceOptions): void {
 
   describe(`${strategy.name}: conformance`, () => {
     for (const [criterion, reason] of Object.entries(deviations)) {
-      it(`${criterion}: kept in another way, as ${reason}`, () => assert(reason.length > 10));
+      it(`${criterion}: deviates, as ${reason}`, () => assert(reason.length > 10));
     }
 
-    it("a new node sees itself with the first step, as a viewer", () => {
+    it("a new node lists itself as a viewer after the first step", () => {
       const core = create();
       assertEquals(core.deadline, 0);
       const [effect] = core.step({ type: "timeout" }, 0).filter(({ type }) => type === "peers");
@@ -82,7 +82,7 @@ export function conformance(options: ConformanceOptions): void {
       assertEquals(core.deadline, deadline);
     });
 
-    it("the deadline never goes back, and lies ahead after a timeout, however late", () => {
+    it("the deadline is monotonic, and in the future even after a late timeout", () => {
       const core = create();
       const random = seeded(7);
       let before = 0;
@@ -97,7 +97,7 @@ export function conformance(options: ConformanceOptions): void {
     });
 
     it(
-      "joins: all see all, sorted by name and frozen, and the view comes only when it changed",
+      "joins converge on a sorted, frozen view that is emitted only on change",
       LONG,
       () => {
         const w = world(1);
@@ -110,12 +110,12 @@ export function conformance(options: ConformanceOptions): void {
         }
         const before = nodes.map(({ peers }) => peers);
         w.run(crashMs);
-        for (const [i, { peers }] of nodes.entries()) assert(peers === before[i], "the same again");
-        assert(nodes.every(({ lost }) => lost.length === 0), "nobody was lost meanwhile");
+        for (const [i, { peers }] of nodes.entries()) assert(peers === before[i], "the view is unchanged");
+        assert(nodes.every(({ lost }) => lost.length === 0), "no peer was dropped");
       },
     );
 
-    it("a join says how many answered, and fails when none does", LONG, () => {
+    it("a join reports how many addresses responded, and fails if none did", LONG, () => {
       const w = world(2);
       const [a, b] = [w.add("a"), w.add("b")];
       const well = w.join(b, [a.address, "10.9.9.9:1"]);
@@ -130,7 +130,7 @@ export function conformance(options: ConformanceOptions): void {
       ]);
     });
 
-    it("states go forward only, and reach all", LONG, () => {
+    it("states only advance, and reach all nodes", LONG, () => {
       const w = world(3);
       const nodes = w.form(8);
       const one = nodes[3]!;
@@ -154,7 +154,7 @@ export function conformance(options: ConformanceOptions): void {
       assertEquals(alone.outcomes.get(w.changeState(alone, "participant"))?.type, "done");
     });
 
-    it("a leave is told: nobody takes it for a crash, and nobody sees the node again", LONG, () => {
+    it("a leave is not mistaken for a crash, and the node does not reappear", LONG, () => {
       const w = world(4);
       const nodes = w.form(8);
       const leaver = nodes[2]!;
@@ -162,7 +162,7 @@ export function conformance(options: ConformanceOptions): void {
       w.until(() => leaver.outcomes.has(operation), 10_000, "the leave ends");
       assertEquals(leaver.outcomes.get(operation)?.type, "done");
       const rest = nodes.filter((node) => node !== leaver);
-      w.until(() => w.agree(rest, names(rest)), newsMs, "all know");
+      w.until(() => w.agree(rest, names(rest)), newsMs, "views converge");
       w.run(1000);
       w.crash(leaver);
       w.run(crashMs);
@@ -170,13 +170,13 @@ export function conformance(options: ConformanceOptions): void {
       assertEquals(rest.map(({ lost }) => lost.length), rest.map(() => 1));
     });
 
-    it("a crash is found by all", LONG, () => {
+    it("all nodes detect a crash", LONG, () => {
       const w = world(5);
       const nodes = w.form(8);
       const victim = nodes[6]!;
       w.crash(victim);
       const rest = nodes.filter((node) => node !== victim);
-      w.until(() => w.agree(rest, names(rest)), crashMs, "all know");
+      w.until(() => w.agree(rest, names(rest)), crashMs, "views converge");
       w.run(crashMs);
       assert(w.agree(rest, names(rest)));
     });
@@ -206,7 +206,7 @@ export function conformance(options: ConformanceOptions): void {
     );
 
     if (!deviates("restart without a newer generation")) {
-      it("a restart with an older generation is believed in the end", LONG, () => {
+      it("a restart with an older generation is eventually accepted", LONG, () => {
         const w = world(7);
         const nodes = w.form(6);
         const old = nodes[4]!;
@@ -222,8 +222,8 @@ export function conformance(options: ConformanceOptions): void {
       });
     }
 
-    if (!deviates("parted halves heal without a join")) {
-      it("halves that were parted for ten minutes heal without a join", LONG, () => {
+    if (!deviates("partitions heal without a join")) {
+      it("a ten-minute partition heals without a join", LONG, () => {
         const w = world(12);
         const nodes = w.form(8);
         const [left, right] = [nodes.slice(0, 3), nodes.slice(3)];
@@ -252,7 +252,7 @@ export function conformance(options: ConformanceOptions): void {
       assert(refused.some((count) => count > 0));
     });
 
-    it("hostile bytes are refused: no throw, and nothing changes", () => {
+    it("refuses malformed bytes without throwing or changing state", () => {
       const random = seeded(9);
       const core = create();
       core.step({ type: "timeout" }, 0);
@@ -280,7 +280,7 @@ export function conformance(options: ConformanceOptions): void {
       assertEquals([core.peers, core.stats, core.state], [peers, stats, state]);
     });
 
-    it("answers to exchanges that nobody began are ignored", () => {
+    it("ignores responses to unknown exchanges", () => {
       const core = create();
       core.step({ type: "timeout" }, 0);
       for (const exchange of [0, 1, 77]) {
@@ -294,7 +294,7 @@ export function conformance(options: ConformanceOptions): void {
       }
     });
 
-    it("equal inputs, instants and random numbers have equal effects", LONG, () => {
+    it("the same inputs, times and random numbers yield the same effects", LONG, () => {
       const run = (): string => {
         const w = world(10);
         const nodes = w.form(5);
@@ -314,7 +314,7 @@ export function conformance(options: ConformanceOptions): void {
       assertEquals(run(), run());
     });
 
-    it("after a sleep of the own process nobody else is held to be dead", LONG, () => {
+    it("a local process pause does not mark peers dead", LONG, () => {
       const w = world(11);
       const nodes = w.form(8);
       w.run(30_000);
@@ -327,12 +327,12 @@ export function conformance(options: ConformanceOptions): void {
   });
 }
 
-/** Effects that matter: what a protocol refuses or counts is its own business. */
+/** Filters out refusals and counters, which are protocol-specific. */
 function changes(effects: readonly GossipEffect[]): readonly GossipEffect[] {
   return effects.filter(({ type }) => type !== "refused" && type !== "counted");
 }
 
-/** What nodes of this protocol, in another cluster, send each other. */
+/** Captures this protocol's traffic in another cluster. */
 function packetsOf(strategy: GossipStrategy): readonly Uint8Array[] {
   const sent: Uint8Array[] = [];
   const core = strategy.create({

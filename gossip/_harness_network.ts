@@ -198,7 +198,7 @@ export abstract class CoreNetwork<Node extends NetworkNode> {
         const taken = open;
         if (reply === undefined) {
           this.#deliver(target, node.address, () => {
-            end({ type: "exchangeFailed", exchange, reason: "closed without an answer" });
+            end({ type: "exchangeFailed", exchange, reason: "closed without a response" });
           });
           return;
         }

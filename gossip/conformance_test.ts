@@ -7,8 +7,8 @@ conformance({
   crashMs: 60_000,
   newsMs: 60_000,
   deviations: {
-    "parted halves heal without a join":
-      "memberlist forgets the dead after 30 s and keeps no addresses; a node's search for missing members joins them again",
+    "partitions heal without a join":
+      "memberlist reaps dead nodes after 30 s and keeps no addresses; the node's rejoin loop heals the partition",
   },
 });
 conformance({ strategy: scuttlebutt(), crashMs: 30_000, newsMs: 10_000, deviations: {} });

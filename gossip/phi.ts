@@ -22,15 +22,23 @@ import { assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link PhiEstimator}. */
 export interface PhiOptions {
-  /** The gap that is expected before any was seen, in milliseconds. Above 0. */
+  /** The heartbeat interval expected before the first sample, in milliseconds. Above 0. */
   readonly priorMs: number;
   /** Weight of the prior, in samples. Above 0. @default {5} */
   readonly priorWeight?: number;
   /** Number of samples kept. 1 or more. @default {100} */
   readonly windowSize?: number;
-  /** Longer gaps count as this long: one long pause must not blind the detector. @default {Infinity} */
+  /**
+   * Upper bound on a sample, so that one long pause does not distort the mean.
+   *
+   * @default {Infinity}
+   */
   readonly maxGapMs?: number;
-  /** The mean is at least this: many heartbeats at once must not make it 0. Above 0. @default {priorMs / 4} */
+  /**
+   * Lower bound on the mean, so that a burst of heartbeats cannot make it 0. Above 0.
+   *
+   * @default {priorMs / 4}
+   */
   readonly minMeanMs?: number;
 }
 
@@ -178,7 +186,7 @@ export class PhiEstimator {
     this.#fresh = false;
   }
 
-  /** The score `t/μ`: the silence in mean gaps. */
+  /** Returns the score `t/μ`: the time since the last heartbeat, in mean intervals. */
   suspicion(now: number): number {
     return this.#silentMicros(now) / this.#meanMicros();
   }
@@ -188,7 +196,9 @@ export class PhiEstimator {
     return this.suspicion(now) / Math.LN10;
   }
 
-  /** Whether the score is above `threshold`; at the threshold it is not. No division, so that it is exact at the edge. */
+  /**
+   * Whether the score is strictly above `threshold`. Avoids division to be exact at the boundary.
+   */
   exceeds(threshold: number, now: number): boolean {
     const weight = this.#gaps.length + this.#expectedWeight;
     const total = Math.max(this.#sum + this.#expectedMicros, this.#minMeanMicros * weight);

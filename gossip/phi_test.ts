@@ -5,7 +5,7 @@ import { PhiEstimator, type PhiOptions } from "./phi.ts";
 
 const DEFAULTS: PhiOptions = { priorMs: 1000, minMeanMs: 250, maxGapMs: 10_000 };
 
-/** The same, computed anew from all gaps each time. */
+/** A reference estimator that recomputes from all samples each time. */
 class Naive {
   readonly #options: PhiOptions;
   #gaps: number[] = [];
@@ -41,13 +41,13 @@ class Naive {
 }
 
 describe("PhiEstimator", () => {
-  it("a peer that was never heard is judged by the prior", () => {
+  it("uses the prior until the first heartbeat", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     assert(!peer.exceeds(20, 20_000));
     assert(peer.exceeds(20, 20_001));
   });
 
-  it("100 gaps of 500 ms make a mean of 523.8 ms", () => {
+  it("computes a mean of 523.8 ms from 100 intervals of 500 ms", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 1; i <= 100; i++) peer.heard(i * 500);
     assert(Math.abs(peer.meanMs - 55_000 / 105) < 1e-9);
@@ -62,7 +62,7 @@ describe("PhiEstimator", () => {
     assert(peer.exceeds(19.999, 2000));
   });
 
-  it("a hundred pairs of heartbeats at once meet the floor, and no NaN", () => {
+  it("clamps the mean to its minimum for simultaneous heartbeats, without NaN", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 0; i < 200; i++) peer.heard(0);
     assertEquals(peer.meanMs, 250);
@@ -71,7 +71,7 @@ describe("PhiEstimator", () => {
     assert(!peer.exceeds(20, 5000) && peer.exceeds(20, 5001));
   });
 
-  it("one long gap moves the mean by its clamped length only", () => {
+  it("clamps a long heartbeat interval before updating the mean", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     let now = 0;
     for (let i = 0; i < 50; i++) peer.heard(now += 500);
@@ -98,7 +98,7 @@ describe("PhiEstimator", () => {
     }
   });
 
-  it("restart() forgets the gaps, and the next heartbeat ends none", () => {
+  it("restart() discards the samples and ignores the next interval", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 1; i <= 100; i++) peer.heard(i * 100);
     peer.restart();
@@ -109,7 +109,7 @@ describe("PhiEstimator", () => {
     assertEquals([peer.gaps, peer.meanMs], [1, 900]);
   });
 
-  it("assume() counts as so many more gaps, until it is told otherwise", () => {
+  it("assume() adds weighted samples until the next call replaces them", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 1; i <= 45; i++) peer.heard(i * 500);
     const own = (45 * 500 + 5 * 1000) / 50;
@@ -123,7 +123,7 @@ describe("PhiEstimator", () => {
     assertThrows(() => peer.assume(1, 0), RangeError, "'weight'");
   });
 
-  it("equals a naive twin that adds all gaps anew, whatever the clock does", () => {
+  it("matches the reference estimator for any clock behaviour", () => {
     const instant = fc.oneof(
       fc.integer({ min: -1000, max: 100_000 }),
       fc.constantFrom(0, 1e9, 1e12, 0.001, 123.456),
@@ -166,7 +166,7 @@ describe("PhiEstimator", () => {
     );
   });
 
-  it("a million gaps leave no error in the sum", () => {
+  it("accumulates no rounding error over a million intervals", () => {
     const peer = new PhiEstimator({ priorMs: 1000, windowSize: 3, priorWeight: 1 }, 0);
     let now = 0;
     for (let i = 0; i < 100_000; i++) peer.heard(now += (i % 7) * 0.1);
@@ -174,7 +174,7 @@ describe("PhiEstimator", () => {
     assert(Math.abs(peer.meanMs - 1000) < 0.001);
   });
 
-  it("options outside their range are refused by name", () => {
+  it("rejects and names out-of-range options", () => {
     for (const name of ["priorMs", "priorWeight", "windowSize", "maxGapMs", "minMeanMs"]) {
       for (const value of [0, -1, NaN]) {
         const options = { ...DEFAULTS, [name]: value };

@@ -2,7 +2,7 @@
  * The contract between a gossip protocol and the driver that gives it a clock, a network and a name.
  *
  * A {@link GossipStrategy} is chosen when a `Node` is built. It creates a {@link GossipCore}: a pure state machine that takes an
- * {@link GossipInput} and an instant and answers with {@link GossipEffect}s. Effects are performed in array order. The driver keeps
+ * {@link GossipInput} and the current time and returns {@link GossipEffect}s. Effects are performed in array order. The driver keeps
  * one timer, set to {@link GossipCore.deadline}, and re-reads it after every step.
  *
  * A core never throws on a peer's input: it returns a `refused` effect and leaves its state unchanged.
@@ -20,11 +20,13 @@ export type Address = string;
  * chose.
  */
 export type GossipInput =
-  /** The instant is at or after {@link GossipCore.deadline}. Before it, a no-op. */
+  /** {@link GossipCore.deadline} has passed. An early timeout is a no-op. */
   | { readonly type: "timeout" }
-  /** A best-effort packet arrived. The core may keep `bytes`: immutable after hand-over. */
+  /**
+   * A best-effort packet arrived. The core may retain `bytes`, so the driver must not modify them.
+   */
   | { readonly type: "packet"; readonly bytes: Uint8Array }
-  /** A peer opened exchange `exchange` (a number of the driver's) and its whole request was read. */
+  /** The complete request of an inbound exchange (numbered by the driver) was read. */
   | { readonly type: "request"; readonly exchange: number; readonly bytes: Uint8Array }
   /** The reply to an inbound exchange was written, or the write failed. */
   | { readonly type: "replied"; readonly exchange: number; readonly ok: boolean }
@@ -32,7 +34,7 @@ export type GossipInput =
   | { readonly type: "response"; readonly exchange: number; readonly bytes: Uint8Array }
   /** An outbound exchange failed before its reply was complete. */
   | { readonly type: "exchangeFailed"; readonly exchange: number; readonly reason: string }
-  /** Join through these addresses. Ends with `done` (how many answered) or `failed` (none did). */
+  /** Join through these addresses. Ends with `done` if any responded, otherwise with `failed`. */
   | { readonly type: "join"; readonly operation: number; readonly addresses: readonly Address[] }
   /**
    * Change the local state. Ends with `done` once the update is sent, or `failed` if the transition
@@ -52,13 +54,16 @@ export type GossipInput =
 export interface Refusal {
   /** A short stable word, used as a metric label: `label`, `crc`, `decode`, `limit`, `version`, `conflict`, … */
   readonly reason: string;
-  /** One line for a human. */
+  /** A one-line description. */
   readonly detail: string;
 }
 
 /** An action for the driver to perform. Effects are performed in order. */
 export type GossipEffect =
-  /** Send one best-effort packet. A queued, unsent packet to the same address with the same `replaces` gives way to this one. */
+  /**
+   * Send one best-effort packet. It supersedes a queued packet with the same address and
+   * `replaces`.
+   */
   | {
     readonly type: "send";
     readonly to: Address;
@@ -66,8 +71,8 @@ export type GossipEffect =
     readonly replaces?: string;
   }
   /**
-   * Open an exchange: dial, write `bytes`, read one whole reply, close, all within `timeoutMs`. Answer with `response` or
-   * `exchangeFailed`.
+   * Open an exchange: dial, write `bytes`, read the reply and close, all within `timeoutMs`. The
+   * driver then inputs `response` or `exchangeFailed`.
    */
   | {
     readonly type: "exchange";
@@ -76,9 +81,9 @@ export type GossipEffect =
     readonly bytes: Uint8Array;
     readonly timeoutMs: number;
   }
-  /** Answer an accepted exchange and close it. Answer with `replied`. */
+  /** Reply to an inbound exchange and close it. The driver then inputs `replied`. */
   | { readonly type: "reply"; readonly exchange: number; readonly bytes: Uint8Array }
-  /** Close an accepted exchange without an answer. No input follows. */
+  /** Close an inbound exchange without replying. No input follows. */
   | { readonly type: "hangUp"; readonly exchange: number }
   /** The whole current view, sorted by name (bytewise), self included. Emitted only when it differs from the last one. */
   | { readonly type: "peers"; readonly peers: readonly Peer[] }
@@ -133,7 +138,7 @@ export interface AddressFailure {
    * - `overloaded`: it rejected two attempts because of load.
    */
   readonly cause: "unreachable" | "cluster" | "name" | "overloaded";
-  /** One line for a human. */
+  /** A one-line description. */
   readonly reason: string;
 }
 
@@ -166,7 +171,10 @@ export type GossipCounter =
   | "eventUnknownMessage"
   /** A state message was queued for broadcast: ckit's `cluster_node_gossip_broadcasts_total{event}`. */
   | "broadcast"
-  /** Probes begun, probes without any acknowledgement, nacks received, own refutations, suspicions begun, timers that fired late. */
+  /**
+   * Probes started, probes failed, nacks received, refutations sent, suspicions started, and late
+   * timers.
+   */
   | "probe"
   | "probeFailed"
   | "nack"
@@ -174,28 +182,28 @@ export type GossipCounter =
   | "suspicion"
   | "lateTimer";
 
-/** Numbers a core offers for metrics, read when scraped. */
+/** A core's gauges, read at scrape time. */
 export interface GossipStats {
-  /** The Lamport clock, as far as a double holds it. */
+  /** The Lamport time, rounded to a double. */
   readonly lamportTime: number;
   /** Lifeguard health score: 0 is healthy. */
   readonly healthScore: number;
   /** Broadcasts waiting for retransmission. */
   readonly queuedBroadcasts: number;
-  /** Members believed alive, the node itself included. */
+  /** Alive members, including the local node. */
   readonly alive: number;
   /** Members suspected. */
   readonly suspect: number;
-  /** Members declared dead, until collected. */
+  /** Dead members that have not been reaped. */
   readonly dead: number;
-  /** Members that left on purpose, until collected. */
+  /** Members that left gracefully and have not been reaped. */
   readonly left: number;
 }
 
 /** Assembles one request or reply from a byte stream. Use one reader per stream. */
 export interface MessageReader {
   /**
-   * Takes the next bytes.
+   * Appends a chunk.
    *
    * @returns `true` once the message is whole; bytes after it are ignored.
    * @throws {RangeError} When the message exceeds the limits or can never become whole; discard the stream.
@@ -205,7 +213,10 @@ export interface MessageReader {
   readonly bytes: Uint8Array;
 }
 
-/** One node's view of a gossip protocol. Equal inputs, instants and random numbers yield equal effects. */
+/**
+ * One node's protocol state machine. The same inputs, times and random numbers yield the same
+ * effects.
+ */
 export interface GossipCore {
   /** Instant, in monotonic milliseconds, at which to step with `timeout`. `Infinity` when there is none. Re-read after every step. */
   readonly deadline: number;
@@ -215,9 +226,9 @@ export interface GossipCore {
   readonly state: PeerState;
   /** The local generation, if the protocol may raise it above that of the {@link GossipContext}. */
   readonly generation?: number;
-  /** Numbers for metrics. */
+  /** Gauges for metrics. */
   readonly stats: GossipStats;
-  /** Takes one input at one instant. `now` never goes back. */
+  /** Processes one input. `now` must be monotonic. */
   step(input: GossipInput, now: number): readonly GossipEffect[];
   /**
    * Creates a reader for inbound requests (`request`) or for replies to outbound exchanges
@@ -242,11 +253,11 @@ export interface GossipContext {
   readonly generation: number;
   /** Randomness. */
   readonly random: Prng;
-  /** The first instant, monotonic milliseconds. */
+  /** The creation time, in monotonic milliseconds. */
   readonly now: number;
 }
 
-/** A gossip protocol, with its settings, ready to make cores. */
+/** A configured gossip protocol, which creates cores. */
 export interface GossipStrategy {
   /** For metrics and messages: `swim`, `scuttlebutt`. */
   readonly name: string;
@@ -257,7 +268,7 @@ export interface GossipStrategy {
    * it.
    */
   readonly exchangeTimeoutMs?: number;
-  /** Makes a unique name for a node that is given none. Absent: nodes have to be named. */
+  /** Generates a unique name for an unnamed node. If absent, nodes require a name. */
   newName?(random: Prng): string;
   /**
    * Creates one node's core. The first step returns the initial effects, which list the node itself

@@ -53,7 +53,7 @@ const owners = new WeakMap<Transport, string>();
  * Creates and wires the components.
  *
  * @throws {TypeError} When the registry cannot be used, or the transport is another node's.
- * @throws {RangeError} When the protocol takes no such name or address.
+ * @throws {RangeError} When the protocol rejects the name or address.
  */
 export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodeParts {
   const { name, advertiseAddr, clusterName, clock, transport, limits, logger } = options;

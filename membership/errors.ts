@@ -8,7 +8,8 @@ import type { PeerState } from "../shard/peer.ts";
 import { listed } from "../kit/pure/words.ts";
 
 /**
- * A state change that the rules forbid: only viewer → participant → terminating is allowed. Nothing changed.
+ * An illegal state transition: only viewer → participant → terminating is allowed. The state is
+ * unchanged.
  *
  * @example Usage
  * ```ts
@@ -85,7 +86,7 @@ export class LeaveError extends Error {
   readonly attempted: number;
   /** Creates the error with the number of attempts. */
   constructor(attempted: number, detail: string, options?: ErrorOptions) {
-    super(`Cannot leave as at least one other node must be told: ${detail}`, options);
+    super(`Cannot leave as at least one other node must be notified: ${detail}`, options);
     this.attempted = attempted;
   }
 }

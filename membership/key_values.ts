@@ -21,7 +21,7 @@ export interface KeyValuesOptions {
   readonly reports: Reports;
 }
 
-/** Reads and writes keys, and serves those who watch all of them. */
+/** Reads and writes keys, and notifies watchers. */
 export class KeyValues {
   readonly #options: KeyValuesOptions;
   readonly #watchers = new Watchers();

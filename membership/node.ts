@@ -174,7 +174,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   routes(): Hono {
     const { transport } = this.#options;
     if (transport.routes === undefined) {
-      throw new TypeError("Cannot give routes as the node's transport has none");
+      throw new TypeError("Cannot create routes as the node's transport has none");
     }
     return transport.routes();
   }
@@ -204,7 +204,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @throws {StoppedError} When the node is stopped.
    */
   page(options: NodePageOptions = {}): Hono {
-    this.#requireRunning("make a page");
+    this.#requireRunning("create a dashboard");
     return nodePageRoutes(this.#journal ??= new NodeJournal(this, this.#options.clock), options);
   }
 
@@ -252,7 +252,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    *
    * @param state The next state.
    * @param options The signal cancels the wait, but not a change in progress.
-   * @throws {StateTransitionError} When the rules forbid the step. Nothing changed.
+   * @throws {StateTransitionError} When the transition is illegal. Nothing changed.
    * @throws {StoppedError} When the node is stopped, before or during the call.
    * @throws {RangeError} When there is no such state.
    */

@@ -18,7 +18,7 @@ import { StoppedError } from "../kit/stopped_error.ts";
 import { settle } from "../tests/support/virtual_clock.ts";
 
 describe("Node with scuttlebutt()", () => {
-  it("keys reach all others, with their versions, and go when they are deleted", async () => {
+  it("replicates keys, versions and deletions to all peers", async () => {
     const w = world();
     const nodes = await cluster(w, 4);
     const [a, b] = nodes as [Node, Node];
@@ -47,7 +47,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("keys written before the start are there from the first contact", async () => {
+  it("sends keys written before the start on first contact", async () => {
     const w = world();
     const a = w.create("a", keyed());
     const b = w.create("b", keyed());
@@ -82,7 +82,7 @@ describe("Node with scuttlebutt()", () => {
     await heard(3);
     b.deleteLocal("k");
     await heard(4);
-    await w.during(b.changeState("participant")); // the protocol's own entry is no user's key
+    await w.during(b.changeState("participant")); // internal entries are not user keys
     const c = w.create("c", keyed());
     await w.during(c.join([addressOf("a")]));
     await heard(5);
@@ -103,7 +103,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("a silent node is down, keys and all, and up again once it is heard", async () => {
+  it("marks an unreachable node down, keeps its keys, and marks it up on recovery", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     let cut = false;
@@ -163,7 +163,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("watchNodes() goes from one whole table to the latest", async () => {
+  it("watchNodes() yields the latest full table", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     const tables = a.watchNodes();
@@ -183,7 +183,7 @@ describe("Node with scuttlebutt()", () => {
   });
 
   describe("values", () => {
-    it("of a megabyte reach others when that is allowed; larger ones fail at the write", async () => {
+    it("replicate at a megabyte if configured, and fail to write above the limit", async () => {
       const w = world();
       const [a, b] = await cluster(w, 2, keyed({ maxValueBytes: 1_000_000 })) as [Node, Node];
       const value = "x".repeat(1_000_000);
@@ -195,7 +195,7 @@ describe("Node with scuttlebutt()", () => {
       await w.end();
     });
 
-    it("above 4 KiB warn, above 64 KiB fail, at the write and with nothing changed", async () => {
+    it("warn above 4 KiB, and fail without effect above 64 KiB", async () => {
       const w = world();
       const log = keptLog();
       const a = w.create("a", { ...keyed(), logger: log });
@@ -203,8 +203,8 @@ describe("Node with scuttlebutt()", () => {
       a.upsertLocal("k", "x".repeat(4096));
       assertEquals(warnings(), 0);
       a.upsertLocal("k", "x".repeat(4097));
-      a.upsertLocal("k", "x".repeat(4097)); // the same: nothing is written
-      a.upsertLocal("k", "x".repeat(65_536)); // and one line a key and minute is enough
+      a.upsertLocal("k", "x".repeat(4097)); // unchanged, so not written
+      a.upsertLocal("k", "x".repeat(65_536)); // logged once per key per minute
       assertEquals(warnings(), 1);
       const { version } = a.localNode;
       assertThrows(() => a.upsertLocal("k", "x".repeat(65_537)), RangeError, "65536");
@@ -215,7 +215,7 @@ describe("Node with scuttlebutt()", () => {
     });
   });
 
-  it("half of the keys that a node may have are worth one line in the log", async () => {
+  it("logs one warning above half of maxKeys", async () => {
     const w = world();
     const log = keptLog();
     const a = w.create("a", { ...keyed({ maxKeys: 4 }), logger: log });
@@ -229,7 +229,7 @@ describe("Node with scuttlebutt()", () => {
     assertEquals(warnings(), []);
     a.upsertLocal("m", "v");
     await w.clock.advance(60_000);
-    assertEquals(warnings(), ["The node has 3 keys, and may have 4"]);
+    assertEquals(warnings(), ["The node has 3 keys, and maxKeys is 4"]);
     await w.end();
   });
 
@@ -266,7 +266,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("other protocols have no keys, and say so", async () => {
+  it("throws for key operations with a protocol that has no keys", async () => {
     const w = world();
     const a = w.create("a", { gossip: swim("fast") });
     const calls: readonly (() => unknown)[] = [
@@ -284,7 +284,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("protocols do not mix: nodes of another one are refused, and nothing changes", async () => {
+  it("refuses nodes of another protocol without changing state", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     const other = w.create("c", { gossip: swim("fast"), rejoinIntervalMs: Infinity });
@@ -296,7 +296,7 @@ describe("Node with scuttlebutt()", () => {
     await w.end();
   });
 
-  it("shows Kite's counters, what is held, and how suspect each node is", async () => {
+  it("exports Kite's counters, state sizes and each peer's suspicion level", async () => {
     const w = world();
     const [a, b] = await cluster(w, 3) as [Node, Node];
     a.upsertLocal("k", "v");
@@ -318,7 +318,7 @@ describe("Node with scuttlebutt()", () => {
     }
     assert(value('cluster_gossip_connections_inbound_total{cluster_name="test"}') > 0);
     const answered = 'cluster_gossip_exchanges_total{cluster_name="test",result="answered"}';
-    assertEquals(value(answered), 0); // the first node joined nobody
+    assertEquals(value(answered), 0); // the first node initiated no join
     assertStringIncludes(await b.registry.metrics(), `${answered} 1\n`);
     assertEquals(value('cluster_gossip_events_total{cluster_name="test",type="join"}'), 2);
     assertEquals(value('cluster_gossip_events_total{cluster_name="test",type="upsertKey"}'), 1);
@@ -341,7 +341,7 @@ describe("Node with scuttlebutt()", () => {
 });
 
 describe("node.keys", () => {
-  it("is what the older names are", async () => {
+  it("is equivalent to the older methods on Node", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     assertEquals(a.keys.set("role", "api"), { version: 1, changed: true, large: false });

@@ -9,7 +9,7 @@ import { settle, VirtualClock } from "../tests/support/virtual_clock.ts";
 
 for (const [protocol, world] of worlds) {
   describe(`${protocol}: Node`, () => {
-    it("start() forms a cluster, and states reach everybody", async () => {
+    it("start() forms a cluster, and states reach all nodes", async () => {
       const { clock, cluster, during, end } = world();
       const [a, b, c] = await cluster(3) as [Node, Node, Node];
       assertEquals(a.currentState, "viewer");
@@ -82,7 +82,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() rejects with JoinError when no given address answers, and the node runs on", async () => {
+    it("start() rejects with JoinError when no address responds, and the node keeps running", async () => {
       const { clock, create, during, end } = world();
       const a = create("a");
       const given = [addressOf("b"), addressOf("c")];
@@ -96,7 +96,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() succeeds when one of the given addresses answers", async () => {
+    it("start() succeeds when any address responds", async () => {
       const { create, during, end } = world();
       const a = create("a");
       const b = create("b");
@@ -145,7 +145,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() rejects what is no address before anything happens", async () => {
+    it("start() rejects invalid addresses without side effects", async () => {
       const { create, end } = world();
       const a = create("a");
       for (const bad of ["10.0.0.2", "", ":80", "10.0.0.2:0", "10.0.0.2:70000", "a b:1", 7]) {
@@ -155,7 +155,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() joins more than maxJoinPeers addresses only when none of the first answers", async () => {
+    it("start() tries more than maxJoinPeers addresses only if the first batch fails", async () => {
       const { create, during, network, end } = world();
       const dialled: string[] = [];
       const inner = network.transport("10.0.0.20:80");
@@ -183,7 +183,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("start() stops waiting when its signal aborts; the node runs on", async () => {
+    it("start() stops waiting when its signal aborts, and the node keeps running", async () => {
       const { create, network, clock, during, end } = world();
       const a = create("a");
       const b = create("b");
@@ -214,7 +214,7 @@ for (const [protocol, world] of worlds) {
       await clock.advance(10_000);
       assertEquals([names(a.peers), names(b.peers)], ["a", "b"]);
       assert(refused.length > 0);
-      // One line a reason and minute.
+      // Logged once per reason per minute.
       const lines = log.lines.filter((line) => line.includes("refused"));
       assertEquals(lines.length, new Set(refused).size);
       assertEquals(Object.values(a.stats.refused).reduce((sum, n) => sum + n, 0), refused.length);
@@ -248,10 +248,11 @@ for (const [protocol, world] of worlds) {
   });
 }
 
-// With SWIM packets that wait make a node dead, and third parties tell of a conflict. With Scuttlebutt a node is alive as long as it is
-// heard, and those tell who share the name: `node_keys_test.ts`.
+// With SWIM, delayed packets mark a node dead, and third parties report conflicts. With
+// Scuttlebutt, heartbeats keep a node alive, and the duplicates report the conflict; see
+// `node_keys_test.ts`.
 describe("swim: Node", () => {
-  it("a node that falls silent is dropped, and is back once it is heard again", async () => {
+  it("drops an unreachable node, and readmits it on recovery", async () => {
     const { cluster, network, clock, end } = world();
     const [a, b, c] = await cluster(3) as [Node, Node, Node];
     network.hold(addressOf("c"));
@@ -285,7 +286,7 @@ describe("swim: Node", () => {
     assert(await clock.until(() => conflicts.length > 0, 10_000));
     assertEquals(new Set(conflicts), new Set(["b"]));
     const lines = log.lines.filter((line) => line.includes("claim one name"));
-    assert(lines.length >= 1 && lines.length <= 2, `${lines.length} lines`); // one a node and minute
+    assert(lines.length >= 1 && lines.length <= 2, `${lines.length} lines`); // once per node per minute
     await end();
   });
 });

@@ -94,11 +94,11 @@ export interface NodeOptions {
   /**
    * The destination of log lines; `false` disables logging.
    *
-   * @default {logtape()} LogTape's category `["@ck/cluster"]`. Until the program loads LogTape, trouble goes to the console; with
-   * `logger: logtape()` it does not
+   * @default {logtape()} LogTape's category `["@ck/cluster"]`. Until the program loads LogTape, problems are logged to the console; with
+   * `logger: logtape()` they are not
    */
   readonly logger?: Logger | false;
-  /** Where the node registers its metrics; one registry serves one node. @default {new Registry()} */
+  /** The registry for the node's metrics. Each node needs its own. @default {new Registry()} */
   readonly registry?: Registry;
   /** Bounds on resources. */
   readonly limits?: NodeLimits;

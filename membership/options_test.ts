@@ -42,7 +42,7 @@ describe("resolveNodeOptions()", () => {
     assert(Object.isFrozen(resolved));
   });
 
-  it("with a protocol that makes names, a name is not needed; its time limits count", () => {
+  it("uses the protocol's generated name and timeouts", () => {
     const random = () => 0.999;
     const made = resolveNodeOptions({ ...without("name"), gossip: scuttlebutt(), random });
     assertEquals([made.name, made.generation], ["zzzzzzzzz", 1]);
@@ -88,14 +88,14 @@ describe("resolveNodeOptions()", () => {
     }
   });
 
-  it("takes an empty cluster name when it is said", () => {
+  it("accepts an explicitly empty cluster name", () => {
     assertEquals(resolveNodeOptions({ ...good, clusterName: "" }).clusterName, "");
   });
 
   const bad: readonly (readonly [string, string, unknown, NodeOptions])[] = [
     ["no name", "'name'", TypeError, without("name")],
     ["an empty name", "'name'", RangeError, withOption("name", "")],
-    ["a name that is no string", "'name'", TypeError, withOption("name", 7)],
+    ["a non-string name", "'name'", TypeError, withOption("name", 7)],
     ["a name of 256 bytes", "'name'", RangeError, withOption("name", "a".repeat(256))],
     ["a name of 128 wide characters", "'name'", RangeError, withOption("name", "节".repeat(128))],
     ["a name of 10,000 characters", "'name'", RangeError, withOption("name", "a".repeat(10_000))],
@@ -131,20 +131,20 @@ describe("resolveNodeOptions()", () => {
     ["a cluster name with ESC", "'clusterName'", RangeError, withOption("clusterName", "\x1b[0m")],
     ["an unknown option", "'advertiseAddress'", TypeError, withOption("advertiseAddress", "x")],
     ["an inherited name", "'toString'", TypeError, withOption("toString", "x")],
-    ["a gossip that is none", "'gossip'", TypeError, withOption("gossip", {})],
-    ["a sharder that is none", "'sharder'", TypeError, withOption("sharder", "ring")],
-    ["a transport that is none", "'transport'", TypeError, withOption("transport", { send() {} })],
+    ["an invalid gossip protocol", "'gossip'", TypeError, withOption("gossip", {})],
+    ["an invalid sharder", "'sharder'", TypeError, withOption("sharder", "ring")],
+    ["an invalid transport", "'transport'", TypeError, withOption("transport", { send() {} })],
     [
-      "a discovery that is none",
+      "an invalid discovery",
       "'discovery'",
       TypeError,
       withOption("discovery", ["10.0.0.2:80"]),
     ],
-    ["a resolver that is none", "'resolver'", TypeError, withOption("resolver", null)],
+    ["an invalid resolver", "'resolver'", TypeError, withOption("resolver", null)],
     ["a logger without levels", "'logger'", TypeError, withOption("logger", { info() {} })],
-    ["a registry that is none", "'registry'", TypeError, withOption("registry", {})],
-    ["a clock that is none", "'clock'", TypeError, withOption("clock", Date)],
-    ["randomness that is none", "'random'", TypeError, withOption("random", 0.5)],
+    ["an invalid registry", "'registry'", TypeError, withOption("registry", {})],
+    ["an invalid clock", "'clock'", TypeError, withOption("clock", Date)],
+    ["an invalid random source", "'random'", TypeError, withOption("random", 0.5)],
     ["a rejoin interval of 0", "'rejoinIntervalMs'", RangeError, withOption("rejoinIntervalMs", 0)],
     [
       "a rejoin interval of NaN",
@@ -154,8 +154,8 @@ describe("resolveNodeOptions()", () => {
     ],
     ["an interval as text", "'rejoinIntervalMs'", TypeError, withOption("rejoinIntervalMs", "60s")],
     ["no peers to join", "'maxJoinPeers'", RangeError, withOption("maxJoinPeers", 0)],
-    ["half a peer to join", "'maxJoinPeers'", RangeError, withOption("maxJoinPeers", 1.5)],
-    ["a cluster of nobody", "'minClusterSize'", RangeError, withOption("minClusterSize", 0)],
+    ["a fractional peer count", "'maxJoinPeers'", RangeError, withOption("maxJoinPeers", 1.5)],
+    ["a cluster size of 0", "'minClusterSize'", RangeError, withOption("minClusterSize", 0)],
     ["a wait below 0", "'waitTimeoutMs'", RangeError, withOption("waitTimeoutMs", -1)],
     ["an endless wait", "'waitTimeoutMs'", RangeError, withOption("waitTimeoutMs", Infinity)],
     ["a negative generation", "'generation'", RangeError, withOption("generation", -1)],
@@ -173,8 +173,8 @@ describe("resolveNodeOptions()", () => {
       TypeError,
       { ...good, transport: new RecordingTransport(), tls: {} },
     ],
-    ["TLS that is none", "'tls'", TypeError, withOption("tls", true)],
-    ["limits that are none", "'limits'", TypeError, withOption("limits", 5)],
+    ["invalid TLS options", "'tls'", TypeError, withOption("tls", true)],
+    ["non-object limits", "'limits'", TypeError, withOption("limits", 5)],
     ["limits in an array", "'limits'", TypeError, withOption("limits", [])],
     ["null for limits", "'limits'", TypeError, withOption("limits", null)],
     ["null for an interval", "'rejoinIntervalMs'", TypeError, withOption("rejoinIntervalMs", null)],
@@ -196,20 +196,20 @@ describe("resolveNodeOptions()", () => {
       withOption("tls", { rejectUnauthorized: "no" }),
     ],
     [
-      "a server name that is none",
+      "an invalid server name",
       "'tls.serverName'",
       TypeError,
       withOption("tls", { serverName: 5 }),
     ],
-    ["an authority as number", "'tls.ca'", TypeError, withOption("tls", { ca: 5 })],
+    ["a numeric CA", "'tls.ca'", TypeError, withOption("tls", { ca: 5 })],
     [
-      "a callback that gives nothing",
+      "a callback that returns nothing",
       "'tls.certificates()'",
       TypeError,
       withOption("tls", { certificates: () => undefined }),
     ],
     [
-      "a callback that promises",
+      "a callback that returns a promise",
       "'tls.certificates()'",
       TypeError,
       withOption("tls", { certificates: () => Promise.resolve({}) }),
@@ -236,7 +236,7 @@ describe("resolveNodeOptions()", () => {
     });
   }
 
-  it("a refused transport was not touched", () => {
+  it("leaves the transport untouched if validation fails", () => {
     const transport = new RecordingTransport();
     const clock = new VirtualClock();
     assertThrows(() => new Node({ ...good, transport, clock, minClusterSize: 0 }), RangeError);
@@ -244,7 +244,7 @@ describe("resolveNodeOptions()", () => {
     assertEquals(clock.pending, 0);
   });
 
-  it("a transport moves the messages of one node, so that no two have one name at one address", async () => {
+  it("rejects a transport that belongs to another node", async () => {
     const transport = new RecordingTransport();
     const registry = new Registry();
     const node = new Node({ ...good, transport });
@@ -257,12 +257,12 @@ describe("resolveNodeOptions()", () => {
     await node.stop();
   });
 
-  it("one registry serves one node", async () => {
+  it("rejects a registry that another node is using", async () => {
     const registry = new Registry();
     const first = new Node({ ...good, registry, transport: new RecordingTransport() });
     const again = () => new Node({ ...good, registry, transport: new RecordingTransport() });
     assertThrows(again, TypeError, "'registry'");
     await first.stop();
-    await again().stop(); // a stopped node gives its registry back
+    await again().stop(); // stopping a node releases its registry
   });
 });

@@ -3,7 +3,7 @@ import { parseAddress } from "../swim/members/address.ts";
 import { MAX_LABEL_BYTES } from "./wire/codec.ts";
 import { utf8Length } from "./wire/lengths.ts";
 
-/** @throws {RangeError} When the context of a node is outside its ranges; the message names what. */
+/** @throws {RangeError} When a field of the context is invalid; the message names it. */
 export function checkContext({ name, address, clusterName, generation }: GossipContext): void {
   const fail = (rule: string, value: unknown): never => {
     throw new RangeError(`Cannot create a node as ${rule}: current value is ${value}`);

@@ -57,7 +57,7 @@ export class ScuttlebuttCore implements GossipCore {
   #stalledMs = 0;
 
   /**
-   * Creates a core at rest: nothing is sent before the first step.
+   * Creates a core, which sends nothing before its first step.
    *
    * @throws {RangeError} When the context is outside its ranges.
    */
@@ -109,7 +109,7 @@ export class ScuttlebuttCore implements GossipCore {
 
   /** See {@link GossipCore.deadline}. */
   get deadline(): number {
-    // The effects of the creation wait for the first step.
+    // The first step is due immediately, to emit the initial effects.
     return this.#begun ? this.#nextRound : this.#turn.now;
   }
 
@@ -189,18 +189,24 @@ export class ScuttlebuttCore implements GossipCore {
     return this.#table.get(id)?.snapshot(this.#turn);
   }
 
-  /** All nodes known, by id: itself, and those that are down or left, until they expire. Frozen. */
+  /**
+   * Returns all known nodes sorted by id, including the local one and unexpired down or departed
+   * ones. Frozen.
+   */
   nodes(): readonly NodeMetadata[] {
     const records = [...this.#table.records].sort(byId);
     return Object.freeze(records.map((record) => record.metadata(this.#turn)));
   }
 
-  /** The score `t/μ` of a peer's silence at `now`, which the threshold is compared with; `undefined` unless it is up or down. */
+  /**
+   * Returns a peer's score `t/μ` at `now`, which is compared with the threshold; `undefined` unless
+   * the peer is up or down.
+   */
   suspicion(id: string, now: number): number | undefined {
     return this.#judged(id)?.suspicion(this.#turn.clockAt(now));
   }
 
-  /** The same as the true φ, `t / (μ · ln 10)`. */
+  /** Returns a peer's true φ, `t / (μ · ln 10)`; `undefined` unless it is up or down. */
   phi(id: string, now: number): number | undefined {
     return this.#judged(id)?.phi(this.#turn.clockAt(now));
   }
@@ -211,7 +217,7 @@ export class ScuttlebuttCore implements GossipCore {
    *
    * @throws {RangeError} When the key has more than 255 bytes or begins with `_internal:`, the value has more than `maxValueBytes`, or the
    * node would have too many keys or bytes.
-   * @throws {TypeError} When either is no string of well-formed Unicode.
+   * @throws {TypeError} When either is not a string of well-formed Unicode.
    * @throws {DOMException} `InvalidStateError` when the node has left. Nothing changed, in all cases.
    */
   upsertLocal(key: string, value: string, now: number): LocalWrite {
@@ -240,7 +246,7 @@ export class ScuttlebuttCore implements GossipCore {
     if (!this.#begun) {
       this.#begun = true;
       this.#advance(now);
-      // Nodes that start together do not stay in step.
+      // A random phase desynchronizes nodes that start together.
       const { gossipIntervalMs, syncIntervalMs } = this.#settings;
       this.#nextRound = turn.now + gossipIntervalMs * (0.1 + 0.9 * turn.random());
       if (syncIntervalMs > 0) this.#nextSync = turn.now + syncIntervalMs * (1 + turn.random());

@@ -1,6 +1,6 @@
 import type { Entry } from "./state/model.ts";
 
-/** One line of a digest: what its sender holds of one node. */
+/** The sender's summary of one node. */
 export interface DigestEntry {
   /** The node id. */
   readonly id: string;
@@ -8,33 +8,35 @@ export interface DigestEntry {
   readonly generation: number;
   /** The heartbeat counter; monotonic within a generation. */
   readonly heartbeat: number;
-  /** The highest version of its entries that is held. */
+  /** The highest version that the sender has. */
   readonly version: number;
   /** The node left gracefully. */
   readonly left: boolean;
   /** The sender considers the node down, so it has no fresh information about it. */
   readonly down: boolean;
-  /** The sender knows nothing of the node and wants all. `heartbeat` and `version` are then 0. */
+  /**
+   * Requests the full state of a node unknown to the sender. `heartbeat` and `version` are then 0.
+   */
   readonly want: boolean;
 }
 
-/** Entries of one node, in ascending order of version: all its sender has after version `from`, or the first of them. */
+/** A prefix of one node's entries above version `from`, in ascending version order. */
 export interface Block {
   /** The node id. */
   readonly id: string;
   /** The node's generation. */
   readonly generation: number;
-  /** Where it listens. */
+  /** The node's address. */
   readonly addr: string;
   /** The heartbeat counter; monotonic within a generation. */
   readonly heartbeat: number;
   /** The node left gracefully. */
   readonly left: boolean;
-  /** The sender believes that the node is down. */
+  /** The sender considers the node down. */
   readonly down: boolean;
   /** The remaining entries are too large for packets; the receiver should open a stream. */
   readonly more: boolean;
-  /** Where the entries begin: all of them are above this version. */
+  /** Exclusive lower bound of the entries' versions. */
   readonly from: number;
   /** The entries. */
   readonly entries: readonly Entry[];
@@ -46,7 +48,7 @@ export interface Source {
   readonly id: string;
   /** The node's generation. */
   readonly generation: number;
-  /** Where it listens. */
+  /** The node's address. */
   readonly addr: string;
 }
 
@@ -61,8 +63,8 @@ export interface Prefix {
 }
 
 /**
- * Why a peer wants no more: 1 another cluster, 2 another version (`a`…`b` are understood), 3 conflict, 4 overloaded (retry in `a` ms),
- * 5 closed.
+ * A rejection. Codes: 1 wrong cluster, 2 unsupported version (`a`…`b` are supported), 3 conflict, 4
+ * overloaded (retry in `a` ms), 5 closed.
  */
 export interface Reject {
   /** The message type. */
@@ -75,7 +77,7 @@ export interface Reject {
   readonly b: number;
 }
 
-/** The messages of one exchange by packets, in order. A later one is only sent when it is of use. */
+/** The messages of a packet exchange, in order. Later ones are sent only when needed. */
 export type Packet =
   | Prefix & { readonly type: "syn"; readonly digest: readonly DigestEntry[] }
   | Prefix & {
@@ -111,11 +113,11 @@ export type StreamMessage =
 
 /** Codes of {@link Reject}. */
 export const REJECT_CLUSTER = 1;
-/** The wire version is not understood. */
+/** The wire version is unsupported. */
 export const REJECT_VERSION = 2;
 /** The sender claims the receiver's id. */
 export const REJECT_CONFLICT = 3;
 /** Too many joins at once. */
 export const REJECT_OVERLOADED = 4;
-/** The node is going away. */
+/** The node is shutting down. */
 export const REJECT_CLOSED = 5;

@@ -8,9 +8,12 @@ export interface ScuttlebuttOptions {
   /** Interval between rounds, with ±5% jitter. 50 to 60000. @default {500} */
   readonly gossipIntervalMs?: number;
   /**
-   * Bytes of the largest packet sent, header included; what is received may always have 65535. 512 to 65507. Over HTTP/2, where packets
-   * need not fit into a datagram, 16384 carries the digest of some 740 nodes instead of 61, for up to twelve times the idle traffic of a
-   * large cluster. @default {1400}
+   * Maximum size of an outbound packet, including the header; inbound packets may always have 65535
+   * bytes. 512 to 65507. Over HTTP/2, where packets need not fit in a datagram, 16384 carries the
+   * digest of about 740 nodes instead of 61, at up to twelve times the idle traffic in a large
+   * cluster.
+   *
+   * @default {1400}
    */
   readonly maxPacketBytes?: number;
   /**
@@ -105,7 +108,7 @@ const ranges: Readonly<Record<keyof ScuttlebuttSettings, Range>> = Object.freeze
 });
 
 /**
- * Completes and checks options.
+ * Applies defaults and validates the options.
  *
  * @throws {RangeError} When one is outside its range; the message names it.
  * @throws {TypeError} When the options are not an object, or an option is unknown.

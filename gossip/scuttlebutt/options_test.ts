@@ -29,7 +29,7 @@ describe("scuttlebutt() options", () => {
     assertEquals([downExpiryMs, graveyardMs], [1_600_000, 3_200_000]);
   });
 
-  it("every option outside its range is refused by name", () => {
+  it("rejects and names each out-of-range option", () => {
     for (const name of Object.keys(scuttlebuttSettings())) {
       for (const value of [NaN, -1, 1e15, "1" as never]) {
         assertThrows(() => scuttlebutt({ [name]: value }), RangeError, name);
@@ -50,7 +50,7 @@ describe("scuttlebutt() options", () => {
     }
   });
 
-  it("a context outside its ranges is refused by name", () => {
+  it("rejects and names each invalid context field", () => {
     const refused = [
       { name: "" },
       { name: "é".repeat(128) },

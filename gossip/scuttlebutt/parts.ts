@@ -26,9 +26,9 @@ export interface Parts {
 export interface Comparison {
   /** State that the peer is missing. */
   readonly lacks: readonly Lack[];
-  /** Nodes of which the other side has more: what to ask for. */
+  /** Requests for nodes of which the peer has newer state. */
   readonly wants: readonly DigestEntry[];
-  /** Whether the other side most likely knows more nodes that are unknown here than one page can list. */
+  /** Whether the peer probably knows more than a page of nodes that are unknown locally. */
   readonly more: boolean;
 }
 
@@ -48,7 +48,7 @@ export function send(parts: Parts, to: Address, packet: Packet): void {
   turn.emit({ type: "send", to, bytes });
 }
 
-/** Counts what a message carries. */
+/** Counts a message's digest and delta entries. */
 export function countEntries(
   { counts }: Parts,
   message: Packet | StreamMessage,
@@ -155,7 +155,7 @@ export function compare(
   }
 }
 
-/** Takes the blocks of a delta; whether its sender has more than packets should carry. */
+/** Applies a delta. Returns whether the sender's backlog is too large for packets. */
 export function applyDelta({ table }: Parts, delta: readonly Block[]): boolean {
   let more = false;
   for (const block of delta) {

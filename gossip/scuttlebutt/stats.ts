@@ -4,7 +4,7 @@ import type { ScuttlebuttEvent } from "./state/model.ts";
 /**
  * The result of an outbound stream exchange:
  *
- * - `answered`: another node took it and answered;
+ * - `answered`: a peer responded;
  * - `self`: the address is the node's own;
  * - `overloaded`: the peer rejected it because of load;
  * - `unreachable`: no complete, valid response arrived in time;
@@ -34,9 +34,9 @@ export interface ScuttlebuttStats {
   readonly packetBytesOutbound: number;
   /** Bytes of packets received: Kite's `packet_bytes_inbound_total`. */
   readonly packetBytesInbound: number;
-  /** Exchanges by stream begun: Kite's `connections_outbound_total`. */
+  /** Outbound stream exchanges: Kite's `connections_outbound_total`. */
   readonly streamsOutbound: number;
-  /** Exchanges by stream accepted: Kite's `connections_inbound_total`. */
+  /** Inbound stream exchanges: Kite's `connections_inbound_total`. */
   readonly streamsInbound: number;
   /** Bytes of requests and replies sent: Kite's `stream_bytes_outbound_total`. */
   readonly streamBytesOutbound: number;
@@ -48,29 +48,29 @@ export interface ScuttlebuttStats {
   readonly events: Readonly<Record<ScuttlebuttEvent["type"], number>>;
   /** Intervals between consecutive heartbeats of a node, across all peers. */
   readonly heartbeatGaps: DurationStats;
-  /** Lines of digests written. */
+  /** Digest entries sent. */
   readonly digestEntriesOutbound: number;
-  /** Lines of digests read. */
+  /** Digest entries received. */
   readonly digestEntriesInbound: number;
-  /** Entries in deltas written. */
+  /** Delta entries sent. */
   readonly deltaEntriesOutbound: number;
-  /** Entries in deltas read. */
+  /** Delta entries received. */
   readonly deltaEntriesInbound: number;
-  /** Bytes of a digest of all nodes: above `maxPacketBytes` it goes by pages. */
+  /** Size of a full digest, which is paged above `maxPacketBytes`. */
   readonly digestBytes: number;
   /** Mean fraction of nodes that a peer's digest page covers; 1 with full digests. */
   readonly digestCoverage: number;
   /** Bytes of all entries of all nodes. */
   readonly stateBytes: number;
-  /** Entries held that have a value. */
+  /** Stored entries that have a value. */
   readonly liveEntries: number;
-  /** Entries held that were deleted. */
+  /** Stored key tombstones. */
   readonly tombstones: number;
-  /** Entries held that are the library's own. */
+  /** Stored protocol-internal entries. */
   readonly internalEntries: number;
-  /** Nodes held that are up, the node itself included unless it left. */
+  /** Nodes that are up, including the local one unless it left. */
   readonly nodesUp: number;
-  /** Nodes held that are believed down. */
+  /** Nodes marked down. */
   readonly nodesDown: number;
   /** Known nodes that left gracefully. */
   readonly nodesLeft: number;
@@ -78,7 +78,7 @@ export interface ScuttlebuttStats {
   readonly graves: number;
   /** Compactions of the local state. */
   readonly compactions: number;
-  /** About the largest number of bytes that did not fit into a message since the last round. */
+  /** The largest estimated backlog, in bytes, that a message omitted in the last round. */
   readonly backlogBytes: number;
   /** The greatest score `t/μ` among peers that are up. */
   readonly worstSuspicion: number;
@@ -86,12 +86,12 @@ export interface ScuttlebuttStats {
   readonly stalledMs: number;
 }
 
-/** The counts among {@link ScuttlebuttStats}, as they grow. */
+/** The mutable counters of {@link ScuttlebuttStats}. */
 export type Counts = {
   -readonly [Name in Extract<keyof ScuttlebuttStats, `${string}bound`>]: number;
 };
 
-/** Counts, all 0. */
+/** Creates zeroed counters. */
 export function counts(): Counts {
   return {
     packetsOutbound: 0,

@@ -10,8 +10,8 @@ function replyFrom(id: string, label = LABEL): StreamMessage {
   return { type: "joinReply", ...prefix, label, last: true, delta: [] };
 }
 
-describe("what a core counts", () => {
-  it("exchanges by stream, once each, by what became of them", () => {
+describe("Scuttlebutt statistics", () => {
+  it("counts each stream exchange once, by result", () => {
     const solo = new Solo();
     const begin = (): number => {
       solo.join(addressOf("b"));
@@ -19,10 +19,10 @@ describe("what a core counts", () => {
     };
     const results = () => solo.core.scuttlebuttStats.exchanges;
     const first = begin();
-    assertEquals(results(), none); // under way
+    assertEquals(results(), none); // in progress
     solo.respond(first, replyFrom("b"));
     assertEquals(results(), { ...none, answered: 1 });
-    solo.respond(first, replyFrom("b")); // over already
+    solo.respond(first, replyFrom("b")); // already completed
     solo.step({ type: "exchangeFailed", exchange: first, reason: "late" });
     assertEquals(results(), { ...none, answered: 1 });
 
@@ -44,18 +44,18 @@ describe("what a core counts", () => {
     });
   });
 
-  it("what watchers were told, by type", () => {
+  it("counts watcher events by type", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "1", 1), entry("l", "1", 2)]));
     solo.delta(block("b", [entry("k", undefined, 3)], { from: 2 }));
-    solo.delta(block("b", [entry("k", undefined, 3)], { from: 2 })); // no news
+    solo.delta(block("b", [entry("k", undefined, 3)], { from: 2 })); // no change
     solo.run(21_000);
     const { events } = solo.core.scuttlebuttStats;
     const told = { join: 1, upsertKey: 2, deleteKey: 1, down: 1 };
     assertEquals(events, { up: 0, leave: 0, expired: 0, conflict: 0, ...told });
   });
 
-  it("gaps between heartbeats: not those of old news, nor the silence of one that was down", () => {
+  it("records heartbeat intervals, excluding stale heartbeats and downtime", () => {
     const solo = new Solo();
     solo.delta(block("b", []));
     const beat = (heartbeat: number) => solo.syn([listed("b", 0, { heartbeat })], { known: 9 });
@@ -68,7 +68,7 @@ describe("what a core counts", () => {
     beat(2);
     beat(2);
     beat(1);
-    solo.run(12_000); // longer than the detector takes a gap for
+    solo.run(12_000); // above the detector's maximum interval
     beat(3);
     const [count, sumMs, atMost] = gaps();
     assertEquals([count, sumMs], [2, 12_500]);

@@ -2,7 +2,7 @@ import type { GossipCounter, GossipEffect } from "../strategy.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { ScuttlebuttEvent } from "./state/model.ts";
 
-/** Refusals that one step reports. */
+/** Maximum refusals reported per step. */
 const MAX_REFUSALS = 256;
 
 /**
@@ -44,9 +44,12 @@ export class Turn {
     this.#maxStepMs = 2 * options.gossipIntervalMs;
   }
 
-  /** A step begins at `now`; an instant before the last one counts as that one. Returns what {@link clock} leaves out of the time since. */
+  /**
+   * Starts a step at `now`, ignoring backward jumps. Returns the milliseconds excluded from
+   * {@link clock}.
+   */
   advance(now: number): number {
-    // The difference of the two clocks would be below zero now and then, by rounding.
+    // Subtracting the two clocks could round to a negative value.
     const stalledMs = Math.max(0, now - this.now - this.#maxStepMs);
     this.clock = this.clockAt(now);
     this.now = Math.max(this.now, now);
@@ -58,7 +61,7 @@ export class Turn {
     return this.clock + Math.min(Math.max(0, now - this.now), this.#maxStepMs);
   }
 
-  /** A whole random number from 0 to below `limit`. */
+  /** Returns a random integer in [0, `limit`). */
   below(limit: number): number {
     return Math.floor(this.random() * limit);
   }
@@ -74,7 +77,7 @@ export class Turn {
     this.#effects.push({ type: "event", event: Object.freeze(event) });
   }
 
-  /** Counts one thing. */
+  /** Increments a counter. */
   count(counter: GossipCounter): void {
     this.#effects.push({ type: "counted", counter, by: 1 });
   }

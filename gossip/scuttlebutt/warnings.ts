@@ -1,6 +1,6 @@
 import type { Parts } from "./parts.ts";
 
-/** Rounds for which a write may be known elsewhere and missing here: most take less than ten. */
+/** Replication lag, in rounds, above which to warn. Most writes take fewer than ten. */
 const MAX_MISSING_ROUNDS = 30;
 
 /**
@@ -24,17 +24,17 @@ export class Warnings {
       "digest",
       pager.bytesUpTo(half) > half,
       () =>
-        `A digest of all ${pager.known} nodes takes ${pager.bytes} bytes, and a packet has ${maxPacketBytes}: what does not fit goes by pages, and failures take longer to be found`,
+        `A digest of all ${pager.known} nodes takes ${pager.bytes} bytes, and maxPacketBytes is ${maxPacketBytes}: digests that do not fit are paged, which slows failure detection`,
     );
     this.#tell(
       "keys",
       liveKeys > maxKeys / 2,
-      () => `The node has ${liveKeys} keys, and may have ${maxKeys}`,
+      () => `The node has ${liveKeys} keys, and maxKeys is ${maxKeys}`,
     );
     this.#tell(
       "bytes",
       self.liveBytes > maxNodeBytes / 2,
-      () => `The node's keys and values have ${self.liveBytes} bytes, and may have ${maxNodeBytes}`,
+      () => `The node's keys and values have ${self.liveBytes} bytes, and maxNodeBytes is ${maxNodeBytes}`,
     );
     this.#missing();
   }
@@ -60,7 +60,7 @@ export class Warnings {
       "age",
       rounds > MAX_MISSING_ROUNDS,
       () =>
-        `What ${worst} wrote has been known to others for ${rounds} rounds, and is still missing here: more is written than the network carries, or much of it is lost`,
+        `Replication from ${worst} lags other nodes by ${rounds} rounds: the write rate exceeds the network's capacity, or packet loss is high`,
     );
   }
 

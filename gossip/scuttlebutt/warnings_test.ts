@@ -10,7 +10,7 @@ function subjects(effects: readonly GossipEffect[]): readonly string[] {
 }
 
 describe("warnings", () => {
-  it("more than half of the keys that a node may have: once, until they were fewer", () => {
+  it("warns once above half of maxKeys, and again only after recovering", () => {
     const solo = new Solo({ maxKeys: 10 });
     for (let i = 0; i < 5; i++) solo.upsert(`k${i}`, "v");
     assertEquals(subjects(solo.run(SWEEP_MS)), []);
@@ -23,7 +23,7 @@ describe("warnings", () => {
     assertEquals(subjects(solo.run(SWEEP_MS)), ["keys"]);
   });
 
-  it("more than half of the bytes that its keys and values may have", () => {
+  it("warns above half of maxNodeBytes", () => {
     const solo = new Solo({ maxNodeBytes: 100 });
     solo.upsert("k", "v".repeat(49));
     assertEquals(subjects(solo.run(SWEEP_MS)), []);
@@ -31,7 +31,7 @@ describe("warnings", () => {
     assertEquals(subjects(solo.run(SWEEP_MS)), ["bytes"]);
   });
 
-  it("a digest that takes more than half of a packet", () => {
+  it("warns when the digest exceeds half a packet", () => {
     const solo = new Solo({ maxPacketBytes: 512 });
     const { digestBytes } = solo.core.scuttlebuttStats;
     const know = (id: number) =>
@@ -43,8 +43,8 @@ describe("warnings", () => {
     assertEquals(subjects(solo.run(SWEEP_MS)), ["digest"]);
   });
 
-  it("a write that others have had for more than 30 rounds, and that does not come", () => {
-    /** `b` lives and writes; `got`: which of its versions arrives in round `i`, of which others show version `i`. */
+  it("warns when replication lags by more than 30 rounds", () => {
+    /** In round `i`, peers advertise version `i` of `b`, and version `got(i)` arrives. */
     const hear = (got: (i: number) => number): readonly string[] => {
       const solo = new Solo();
       solo.delta(block("b", [entry("k", "0", 1)]));
@@ -58,12 +58,12 @@ describe("warnings", () => {
       return subjects(all);
     };
     assertEquals(hear((i) => i), []);
-    assertEquals(hear((i) => i - 20), [], "always late, and by less");
-    assertEquals(hear(() => 1), ["age"], "nothing comes");
-    assertEquals(hear((i) => Math.floor(i / 8)), ["age"], "too little comes");
+    assertEquals(hear((i) => i - 20), [], "constant lag below the limit");
+    assertEquals(hear(() => 1), ["age"], "no progress");
+    assertEquals(hear((i) => Math.floor(i / 8)), ["age"], "growing lag");
   });
 
-  it("a write that went with its owner is none", () => {
+  it("does not warn about a write that was lost with its owner", () => {
     const solo = new Solo();
     solo.delta(block("b", []));
     solo.syn([listed("b", 7)], { known: 9 });

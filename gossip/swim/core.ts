@@ -148,7 +148,7 @@ export class SwimCore implements GossipCore {
 
   /** See {@link GossipCore.deadline}. */
   get deadline(): number {
-    // The effects of the creation wait for the first step.
+    // The first step is due immediately, to emit the initial effects.
     return this.#begun ? this.#turn.timers.deadline : this.#turn.now;
   }
 
@@ -328,7 +328,7 @@ export class SwimCore implements GossipCore {
           operation,
           cause: "timeout",
           error:
-            `The others could not be told within ${this.#settings.leaveTimeoutMs} ms that this node leaves`,
+            `The leave broadcast timed out after ${this.#settings.leaveTimeoutMs} ms`,
         });
       }
     }

@@ -1,6 +1,6 @@
 /**
- * The figures that every node of a SWIM cluster has to compute alike, as pure functions. Durations in milliseconds, `n` the number
- * of records a node holds: itself, alive, suspected, and dead or left ones that were not collected yet.
+ * Formulas on which all SWIM nodes must agree. Durations are in milliseconds. `n` is the number of
+ * member records, including the local node and dead or departed nodes that have not been reaped.
  *
  * @module
  */

@@ -32,7 +32,7 @@ describe("suspicionTimeoutMs()", () => {
 });
 
 describe("confirmationsWanted()", () => {
-  it("is 0 where the cluster is too small to confirm, else the multiplier less 2", () => {
+  it("is the multiplier minus 2, or 0 if the cluster is too small to confirm", () => {
     assertEquals([1, 2, 3, 4, 100].map((n) => confirmationsWanted(n, 4)), [0, 0, 0, 2, 2]);
     assertEquals([2, 3, 100].map((n) => confirmationsWanted(n, 3)), [0, 1, 1]);
     assertEquals([0, 1, 5].map((n) => confirmationsWanted(n, 1)), [0, 0, 0]);
@@ -47,12 +47,12 @@ describe("remainingSuspicionMs()", () => {
     assertEquals([0, 1, 2].map((c) => at(c)), [120_000, 56_907, 20_000]);
   });
 
-  it("takes off what has passed, also below zero", () => {
+  it("subtracts the elapsed time, even below zero", () => {
     assertEquals(at(1, 10_000), 46_907);
     assertEquals(at(2, 30_000), -10_000);
   });
 
-  it("never undercuts the minimum", () => {
+  it("never falls below the minimum", () => {
     assertEquals(at(5), 20_000);
   });
 

@@ -24,7 +24,7 @@ export interface Ping {
   readonly sourceNode: string;
 }
 
-/** Asks a helper to ping `node` at `target`:`port` for the sender. */
+/** Asks a relay to ping `node` at `target`:`port` for the sender. */
 export interface IndirectPing {
   /** The message type. */
   readonly type: "indirectPing";
@@ -36,7 +36,7 @@ export interface IndirectPing {
   readonly port: number;
   /** The subject node. */
   readonly node: string;
-  /** Whether the sender wants a nack when the target stays silent. */
+  /** Whether to send a nack if the target does not respond. */
   readonly nack: boolean;
   /** IP address of the sender, 4 or 16 bytes; empty when unknown. */
   readonly sourceAddr: Uint8Array;
@@ -46,13 +46,13 @@ export interface IndirectPing {
   readonly sourceNode: string;
 }
 
-/** Answers a ping, directly or relayed. */
+/** Acknowledges a direct or indirect ping. */
 export interface Ack {
   /** The message type. */
   readonly type: "ack";
   /** The probe's sequence number, uint32. */
   readonly seqNo: number;
-  /** `undefined` is msgpack nil, what ckit sends. */
+  /** `undefined` is msgpack nil, which ckit sends. */
   readonly payload: Uint8Array | undefined;
 }
 
@@ -76,7 +76,7 @@ export interface Suspect {
   readonly from: string;
 }
 
-/** `from` declares `node` dead; `from === node` means that it left on purpose. */
+/** `from` declares `node` dead; `from === node` means that it left gracefully. */
 export interface Dead {
   /** The message type. */
   readonly type: "dead";
@@ -100,13 +100,13 @@ export interface Alive {
   readonly addr: Uint8Array;
   /** Port that the node listens on. */
   readonly port: number;
-  /** `undefined` is msgpack nil, what ckit sends; nil and empty are equal. */
+  /** `undefined` is msgpack nil, which ckit sends; nil and empty are equal. */
   readonly meta: Uint8Array | undefined;
   /** Protocol min, max, current, delegate min, max, current: exactly six bytes from a sane peer, any length from a hostile one. */
   readonly vsn: Uint8Array;
 }
 
-/** Opaque bytes for the layer above (ckit's state messages). */
+/** Opaque bytes for memberlist's delegate (ckit's state messages). */
 export interface User {
   /** The message type. */
   readonly type: "user";
@@ -138,7 +138,7 @@ export interface PushNodeState {
   readonly vsn: Uint8Array;
 }
 
-/** A whole state, exchanged both ways over a stream. */
+/** The full state, exchanged in both directions over a stream. */
 export interface PushPull {
   /** The message type. */
   readonly type: "pushPull";
@@ -146,7 +146,7 @@ export interface PushPull {
   readonly join: boolean;
   /** All nodes that the sender knows. */
   readonly nodes: readonly PushNodeState[];
-  /** The layer above's state (ckit's local state); empty: none. */
+  /** The delegate's state (ckit's local state); may be empty. */
   readonly userState: Uint8Array;
 }
 

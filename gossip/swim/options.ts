@@ -8,8 +8,8 @@ import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
  *
  * | preset | crash known everywhere | trade-off |
  * | --- | --- | --- |
- * | `ckit` | 49 to 72 s | what ckit runs, for clusters with Go nodes: hardly any traffic, a stall of 20 s is forgiven |
- * | `lan` | 10 to 12 s | memberlist's local network: five times the probes, a stall of 4 s is forgiven, 1400-byte packets |
+ * | `ckit` | 49 to 72 s | ckit's settings, for clusters with Go nodes: minimal traffic, tolerates a 20 s pause |
+ * | `lan` | 10 to 12 s | memberlist's LAN settings: five times the probes, tolerates a 4 s pause, 1400-byte packets |
  * | `wan` | 70 to 80 s | memberlist across regions: a probe may take 3 s, an exchange 30 s |
  * | `fast` | 2.4 to 3.4 s | sixteen times the probes of `ckit`; a stall of 2 s (0.9 s in clusters of up to ten), as of a long garbage collection, costs a false death, until the node refutes it |
  */
@@ -17,7 +17,7 @@ export type SwimPreset = "ckit" | "lan" | "wan" | "fast";
 
 /** Settings of {@link swim}. Durations in milliseconds. All nodes of a cluster should agree on all but the last six. */
 export interface SwimOptions {
-  /** Where the defaults come from. @default {"ckit"} */
+  /** The preset that supplies the defaults. @default {"ckit"} */
   readonly preset?: SwimPreset;
   /** Interval between probes. 1 or more. @default {5000} */
   readonly probeIntervalMs?: number;
@@ -52,7 +52,7 @@ export interface SwimOptions {
   readonly deadNodeReclaimMs?: number;
   /** Timeout of a graceful leave. @default {5000} */
   readonly leaveTimeoutMs?: number;
-  /** Bytes of the largest packet that broadcasts are filled into. 512 or more. @default {10485760} */
+  /** Maximum size of a packet filled with broadcasts. 512 or more. @default {10485760} */
   readonly maxPacketBytes?: number;
   /** Whether packets and exchanges are compressed. @default {true} */
   readonly compression?: boolean;
@@ -188,7 +188,7 @@ const integers: ReadonlySet<string> = new Set([
 const flags = ["compression", "verifyIncoming", "verifyOutgoing", "announceGeneration"] as const;
 
 /**
- * Completes options with those of their preset.
+ * Applies the preset's defaults and validates the options.
  *
  * @throws {RangeError} When one is outside its range; the message names it.
  * @throws {TypeError} When an option is unknown or has the wrong type.

@@ -16,7 +16,7 @@ describe("swimSettings()", () => {
     assertEquals(lagThresholdMs, 500);
   });
 
-  it("takes a preset by name or beside settings of one's own; undefined is no setting", () => {
+  it("accepts a preset alone or with overrides, and ignores undefined options", () => {
     assertEquals(swimSettings("lan").probeIntervalMs, 1000);
     const mixed = swimSettings({ preset: "wan", gossipNodes: 7, probeTimeoutMs: undefined! });
     assertEquals([mixed.gossipNodes, mixed.probeTimeoutMs, mixed.gossipIntervalMs], [7, 3000, 500]);
@@ -58,11 +58,11 @@ describe("swim()", () => {
     });
   }
 
-  it("create() refuses a cluster name that no label holds", () => {
+  it("create() rejects a cluster name that is too long for a label", () => {
     assertThrows(() => swim().create({ ...context, clusterName: "x".repeat(256) }), RangeError);
   });
 
-  it("refuses an option that does not exist, by name", () => {
+  it("rejects and names an unknown option", () => {
     const mistyped = { probeInterval: 5 } as SwimOptions;
     assertThrows(
       () => swimSettings(mistyped),
@@ -78,7 +78,7 @@ describe("swim()", () => {
     ["maxNode", { limits: { maxNode: 5 } }],
   ];
   for (const [name, options] of wrong) {
-    it(`refuses '${name}' that is of the wrong kind or none, before anything is made`, () => {
+    it(`rejects an invalid '${name}' before creating a core`, () => {
       assertThrows(() => swim(options as SwimOptions), TypeError, `'${name}'`);
     });
   }

@@ -41,7 +41,7 @@ export function swim(options: SwimOptions | SwimPreset = {}): GossipStrategy {
   const settings = swimSettings(options);
   return Object.freeze({
     name: "swim",
-    protocolVersion: 2, // as memberlist speaks by default
+    protocolVersion: 2, // memberlist's default
     exchangeTimeoutMs: settings.streamTimeoutMs,
     create: (context: GossipContext): GossipCore => new SwimCore(settings, context),
   });

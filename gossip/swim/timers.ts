@@ -1,4 +1,4 @@
-/** One pending call. */
+/** A pending timer. */
 export interface Timer {
   /** The instant at which it is due. */
   readonly at: number;
@@ -20,7 +20,10 @@ function precedes(a: Entry, b: Entry): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);
 }
 
-/** Pending calls by instant: a binary heap, ties in the order they were set. Cancelled ones stay until they reach the top. */
+/**
+ * A binary heap of timers, ordered by deadline and then creation. Cancelled timers are removed
+ * lazily.
+ */
 export class TimerQueue {
   #heap: Entry[] = [];
   #order = 0;
@@ -39,7 +42,7 @@ export class TimerQueue {
     return entry;
   }
 
-  /** Forgets a timer; one that fired or was cancelled already is ignored. */
+  /** Cancels a timer, unless it already fired or was cancelled. */
   cancel(timer: Timer | undefined): void {
     if (!(timer instanceof Entry) || timer.fire === undefined) return;
     timer.fire = undefined;
@@ -48,7 +51,7 @@ export class TimerQueue {
     this.#drop();
   }
 
-  /** Fires everything due at `now`, in order, including what is set meanwhile for an instant that has passed. */
+  /** Fires all timers due at `now` in order, including overdue ones set by the callbacks. */
   run(now: number): void {
     for (let top = this.#heap[0]; top !== undefined && top.at <= now; top = this.#heap[0]) {
       this.#pop();

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { type Timer, TimerQueue } from "./timers.ts";
 
 describe("TimerQueue", () => {
-  it("run() fires what is due, in order, ties as they were set", () => {
+  it("run() fires due timers by deadline, then creation order", () => {
     const queue = new TimerQueue();
     const fired: string[] = [];
     for (const [at, name] of [[5, "c"], [1, "a"], [5, "d"], [3, "b"], [9, "e"]] as const) {
@@ -14,7 +14,7 @@ describe("TimerQueue", () => {
     assertEquals([fired.join(""), queue.deadline], ["abcd", 9]);
   });
 
-  it("run() fires what was set meanwhile for an instant that has passed", () => {
+  it("run() fires overdue timers set by a callback", () => {
     const queue = new TimerQueue();
     const fired: number[] = [];
     queue.set(1, () => {

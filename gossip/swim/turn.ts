@@ -19,7 +19,7 @@ export class Turn {
   now: number;
   /** Randomness. */
   readonly random: Prng;
-  /** Pending calls of all parts. */
+  /** The timers of all components. */
   readonly timers: TimerQueue = new TimerQueue();
   #effects: GossipEffect[] = [];
   /** The one effect of each counter in this step. */
@@ -36,7 +36,10 @@ export class Turn {
     this.#effects.push(effect);
   }
 
-  /** Counts one event; a step has one effect for all of a kind, as one message may hold a million. */
+  /**
+   * Increments a counter. Increments share one effect per step, because a message may cause a
+   * million.
+   */
   count(counter: GossipCounter): void {
     const counted = this.#counted.get(counter);
     if (counted !== undefined) {

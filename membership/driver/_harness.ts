@@ -1,5 +1,5 @@
 /**
- * A driver with everything around it scripted, for the tests of this room.
+ * A driver with scripted dependencies.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import { Driver } from "./driver.ts";
 import type { DriverOptions } from "./driver.ts";
 import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
-/** Bytes, given one by one. */
+/** Builds a byte array. */
 export const bytes = (...values: number[]): Uint8Array<ArrayBuffer> => Uint8Array.from(values);
 
-/** A driver and what is around it. */
+/** A driver and its test doubles. */
 export interface DriverSetUp {
   readonly core: ScriptedCore;
   readonly transport: RecordingTransport;

@@ -13,9 +13,8 @@ import type { Streams } from "./streams.ts";
 export interface AcceptedExchangesOptions {
   /** Measures `acceptedTimeoutMs`. */
   readonly clock: Clock;
-  /** Reads and writes. */
   readonly streams: Streams;
-  /** Ends streams that are done. */
+  /** Closes finished streams. */
   readonly lingering: Lingering;
   /** Timeout for reading a complete request. */
   readonly requestTimeoutMs: number;
@@ -56,7 +55,7 @@ export class AcceptedExchanges {
     return this.#last;
   }
 
-  /** Takes a connection over. */
+  /** Takes ownership of a connection. */
   accept(conn: Conn): void {
     const { clock, acceptedTimeoutMs, maxAcceptedExchanges, refused, track } = this.#options;
     if (this.#open.size >= maxAcceptedExchanges) {
@@ -72,7 +71,7 @@ export class AcceptedExchanges {
     track(this.#read(exchange, conn));
   }
 
-  /** Answers an exchange and closes it. */
+  /** Replies to an exchange and closes it. */
   reply(exchange: number, bytes: Uint8Array): void {
     this.#options.track(this.#write(exchange, bytes));
   }
@@ -83,7 +82,7 @@ export class AcceptedExchanges {
     if (conn !== undefined) this.#options.track(this.#options.lingering.close(conn));
   }
 
-  /** Resets all. */
+  /** Resets all open exchanges. */
   abort(reason: Error): void {
     for (const exchange of [...this.#open.keys()]) this.#forget(exchange)?.abort(reason);
   }

@@ -30,13 +30,13 @@ export interface DriverHost {
   peers(peers: readonly Peer[]): void;
   /** Two live nodes claim one name. */
   conflict(conflict: NameConflict): void;
-  /** Something was refused, by the core or by the driver. */
+  /** The core or the driver refused an input. */
   refused(refusal: Refusal): void;
   /** A protocol-specific event occurred. */
   event?(event: StrategyEvent): void;
   /** The core issued a warning. */
   warned?(subject: string, detail: string): void;
-  /** The core counted something. */
+  /** The core incremented a counter. */
   counted(counter: GossipCounter, by: number): void;
   /** A timer fired this much too late. */
   lagged(latenessMs: number): void;
@@ -70,9 +70,9 @@ export interface DriverStats extends StreamCounts {
   readonly exchangesOpened: number;
   /** Outbound exchanges that failed. */
   readonly exchangesFailed: number;
-  /** Exchanges that peers opened. */
+  /** Inbound exchanges accepted. */
   readonly exchangesAccepted: number;
-  /** Exchanges that peers opened and that were refused or broke. */
+  /** Inbound exchanges that were refused or failed. */
   readonly exchangesRefused: number;
   /** Timers that fired more than 20 ms late: the event loop was blocked. */
   readonly lateTimers: number;
@@ -113,10 +113,10 @@ interface Operation {
 }
 
 /**
- * Runs one core: takes inputs one at a time, performs effects in order, keeps one timer.
+ * Runs one core: processes inputs serially, performs effects in order and keeps one timer.
  *
- * `step` is never entered twice: what an effect causes at once (a packet that a memory transport delivers synchronously, an observer
- * that changes the state) waits in the inbox until the effects before it are done.
+ * `step` is never re-entered. Inputs that an effect causes synchronously, such as an in-memory
+ * packet or an observer's state change, are queued until the preceding effects are done.
  */
 export class Driver {
   readonly #core: GossipCore;
@@ -200,7 +200,7 @@ export class Driver {
       },
     });
     this.#state = "running";
-    this.#feed({ type: "timeout" }); // due or not: the core's first effects come with its first step
+    this.#feed({ type: "timeout" }); // the first step emits the initial effects
   }
 
   /** Joins through `addresses`. @throws {OperationError} When none responds. */
@@ -232,7 +232,7 @@ export class Driver {
     try {
       await this.#transport.close();
     } finally {
-      while (this.#tasks.size > 0) await Promise.all(this.#tasks); // an exchange that ends begins to linger
+      while (this.#tasks.size > 0) await Promise.all(this.#tasks); // a finishing exchange adds a close task
     }
   }
 

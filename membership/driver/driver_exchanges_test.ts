@@ -6,7 +6,7 @@ import { pipe } from "../tests/_harness.ts";
 import { bytes, setUp } from "./_harness.ts";
 import { settle } from "../../tests/support/virtual_clock.ts";
 
-describe("Driver own exchanges", () => {
+describe("Driver outbound exchanges", () => {
   const open: GossipEffect = {
     type: "exchange",
     exchange: 7,
@@ -42,7 +42,7 @@ describe("Driver own exchanges", () => {
     assertEquals(core.inputs.at(-1), {
       type: "exchangeFailed",
       exchange: 7,
-      reason: "UnreachableError: Nobody is at b",
+      reason: "UnreachableError: No listener at b",
     });
     assertEquals(driver.stats.exchangesFailed, 1);
     assertEquals(clock.pending, 0);
@@ -60,7 +60,7 @@ describe("Driver own exchanges", () => {
       ["reading", () => Promise.resolve(pipe()[0])],
     ] as const
   ) {
-    it(`fails after timeoutMs in all while ${where}`, async () => {
+    it(`fails after a total of timeoutMs while ${where}`, async () => {
       const { driver, core, transport, clock, types } = setUp(opening);
       transport.onDial = act;
       driver.run();
@@ -81,7 +81,7 @@ describe("Driver own exchanges", () => {
     });
   }
 
-  it("resets a connection that opens after the limit", async () => {
+  it("resets a connection that opens after the timeout", async () => {
     const { driver, transport, clock } = setUp(opening);
     const [near] = pipe();
     let dialled: (conn: Conn) => void = () => {};
@@ -94,7 +94,7 @@ describe("Driver own exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("fails when the stream ends, is reset, or carries what the reader refuses", async () => {
+  it("fails when the stream ends, is reset or carries an invalid message", async () => {
     for (
       const act of [
         (far: Conn) => far.close(),
@@ -115,7 +115,7 @@ describe("Driver own exchanges", () => {
     }
   });
 
-  it("close() resets a stream that lingers, and waits for nothing", async () => {
+  it("close() resets a lingering stream without waiting", async () => {
     const { driver, transport, clock } = setUp(opening);
     const [near, far] = pipe();
     near.lingering = new Promise(() => {});
@@ -129,7 +129,7 @@ describe("Driver own exchanges", () => {
     assertEquals(clock.pending, 0);
   });
 
-  it("close() resets what is open, and its failure reaches no core", async () => {
+  it("close() resets open exchanges without notifying the core", async () => {
     const { driver, transport, types } = setUp(opening);
     const [near] = pipe();
     transport.onDial = () => Promise.resolve(near);
@@ -140,7 +140,7 @@ describe("Driver own exchanges", () => {
     assertEquals(types(), ["timeout"]);
   });
 
-  it("close() at whatever instant around the reply leaves no timer and no stream", async () => {
+  it("close() racing with the reply leaks no timer or stream", async () => {
     for (let turns = 0; turns < 12; turns++) {
       const { driver, transport, clock } = setUp((input) => input.type === "timeout" ? [open] : []);
       const [near, far] = pipe();
@@ -178,7 +178,7 @@ describe("Driver own exchanges", () => {
   });
 });
 
-describe("Driver accepted exchanges", () => {
+describe("Driver inbound exchanges", () => {
   it("reads the request, replies, and reports the reply only after it was written", async () => {
     const order: string[] = [];
     const { driver, core, transport } = setUp((input) => {
@@ -228,7 +228,7 @@ describe("Driver accepted exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("a reply that is not taken in time is reset and reported", async () => {
+  it("resets and reports a reply that is not read in time", async () => {
     const { driver, core, transport, clock } = setUp((input) =>
       input.type === "request"
         ? [{ type: "reply", exchange: input.exchange, bytes: bytes(1, 9) }]
@@ -245,7 +245,7 @@ describe("Driver accepted exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("hangs up without an input", async () => {
+  it("hangUp closes the stream without another input", async () => {
     const { driver, transport, types } = setUp((input) =>
       input.type === "request" ? [{ type: "hangUp", exchange: input.exchange }] : []
     );
@@ -260,7 +260,7 @@ describe("Driver accepted exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("a broken request is refused and never reaches the core", async () => {
+  it("refuses a malformed request before it reaches the core", async () => {
     for (
       const act of [
         (far: Conn) => far.close(),
@@ -282,7 +282,7 @@ describe("Driver accepted exchanges", () => {
     }
   });
 
-  it("an exchange that the core never answers is reset", async () => {
+  it("resets an exchange to which the core never replies", async () => {
     const { driver, transport, clock, types } = setUp();
     driver.run();
     const [near, far] = pipe();
@@ -295,7 +295,7 @@ describe("Driver accepted exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("more open exchanges than allowed are refused", async () => {
+  it("refuses exchanges above the limit", async () => {
     const { driver, transport, log } = setUp(() => [], { maxAcceptedExchanges: 2 });
     driver.run();
     const ends = [pipe(), pipe(), pipe()];

@@ -42,7 +42,7 @@ describe("Driver", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("step() is never entered twice: what an effect causes waits for the effects after it", async () => {
+  it("queues inputs caused by effects instead of re-entering step()", async () => {
     const order: string[] = [];
     const { driver, core, transport } = setUp((input) => {
       order.push(input.type === "packet" ? `packet ${input.bytes[0]}` : input.type);
@@ -62,7 +62,7 @@ describe("Driver", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("send() that throws is a fault of the transport and stops nothing", async () => {
+  it("reports a throwing send() as a fault and continues", async () => {
     const { driver, transport, faults, log } = setUp((input) =>
       input.type === "timeout"
         ? [{ type: "send", to: "b", bytes: bytes(1) }, { type: "counted", counter: "probe", by: 1 }]
@@ -77,7 +77,7 @@ describe("Driver", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("packets that wait are bounded, and the loss is counted", async () => {
+  it("bounds the packet queue and counts drops", async () => {
     const { driver, transport, types } = setUp(
       (input) => input.type === "timeout" ? [{ type: "send", to: "b", bytes: bytes(1) }] : [],
       { maxWaitingPackets: 3 },
@@ -93,7 +93,7 @@ describe("Driver", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("step() that throws is survived; its operation fails, its exchange is closed", async () => {
+  it("survives a throwing step(), failing its operation and closing its exchange", async () => {
     const { driver, transport, faults, types } = setUp((input) => {
       if (input.type === "join" || input.type === "request") throw new Error("bug");
       return [];
@@ -111,7 +111,7 @@ describe("Driver", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("run() that cannot serve leaves it at rest", async () => {
+  it("stays idle if run() cannot serve", async () => {
     const { driver, transport, clock, types } = setUp();
     transport.serve = () => {
       throw new Error("Cannot serve as this transport serves already");
@@ -125,7 +125,7 @@ describe("Driver", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("a host that throws costs no effect and no input", async () => {
+  it("loses no effect or input when the host throws", async () => {
     const { driver, faults, transport, types } = setUp(
       (input) =>
         input.type === "timeout"
@@ -154,7 +154,7 @@ describe("Driver", () => {
 });
 
 describe("Driver time", () => {
-  it("keeps one timer, for the deadline as it was after the last step", async () => {
+  it("keeps one timer, set to the latest deadline", async () => {
     const { driver, core, clock, types } = setUp((input, now) => {
       if (input.type === "timeout") core.deadline = now + 100;
       if (input.type === "packet") core.deadline = now + 10;
@@ -188,14 +188,14 @@ describe("Driver time", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("after a stall takes the packets that waited, in order, and then the timeout", async () => {
+  it("processes queued packets in order before the timeout after a pause", async () => {
     const { driver, core, transport, clock, types } = setUp((input, now) => {
       if (input.type === "timeout") core.deadline = now + 100;
       return [];
     });
     driver.run();
     clock.stall(5_000);
-    // The runtime fires the timer first and delivers what lay in the sockets one turn later.
+    // The runtime fires the timer first, and reads the sockets in the next event loop turn.
     const delivered = clock.setTimer(0, () => {
       transport.handlers!.packet(bytes(1), "b");
       transport.handlers!.packet(bytes(2), "b");
@@ -209,7 +209,7 @@ describe("Driver time", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("an overdue timeout cannot be put off by packets that move the deadline", async () => {
+  it("packets that move the deadline cannot starve an overdue timeout", async () => {
     const { driver, core, transport, clock, types } = setUp((input, now) => {
       if (input.type === "timeout") core.deadline = now + 100;
       if (input.type === "packet") core.deadline -= 1;
@@ -243,7 +243,7 @@ describe("Driver operations", () => {
     await driver.close(new Error("stopped"));
   });
 
-  it("close() fails what is pending, ends the timer, closes the transport; then nothing steps", async () => {
+  it("close() fails pending operations, cancels the timer, closes the transport and stops stepping", async () => {
     const { driver, core, transport, clock, types } = setUp();
     core.deadline = 2_000;
     driver.run();

@@ -1,5 +1,5 @@
 /**
- * The streams under the exchanges of a gossip core: dial, write, read one whole message, close.
+ * Outbound stream exchanges: dial, write the request, read the reply and close.
  *
  * @module
  */
@@ -37,7 +37,7 @@ export interface ExchangeOptions {
 /**
  * Sends one request and reads one whole reply.
  *
- * @throws What dialling, writing or reading throws, and a `TimeoutError` after `timeoutMs`. The stream is then gone.
+ * @throws Any dial, write or read error, or a `TimeoutError` after `timeoutMs`. The stream is then reset.
  */
 export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
   const { transport, streams, clock, to, bytes, reader, timeoutMs, abort, release } = options;
@@ -47,7 +47,7 @@ export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
   let conn: Conn | undefined;
   try {
     const dialled = transport.dial(to, { signal: abort.signal });
-    // A transport may open the connection after the limit has passed all the same: it is then dropped.
+    // Reset a connection that opens after the timeout.
     dialled.then((late) => {
       if (abort.signal.aborted) late.abort(abort.signal.reason);
     }, () => {});

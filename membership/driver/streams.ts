@@ -44,7 +44,7 @@ export class Streams {
         throw new RangeError(
           first
             ? "Cannot read a message as the peer closed the stream without replying, as it does to another cluster"
-            : "Cannot read the message as the stream ended before it was whole",
+            : "Cannot read the message as the stream ended before it was complete",
         );
       }
       if (reader.push(chunk)) return reader.bytes;

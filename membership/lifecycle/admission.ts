@@ -23,7 +23,7 @@ export interface AdmissionOptions {
   readonly onAdmitted: (admission: NodeAdmission) => void;
 }
 
-/** The first admission of one node. Losing members later does not take it back. */
+/** Tracks a node's admission, which losing members does not revoke. */
 export class Admission {
   /** Resolves when the node is admitted; rejects with {@link StoppedError} when it is stopped before. */
   readonly ready: Promise<void>;
@@ -59,7 +59,7 @@ export class Admission {
     this.update(this.#size);
   }
 
-  /** The node sees `size` members. */
+  /** Records the member count. */
   update(size: number): void {
     this.#size = size;
     if (this.#state === "waiting" && size >= this.#options.minClusterSize) this.#admit(false);

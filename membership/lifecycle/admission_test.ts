@@ -37,7 +37,7 @@ describe("Admission", () => {
     assertEquals(admissions, [{ size: 2, timedOut: false }]);
   });
 
-  it("admits by time", async () => {
+  it("admits after the timeout", async () => {
     const { clock, admission, admissions } = setUp(3, 1_000);
     admission.begin();
     admission.update(2);
@@ -46,7 +46,7 @@ describe("Admission", () => {
     assertEquals(admissions, [{ size: 2, timedOut: true }]);
   });
 
-  it("without a timeout waits for ever", async () => {
+  it("waits indefinitely without a timeout", async () => {
     const { clock, admission } = setUp(3);
     admission.begin();
     assertEquals(clock.pending, 0);

@@ -27,7 +27,7 @@ export class Isolation {
     this.#options = options;
   }
 
-  /** Whether the node looks for others, and never saw one. */
+  /** Whether the node has seeds or discovery but has never seen a peer. */
   get lasts(): boolean {
     return this.#state === "looking" && this.#options.sought().length > 0;
   }

@@ -23,7 +23,7 @@ import { listed, shown } from "../../kit/pure/words.ts";
 
 /** The result of one peer search. */
 export interface Search {
-  /** Addresses of others, as `ip:port`, each once. */
+  /** Distinct peer addresses, as `ip:port`. */
   readonly addresses: readonly Address[];
   /** Whether the local address was among them. */
   readonly self: boolean;
@@ -39,7 +39,7 @@ const maxEarlierSeeds = 16;
 /** Dependencies of {@link Joining}. */
 export interface JoiningHost {
   readonly reports: Reports;
-  /** Joins through some addresses; rejects when none of them answers. */
+  /** Joins through the addresses; rejects if none responds. */
   readonly join: (addresses: readonly Address[]) => Promise<Outcome>;
   /** Addresses of the members that are alive, including this node. */
   readonly known: () => ReadonlySet<Address>;
@@ -166,7 +166,8 @@ export class Joining {
   }
 
   /**
-   * Searches, and joins what was found: `maxJoinPeers` addresses at a time, in random order, until at least one answered.
+   * Searches for peers and joins them, `maxJoinPeers` at a time in random order, until one
+   * responds.
    *
    * @throws {JoinError} When addresses were given, none of them the local one, and nothing at all could be joined.
    * @throws The signal's reason, when it aborts.
@@ -204,14 +205,14 @@ export class Joining {
   /**
    * Joins through every address that `given` resolves to, and keeps the names for rejoin rounds.
    *
-   * @returns The names of the nodes that answered, in the order of `given`, the local one left out.
-   * @throws {JoinError} When something was tried, and nothing answered. Names stay registered.
+   * @returns The names of the peers that responded, in the order of `given`.
+   * @throws {JoinError} When every attempt failed. Names stay registered.
    * @throws The signal's reason, when it aborts.
    */
   async join(given: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const { reports } = this.#host;
     this.#remember(given);
-    // The discovery is for `start` and the background: here only what was given counts.
+    // Only `start` and the rejoin loop use discovery.
     const { addresses, failures, unresolved } = await this.search(given, signal, {
       discovery: undefined,
     });
@@ -226,7 +227,7 @@ export class Joining {
       }
     }
     if (outcome.count > 0) {
-      this.#joined("the node joined others", { count: outcome.count });
+      this.#joined("the node joined peers", { count: outcome.count });
     } else if (failure !== undefined || unresolved.length > 0) {
       const reasons = failure instanceof Error ? [...failures, failure.message] : failures;
       const failed = [...unresolved, ...failuresOf(failure)];

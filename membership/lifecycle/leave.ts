@@ -64,7 +64,7 @@ export class LeaveBroadcast {
       await abortable(leaving, this.#wait.signal);
     } catch (error) {
       if (error === noPeersLeft) return;
-      reports.error("warn", "the node left before the others were told", error);
+      reports.error("warn", "the node left before its peers were notified", error);
     } finally {
       cancel();
     }

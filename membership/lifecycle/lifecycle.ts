@@ -19,7 +19,7 @@ export function begin(
   isolation.begin();
   admission.begin();
   if (!admission.admitted) {
-    reports.log("info", "the node waits for the cluster's size", { minClusterSize });
+    reports.log("info", "the node is waiting for minClusterSize members", { minClusterSize });
   }
 }
 

@@ -46,7 +46,7 @@ export class Reachability {
     }
   }
 
-  /** The node is being stopped. */
+  /** Cancels the check on shutdown. */
   end(): void {
     this.#cancel?.();
   }
@@ -62,7 +62,7 @@ export class Reachability {
   async #report(): Promise<void> {
     const { advertiseAddr, transport, reports, silent } = this.#options;
     let reason =
-      "it reaches itself there, so the others are gone, or the network lets nothing through to it";
+      "it can dial itself at that address, so its peers are down or the network blocks inbound traffic";
     try {
       (await transport.dial(advertiseAddr, { timeoutMs: dialTimeoutMs })).abort();
     } catch (error) {

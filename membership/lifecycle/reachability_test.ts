@@ -7,7 +7,7 @@ import { addressOf, names, world, worlds } from "../tests/_harness_world.ts";
 import { settle } from "../../tests/support/virtual_clock.ts";
 
 describe("Reachability", () => {
-  /** A node that reaches others, and that nobody reaches: what comes goes to a server that does not know it. */
+  /** Creates a node with outbound connectivity only: its inbound traffic goes to another server. */
   function unreachable(transport: Transport): Transport {
     return {
       serve: () => {},

@@ -24,7 +24,7 @@ export interface RejoinOptions {
   readonly discover: (signal: AbortSignal) => Promise<readonly Address[]>;
   /** Addresses of the members that are alive, including this node. */
   readonly known: () => ReadonlySet<Address>;
-  /** Joins; resolves with how many answered. */
+  /** Joins, and resolves with the number of addresses that responded. */
   readonly join: (addresses: readonly Address[]) => Promise<number>;
   /** Called after a round that joined a peer. */
   readonly joined: (count: number) => void;
@@ -35,8 +35,8 @@ export interface RejoinOptions {
 const firstDelayMs = 1_000;
 
 /**
- * Re-joins in the background. Two halves of a cluster that do not know each other become one as soon as one round of one node finds one
- * address of the other half.
+ * Rejoins in the background. A split cluster merges as soon as any node discovers an address on the
+ * other side.
  */
 export class Rejoin {
   readonly #options: RejoinOptions;

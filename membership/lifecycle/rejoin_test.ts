@@ -32,7 +32,7 @@ function setUp(options: Partial<RejoinOptions> = {}) {
 }
 
 describe("Rejoin", () => {
-  it("joins what was found and is not alive", async () => {
+  it("joins discovered addresses that are not live members", async () => {
     const { clock, rejoin, joins, rounds } = setUp();
     rejoin.start();
     rejoin.start();
@@ -43,7 +43,7 @@ describe("Rejoin", () => {
     assertEquals(clock.pending, 0);
   });
 
-  it("waits the interval ± 10 %, never the same twice", async () => {
+  it("jitters the interval by ±10%", async () => {
     const { clock, rejoin, rounds } = setUp();
     rejoin.start();
     await clock.advance(3_600_000);
@@ -54,7 +54,7 @@ describe("Rejoin", () => {
     await rejoin.close();
   });
 
-  it("alone, begins a second apart and doubles up to the interval", async () => {
+  it("backs off exponentially from one second to the interval while alone", async () => {
     const { clock, rejoin, rounds } = setUp({ known: () => new Set(["self"]), random: () => 0.5 });
     const start = clock.now();
     rejoin.start();
@@ -72,13 +72,13 @@ describe("Rejoin", () => {
     await rejoin.close();
   });
 
-  it("joins a random part, at most maxJoinPeers, of many", async () => {
+  it("joins a random sample of at most maxJoinPeers addresses", async () => {
     const many = Array.from({ length: 100 }, (_, i) => `p${i}`);
     const { clock, rejoin, joins } = setUp({ discover: () => Promise.resolve([...many, ...many]) });
     rejoin.start();
     await clock.advance(3_600_000);
     assert(joins.every((addresses) => new Set(addresses).size === 5));
-    assert(new Set(joins.flat()).size > 80, "every one gets its turn");
+    assert(new Set(joins.flat()).size > 80, "most addresses are eventually tried");
     await rejoin.close();
   });
 
@@ -96,7 +96,7 @@ describe("Rejoin", () => {
     await rejoin.close();
   });
 
-  it("one round at a time", async () => {
+  it("runs one round at a time", async () => {
     let finish: (addresses: readonly string[]) => void = () => {};
     let asked = 0;
     const { clock, rejoin } = setUp({
@@ -130,7 +130,7 @@ describe("Rejoin", () => {
 });
 
 describe("shuffled()", () => {
-  it("keeps what it shuffles, and every order can come", () => {
+  it("preserves the items, and can produce every permutation", () => {
     const random = seeded(3);
     const orders = new Set<string>();
     const items = ["a", "b", "c"];

@@ -21,7 +21,7 @@ export interface DiscoveryHealth {
 
 /** A non-fatal error. */
 export interface LastError {
-  /** One line. */
+  /** A one-line description. */
   readonly message: string;
   /** Milliseconds since the error. */
   readonly ageMs: number;
@@ -63,7 +63,7 @@ export interface NodeHealth {
   readonly viewHash: number;
   /** Lifeguard's health score: 0 is healthy. */
   readonly healthScore: number;
-  /** The last search for peers; `undefined` before the first, and where there is nowhere to look. */
+  /** The last peer search; `undefined` before the first, or without seeds and discovery. */
   readonly discovery: DiscoveryHealth | undefined;
   /** The last error; `undefined` when there was none. */
   readonly lastError: LastError | undefined;

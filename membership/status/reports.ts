@@ -59,7 +59,7 @@ export class Reports {
     this.#logThrottled(message, level, message, { error: detail }, true);
   }
 
-  /** Something was refused. */
+  /** Logs a refused input. */
   refusal(refusal: Refusal): void {
     this.#logThrottled(`refused ${refusal.reason}`, "warn", "incoming traffic was refused", {
       ...refusal,
@@ -79,7 +79,7 @@ export class Reports {
     this.#logThrottled("sharder", "warn", "the sharder reported a warning", { detail });
   }
 
-  /** A key got a large value. */
+  /** Warns about a large value. */
   large(key: string, value: string): void {
     const bytes = new TextEncoder().encode(value).length;
     this.#logThrottled(`large ${key}`, "warn", "a key has a large value", { key, bytes });
@@ -92,7 +92,7 @@ export class Reports {
     }, true);
   }
 
-  /** The node looks for others, and has seen none. */
+  /** Warns that no peer has been reached. */
   unreached(sought: readonly string[]): void {
     const reason = `it looked for ${listed(sought, ", ")}, and runs alone until a peer responds`;
     this.error("warn", "no other node was reached yet", reason);
@@ -106,7 +106,7 @@ export class Reports {
 
   /** Another node of this process took the name. */
   replaced(advertiseAddr: string): void {
-    const reason = `it is at ${advertiseAddr}: stop this one, when the event 'replaced' comes`;
+    const reason = `it is at ${advertiseAddr}: stop this node on its 'replaced' event`;
     this.error("warn", "another node of this name was started in this process", reason);
   }
 

@@ -17,18 +17,18 @@ export interface NodePageOptions {
    * Returns the URL of a peer's dashboard, or `undefined` if it has none. The dashboard uses it to
    * fetch the views of up to 128 peers, which gossip does not carry.
    *
-   * @default {undefined} the page shows only what this node sees
+   * @default {undefined} the dashboard shows only the local view
    */
   readonly urlOf?: (peer: Peer) => string | undefined;
   /** Fetches from peers' dashboards. Override it to add credentials. @default {fetch} */
   readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
 }
 
-/** The page, `/status`, and `/report` for the pages of other nodes. */
+/** Serves the dashboard, `/status`, and `/report` for other nodes' dashboards. */
 export function nodePageRoutes(journal: NodeJournal, options: NodePageOptions): Hono {
-  assertKnown("make a page", options, ["urlOf", "fetch"]);
+  assertKnown("create a dashboard", options, ["urlOf", "fetch"]);
   for (const [name, value] of Object.entries(options)) {
-    if (value !== undefined) assertFunction("make a page", name, value);
+    if (value !== undefined) assertFunction("create a dashboard", name, value);
   }
   let dashboard: Promise<Dashboard> | undefined;
   const load = () =>

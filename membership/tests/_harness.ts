@@ -49,7 +49,7 @@ export class LengthReader implements MessageReader {
   }
 }
 
-/** Answers inputs as `script` says. */
+/** A core whose effects come from `script`. */
 export class ScriptedCore implements GossipCore {
   deadline = Infinity;
   peers: readonly Peer[] = [];
@@ -59,7 +59,7 @@ export class ScriptedCore implements GossipCore {
   readonly inputs: GossipInput[] = [];
   /** The instants of the inputs. */
   readonly instants: number[] = [];
-  /** Whether `step` is on the stack, and whether it ever was twice. */
+  /** Whether `step` is running, and whether it was ever re-entered. */
   stepping = false;
   reentered = false;
   script: (input: GossipInput, now: number) => readonly GossipEffect[];
@@ -87,7 +87,7 @@ export class ScriptedCore implements GossipCore {
   }
 }
 
-/** A strategy that hands out `core`. */
+/** A strategy that returns `core`. */
 export function scripted(core: ScriptedCore): GossipStrategy {
   return { name: "scripted", create: () => core };
 }
@@ -170,7 +170,7 @@ export function pipe(): readonly [PipeConn, PipeConn] {
   return [near, far];
 }
 
-/** A transport that records what is asked of it. */
+/** A transport that records its calls. */
 export class RecordingTransport implements Transport {
   handlers: TransportHandlers | undefined;
   /** `send a`, `dial b`, `close`, … in order. */
@@ -178,7 +178,7 @@ export class RecordingTransport implements Transport {
   readonly sent: { to: string; bytes: Uint8Array; options: SendOptions | undefined }[] = [];
   onSend: (to: string, bytes: Uint8Array) => void = () => {};
   onDial: (to: string, options: DialOptions | undefined) => Promise<Conn> = (to) =>
-    Promise.reject(new UnreachableError(to, `Nobody is at ${to}`));
+    Promise.reject(new UnreachableError(to, `No listener at ${to}`));
   closed = false;
 
   serve(handlers: TransportHandlers): void {

@@ -11,9 +11,9 @@ import type { NodeEventMap } from "../view/events.ts";
 import type { Node } from "../node.ts";
 import type { NodeOptions } from "../options.ts";
 
-/** A few rounds: what is waited for is virtual. */
+/** A few gossip rounds, in virtual time. */
 export const NEWS_MS = 10_000;
-/** Twenty heartbeats, and the last round of those who judge. */
+/** Twenty heartbeat intervals plus a failure detection round. */
 export const SILENCE_MS = 30_000;
 
 /** Options of a node with keys. */
@@ -31,7 +31,7 @@ const types = [
   "expired",
 ] as const satisfies readonly (keyof NodeEventMap)[];
 
-/** Everything that a node tells, as `type id [key[=value]]`. */
+/** Records a node's events as `type id [key[=value]]`. */
 export function watched(node: Node): string[] {
   const told: string[] = [];
   for (const type of types) {

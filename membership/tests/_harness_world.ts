@@ -1,5 +1,5 @@
 /**
- * Whole nodes over a network in memory, for the tests of this room.
+ * Test clusters of nodes on an in-memory network.
  *
  * @module
  */
@@ -16,9 +16,9 @@ import type { NodeOptions } from "../options.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 
-/** Where the node of a one-letter name lives. */
+/** Returns the address of a node with a one-letter name. */
 export const addressOf = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:80`;
-/** The names of peers, as one word. */
+/** Concatenates the peers' names. */
 export const names = (peers: readonly Peer[]): string => peers.map((peer) => peer.name).join("");
 /** A node's view, with states. */
 export const states = (node: Node): string =>
@@ -28,17 +28,17 @@ export const states = (node: Node): string =>
 export interface World {
   readonly network: MemoryNetwork;
   readonly clock: VirtualClock;
-  /** Creates a node; its address comes of its name. */
+  /** Creates a node, deriving its address from its name. */
   readonly create: (name: string, options?: Partial<NodeOptions>) => Node;
   /** Waits, in virtual time, for an action that needs time to pass. */
   readonly during: <T>(action: Promise<T>, withinMs?: number) => Promise<T>;
   /** Creates, starts and joins nodes, named `a`, `b`, … */
   readonly cluster: (count: number, options?: Partial<NodeOptions>) => Promise<Node[]>;
-  /** Stops all nodes; nothing of them may be left. */
+  /** Stops all nodes and checks for leaks. */
   readonly end: () => Promise<void>;
 }
 
-/** A world of each protocol: what a node owes its user, it owes with all of them. */
+/** One world per protocol, for behaviour that all protocols share. */
 export const worlds: readonly (readonly [protocol: string, world: (seed?: number) => World])[] = [
   ["swim", (seed) => world(seed)],
   ["scuttlebutt", (seed) => world(seed, scuttlebutt({ gossipIntervalMs: 100 }))],

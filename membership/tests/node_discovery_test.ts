@@ -20,7 +20,7 @@ describe("Node discovery", () => {
     };
   }
 
-  it("two halves started with disjoint seeds become one", async () => {
+  it("merges two halves started with disjoint seeds", async () => {
     const { create, clock, during, end } = world(7);
     const everybody = ["a", "b", "c", "d"].map(addressOf);
     let found: readonly string[] = [];
@@ -64,7 +64,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("a discovery that never answers does not keep start() from being aborted, nor stop()", async () => {
+  it("a hanging discovery blocks neither stop() nor aborting start()", async () => {
     const { create, during, end } = world();
     const discovery: Discovery = { source: "test", discover: () => new Promise(() => {}) };
     const a = create("a", { discovery });
@@ -77,7 +77,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("is asked every rejoin interval ± 10 %, and members that are alive are not joined again", async () => {
+  it("runs every rejoin interval ±10%, and skips live members", async () => {
     const { cluster, clock, end } = world();
     const everybody = ["a", "b", "c"].map(addressOf);
     const discovery = fixed(() => everybody);
@@ -92,7 +92,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("rejoinIntervalMs: Infinity never looks again", async () => {
+  it("rejoinIntervalMs: Infinity disables rediscovery", async () => {
     const { create, clock, during, end } = world();
     const discovery = fixed(() => []);
     const a = create("a", { discovery, rejoinIntervalMs: Infinity });
@@ -118,7 +118,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("a pair whose only known seed was down meets the other pair when it comes up", async () => {
+  it("merges two pairs when the only seed comes up", async () => {
     const { create, clock, during, end } = world(3);
     const [a, b] = ["a", "b"].map((name) => create(name)) as [Node, Node];
     await during(a.start([]));
@@ -133,7 +133,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("may find host names; what is no address is a failure and hides no other", async () => {
+  it("resolves host names, and reports invalid results without dropping valid ones", async () => {
     const { create, during, end } = world();
     const b = create("b");
     await during(b.start([]));
@@ -156,7 +156,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("may tell of a failure after its answer", async () => {
+  it("may report a failure after returning", async () => {
     const { create, during, end } = world();
     let late = () => {};
     const a = create("a", {
@@ -174,7 +174,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("may stop the node, and fail: then no peers remain", async () => {
+  it("may stop the node and then fail, leaving no peers", async () => {
     const { create, during, end } = world();
     const a = create("a", {
       discovery: {
@@ -189,7 +189,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("that fails in the background is logged, at most once a minute", async () => {
+  it("logs background failures at most once a minute", async () => {
     const { create, clock, during, end } = world();
     const log = keptLog();
     const a = create("a", {
@@ -204,7 +204,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("errors name a few of many addresses", async () => {
+  it("truncates long address lists in errors", async () => {
     const { create, during, end } = world();
     const given = Array.from({ length: 500 }, (_, i) => `peer-${i}.test:80`);
     const none = () => Promise.reject(new Error("ENOTFOUND"));
@@ -215,7 +215,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("a peer that hangs up without a word is said to do so, with the likely reason", async () => {
+  it("reports the likely cause when a peer closes the stream without replying", async () => {
     const { create, during, end } = world();
     const a = create("a", { clusterName: "other" });
     const b = create("b");
@@ -228,7 +228,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("nowhere to look is no search", async () => {
+  it("records no search without seeds or discovery", async () => {
     const { create, clock, during, end } = world();
     const a = create("a");
     await during(a.start([]));
@@ -237,7 +237,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("start() remembers earlier addresses, also those that did not answer", async () => {
+  it("start() remembers earlier addresses, including unresponsive ones", async () => {
     const { create, clock, during, end } = world(5);
     const [a, b] = ["a", "b"].map((name) => create(name)) as [Node, Node];
     await during(a.start([]));
@@ -249,7 +249,7 @@ describe("Node discovery", () => {
     await end();
   });
 
-  it("start() with one list for all nodes is no failure for the first of them", async () => {
+  it("start() succeeds for the first node of a shared seed list", async () => {
     const { create, clock, during, end } = world();
     const everybody = ["a", "b", "c"].map(addressOf);
     const log = keptLog();

@@ -95,7 +95,7 @@ describe("Node observers", () => {
     await stopping;
   });
 
-  it("that throw stay, and are logged and counted", async () => {
+  it("remain registered after throwing, and the error is logged and counted", async () => {
     const { node, see, log, clock } = scriptedNode();
     await node.start([]);
     let calls = 0;
@@ -114,7 +114,7 @@ describe("Node observers", () => {
     await stopping;
   });
 
-  it("may throw what cannot even be printed", async () => {
+  it("may throw unprintable values", async () => {
     const { node, see, clock } = scriptedNode();
     await node.start([]);
     const unprintable = Object.create(null);
@@ -172,7 +172,7 @@ describe("Node observers", () => {
     await stopping;
   });
 
-  it("a logger that throws stops nothing", async () => {
+  it("a throwing logger does not stop the node", async () => {
     const fail = () => {
       throw new Error("full disk");
     };
@@ -193,7 +193,7 @@ describe("Node observers", () => {
 });
 
 describe("Node admission", () => {
-  it("comes with the size, once; losing members does not take it back", async () => {
+  it("happens once at minClusterSize, and is not revoked by losing members", async () => {
     const { create, clock, during, end } = world();
     const log = keptLog();
     const a = create("a", { minClusterSize: 3, logger: log });
@@ -219,7 +219,7 @@ describe("Node admission", () => {
     await end();
   });
 
-  it("comes with the time, when the size does not", async () => {
+  it("happens after waitTimeoutMs if the cluster stays too small", async () => {
     const { create, clock, during, end } = world();
     const a = create("a", { minClusterSize: 3, waitTimeoutMs: 60_000 });
     const admissions: unknown[] = [];
@@ -235,7 +235,7 @@ describe("Node admission", () => {
     await end();
   });
 
-  it("is at once by default", async () => {
+  it("is immediate by default", async () => {
     const { create, during, end } = world();
     const a = create("a");
     assert(!a.admitted);

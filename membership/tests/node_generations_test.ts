@@ -5,8 +5,8 @@ import { addressOf, names, world, worlds } from "./_harness_world.ts";
 import type { Node } from "../node.ts";
 
 for (const [protocol, create] of worlds) {
-  describe(`${protocol}: what a Node tells of the others' lives`, () => {
-    it("join and leave, each once", async () => {
+  describe(`${protocol}: Node peer lifecycle events`, () => {
+    it("emits join and leave once each", async () => {
       const w = create();
       const a = w.create("a");
       const told = watched(a);
@@ -23,7 +23,7 @@ for (const [protocol, create] of worlds) {
       await w.end();
     });
 
-    it("a restart that is quicker than any detector, by events, peers and observers", async () => {
+    it("reports a restart faster than failure detection through events, peers and observers", async () => {
       const w = create();
       const transport = w.network.transport(addressOf("b"));
       const a = w.create("a");
@@ -44,8 +44,8 @@ for (const [protocol, create] of worlds) {
   });
 }
 
-describe("swim: what a Node tells of the others' lives", () => {
-  it("down and up, for a peer that becomes unreachable and recovers", async () => {
+describe("swim: Node peer lifecycle events", () => {
+  it("emits down and up for a peer that becomes unreachable and recovers", async () => {
     const w = world();
     const [a] = await w.cluster(3) as [Node];
     const told = watched(a);

@@ -53,7 +53,7 @@ describe("Node health and metrics", () => {
     await end();
   });
 
-  it("stats add up", async () => {
+  it("stats are consistent", async () => {
     const { cluster, clock, end } = world();
     const [a] = await cluster(2) as [Node, Node];
     await clock.advance(3_000);
@@ -66,7 +66,7 @@ describe("Node health and metrics", () => {
     await end();
   });
 
-  it("routes() of a transport without routes is a mistake", () => {
+  it("routes() throws if the transport has none", () => {
     const { create } = world();
     assertThrows(() => create("a").routes(), TypeError, "routes");
   });
@@ -79,7 +79,7 @@ describe("Node health and metrics", () => {
     assertInstanceOf(new StoppedError("x"), StoppedError);
   });
 
-  it("metrics tell the protocol's version and count streams, as ckit's do", async () => {
+  it("metrics report the protocol version and stream counts, as in ckit", async () => {
     const { cluster, end } = world();
     const [a] = await cluster(2) as [Node, Node];
     const text = await a.registry.metrics();

@@ -10,7 +10,7 @@ type Act = "start" | "join" | "joinDead" | "participate" | "terminate" | "watch"
 
 interface Move {
   readonly act: Act;
-  /** Virtual time before it. */
+  /** Virtual delay before the call. */
   readonly afterMs: number;
   /** The caller's timeout. */
   readonly patienceMs: number | undefined;
@@ -62,8 +62,8 @@ function begin(node: Node, act: Act, signal: AbortSignal): Promise<unknown> {
 }
 
 for (const [protocol, world] of worlds) {
-  describe(`${protocol}: Node calls in any order, at any time, given up at any time`, () => {
-    it("all end as they may, and a stopped node leaves nothing behind", async () => {
+  describe(`${protocol}: Node calls with random order, timing and cancellation`, () => {
+    it("every call has a permitted outcome, and a stopped node leaks nothing", async () => {
       await fc.assert(
         fc.asyncProperty(moves, fc.integer({ min: 1, max: 1_000 }), async (script, seed) => {
           const { create, clock, during, end } = world(seed);
@@ -81,7 +81,7 @@ for (const [protocol, world] of worlds) {
             calls.push(call);
             if (patienceMs !== undefined) clock.setTimer(patienceMs, () => patience.abort());
           }
-          await clock.advance(200); // the patience of all has ended
+          await clock.advance(200); // all caller timeouts have expired
           await during(node.stop());
           await during(Promise.all(calls));
           assertEquals(node.health.phase, "stopped");

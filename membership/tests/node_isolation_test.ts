@@ -26,13 +26,13 @@ async function printed(run: () => Promise<void>): Promise<readonly string[]> {
   return lines;
 }
 
-describe("a Node that looks for others and reaches none", () => {
+describe("a Node that cannot reach its seeds", () => {
   it("warns within seconds, on the console by default", async () => {
     const lines = await printed(async () => {
       const w = world();
       w.network.transport(addressOf("b")).serve({ packet: () => {}, connection: () => {} });
       const a = w.create("a", { logger: undefined as never, rejoinIntervalMs: Infinity });
-      const started = a.start([addressOf("b")]); // which takes the connection and never answers
+      const started = a.start([addressOf("b")]); // b accepts the connection but never responds
       started.catch(() => {});
       assertEquals([a.health.isolated, a.health.admitted], [true, true]);
       await w.clock.advance(5_000);
@@ -43,7 +43,7 @@ describe("a Node that looks for others and reaches none", () => {
     assertStringIncludes(lines[0]!, '@ck/cluster: no other node was reached yet {"node":"a"');
   });
 
-  it("is heard by the logger that was given, and not on the console", async () => {
+  it("warns through the configured logger instead of the console", async () => {
     const logger = keptLog();
     const lines = await printed(async () => {
       const w = world();
@@ -57,7 +57,7 @@ describe("a Node that looks for others and reaches none", () => {
     assert(logger.lines.includes("warn missing peers could not be joined"));
   });
 
-  it("is isolated until it sees one, and not again", async () => {
+  it("is isolated only until it first sees a peer", async () => {
     const w = world();
     const [a, b] = [w.create("a"), w.create("b")];
     await assertRejects(() => w.during(a.start([addressOf("b")])), JoinError);
@@ -81,7 +81,7 @@ describe("a Node that looks for others and reaches none", () => {
       resolveSrv: none,
     };
     const a = w.create("a", { logger, resolver });
-    await w.during(a.start(["seed.test:80"])); // which is itself, alone
+    await w.during(a.start(["seed.test:80"])); // resolves only to this node
     await w.clock.advance(120_000);
     assertEquals([a.health.isolated, a.health.lastError], [false, undefined]);
     assertEquals(logger.lines.filter((line) => /^(warn|error)/.test(line)), []);
@@ -133,7 +133,7 @@ describe("two Nodes of one name in a process", () => {
     assertEquals([names(b.peers), old.health.phase, changes], ["ab", "stopped", []]);
     await w.end();
     const after = w.create("a", { transport: served(addressOf("c")) });
-    await after.start(); // the name is free again: nobody is told
+    await after.start(); // the name is free, so no node is notified
     assertEquals([told.length, next.health.phase], [1, "stopped"]);
     await w.end();
   });

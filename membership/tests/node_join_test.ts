@@ -11,7 +11,7 @@ import { settle } from "../../tests/support/virtual_clock.ts";
 
 const NEWS_MS = 10_000;
 
-/** A resolver that knows what the table says: addresses, none, or that the name does not exist. */
+/** A resolver backed by a table, which yields addresses, no records or an unknown name. */
 function dns(table: Readonly<Record<string, readonly string[] | undefined>>) {
   const asked: string[] = [];
   const none = (code: string) => Promise.reject(Object.assign(new Error(code), { code }));
@@ -50,7 +50,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("rejects when nothing answered, with what became of each address", async () => {
+  it("rejects with each address's failure when none responds", async () => {
     const w = world();
     const a = w.create("a", { ...keyed, resolver: dns({}) });
     const other = w.create("b", { ...keyed, clusterName: "other" });
@@ -71,7 +71,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("another node with the same name at the address is a failure", async () => {
+  it("fails if the peer has the same name", async () => {
     const w = world();
     const a = w.create("a", keyed);
     const twin = w.create("a", { ...keyed, advertiseAddr: "10.0.0.99:80" });
@@ -93,7 +93,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("a name that does not exist is forgiven when another address answers", async () => {
+  it("tolerates an unresolvable name when another address responds", async () => {
     const w = world();
     await w.cluster(2, keyed);
     const c = w.create("c", { ...keyed, resolver: dns({}) });
@@ -113,7 +113,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("a new address of a name is met in the background, and known ones are left alone", async () => {
+  it("joins a name's new addresses in the background, skipping known ones", async () => {
     const w = world();
     const table: Record<string, readonly string[]> = { "peers.test": ["10.0.0.1", "10.0.0.2"] };
     const a = w.create("a", keyed);
@@ -122,17 +122,17 @@ describe("Node.join()", () => {
     await w.during(a.join([]));
     await w.during(c.join([]));
     assertEquals(await w.during(b.join(["peers.test"])), ["a"]);
-    await w.clock.advance(59_000); // past the exchanges of the beginning
+    await w.clock.advance(59_000); // past the initial exchanges
     const before = b.stats.driver.exchangesOpened;
     const syncs = () => b.stats.driver.exchangesOpened - before;
     table["peers.test"] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
     const met = () => [a, b, c].every((node) => names(node.peers) === "abc");
     assert(await w.clock.until(met, 67_000));
-    assert(syncs() <= 2, `${syncs()} exchanges`); // the new address, and perhaps the sync of the minute
+    assert(syncs() <= 2, `${syncs()} exchanges`); // the new address, and possibly the periodic sync
     await w.end();
   });
 
-  it("tries every address of a name, four at a time, until three answered", async () => {
+  it("tries a name's addresses four at a time, until three respond", async () => {
     const w = world();
     const nodes = await w.cluster(8, keyed);
     const resolver = dns({
@@ -170,7 +170,7 @@ describe("Node.join()", () => {
     await w.end();
   });
 
-  it("ends with its signal, and with the node", async () => {
+  it("is cancelled by its signal or by stopping the node", async () => {
     const w = world();
     const a = w.create("a", keyed);
     const b = w.create("b", keyed);

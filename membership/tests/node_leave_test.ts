@@ -24,7 +24,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await assertRejects(() => f.join([addressOf("a")]), DOMException, "has left");
     await assertRejects(() => f.start([]), DOMException, "has left");
     await assertRejects(() => f.changeState("participant"), DOMException, "has left");
-    await w.during(f.leave()); // it tries again, and once more somebody hears of it
+    await w.during(f.leave()); // a repeated call notifies peers again
     await w.during(f.close());
     assertThrows(() => f.upsertLocal("k", "v"), StoppedError);
     await w.clock.advance(SILENCE_MS);

@@ -30,7 +30,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("alone returns at once, also before start(); a later joiner learns the state", async () => {
+    it("resolves immediately when alone, even before start(), and later peers learn the state", async () => {
       const { create, clock, during, end } = world();
       const a = create("a");
       await a.changeState("participant");
@@ -55,7 +55,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("the signal ends the waiting, not the change; calls run one after the other", async () => {
+    it("serializes calls, and the signal cancels the wait but not the change", async () => {
       const { cluster, clock, during, end } = world();
       const [a, b] = await cluster(2) as [Node, Node];
       const abort = new AbortController();
@@ -94,7 +94,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("a call that is given up before its turn lets no other one pass before the first", async () => {
+    it("cancelling a queued call does not let later calls overtake the first", async () => {
       const { cluster, during, end } = world();
       const [a] = await cluster(2) as [Node, Node];
       const abort = new AbortController();
@@ -111,7 +111,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("signals keep no listeners", async () => {
+    it("leaks no abort listeners", async () => {
       const { create, during, end } = world();
       const a = create("a");
       await during(a.start([]));
@@ -148,7 +148,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("is idempotent, and ends everything that waits", async () => {
+    it("is idempotent, and ends all pending calls", async () => {
       const { cluster, network, create, clock, during, end } = world();
       const [a] = await cluster(2) as [Node, Node];
       const changing = assertRejects(() => a.changeState("participant"), StoppedError, "state");
@@ -179,7 +179,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("observers and watchers hear nothing of the leaving, and then nothing", async () => {
+    it("stops notifying observers and watchers before leaving", async () => {
       const { cluster, during, end } = world();
       const [a] = await cluster(2) as [Node, Node];
       const seen: string[] = [];
@@ -200,7 +200,7 @@ for (const [protocol, world] of worlds) {
       await end();
     });
 
-    it("leaves for at most 5 s", async () => {
+    it("waits at most 5 s for the leave broadcast", async () => {
       const core = new ScriptedCore();
       const transport = new RecordingTransport();
       const clock = new VirtualClock();
@@ -226,7 +226,7 @@ for (const [protocol, world] of worlds) {
       assertEquals(clock.pending, 0);
     });
 
-    it("its signal cuts the leaving short", async () => {
+    it("stops waiting for the leave broadcast when its signal aborts", async () => {
       const core = new ScriptedCore();
       const transport = new RecordingTransport();
       const clock = new VirtualClock();
@@ -250,7 +250,7 @@ for (const [protocol, world] of worlds) {
       assert(transport.closed);
     });
 
-    it("of all nodes at once does not make them wait for each other", async () => {
+    it("does not wait for peers that stop simultaneously", async () => {
       const { cluster, clock, during } = world();
       const nodes = await cluster(3);
       const before = clock.now();

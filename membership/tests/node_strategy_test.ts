@@ -21,7 +21,7 @@ interface Heard extends StrategyEvent {
   readonly from: string;
 }
 
-/** The smallest protocol of any use: whoever is told of somebody greets them, and nobody ever leaves. */
+/** A minimal protocol: a node greets each peer that it learns of, and no node ever leaves. */
 class Greetings implements GossipCore {
   readonly #context: GossipContext;
   readonly #peers = new Map<string, Peer>();
@@ -84,7 +84,7 @@ const greetings = (word: Heard["type"] = "heard"): GossipStrategy => ({
   create: (context) => new Greetings(context, word),
 });
 
-describe("a Node with a strategy from outside", () => {
+describe("a Node with a custom strategy", () => {
   it("dispatches protocol events, after the view has changed", async () => {
     const w = world(1, greetings());
     const a = w.create("a");
@@ -103,7 +103,7 @@ describe("a Node with a strategy from outside", () => {
     await w.end();
   });
 
-  it("an event that would pass for one of the node's own is refused, and the node lives on", async () => {
+  it("refuses a reserved event type and keeps running", async () => {
     const w = world(1, greetings("peers"));
     const logger = keptLog();
     const a: Node = w.create("a", { logger });

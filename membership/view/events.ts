@@ -17,7 +17,7 @@ export interface NameConflict {
   readonly claimed: Address;
 }
 
-/** The node was admitted: the cluster has the size to begin, or the wait for it ended. */
+/** The node was admitted, because the cluster reached its minimum size or the wait timed out. */
 export interface NodeAdmission {
   /** The number of members in the view, including this node. */
   readonly size: number;
@@ -89,7 +89,7 @@ export interface NodeEventMap {
   readonly down: NodeLifeEvent;
   /** Another node's key has a new value. */
   readonly upsertKey: UpsertKeyEvent;
-  /** Another node's key is gone. */
+  /** A peer's key was deleted. */
   readonly deleteKey: DeleteKeyEvent;
   /** A peer that left, was down or was superseded by a new generation was removed with its keys. */
   readonly expired: NodeLifeEvent;

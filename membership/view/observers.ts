@@ -26,7 +26,7 @@ interface Observation {
 export interface ObserversHost {
   /** Called before an observer runs. The returned function is called when it finishes. */
   updateStarted(): () => void;
-  /** An observer threw, or rejected. It stays. */
+  /** An observer threw or rejected. It remains registered. */
   failed(error: unknown): void;
 }
 
@@ -46,7 +46,7 @@ export class Observers {
   }
 
   /**
-   * Adds an observer; the list as it is now counts as delivered. Returns what removes it.
+   * Adds an observer, treating the current list as delivered. Returns a function that removes it.
    *
    * @throws {TypeError} When it is not a function.
    */
@@ -57,7 +57,7 @@ export class Observers {
     return () => void this.#observations.delete(observation);
   }
 
-  /** Tells all observers that `peers` is the list now. */
+  /** Notifies all observers of a new list. */
   notify(peers: readonly Peer[]): void {
     for (const observation of [...this.#observations]) {
       observation.next = peers;
@@ -65,7 +65,7 @@ export class Observers {
     }
   }
 
-  /** Drops all observers: none is called any more, those that are busy finish. */
+  /** Removes all observers. Calls in progress finish. */
   stop(): void {
     this.#stopped = true;
     this.#observations.clear();
@@ -117,13 +117,13 @@ export class Observers {
  * const a = { name: "a", addr: "10.0.0.1:80", self: true, state: "participant" } as const;
  * const b = { name: "b", addr: "10.0.0.2:80", self: false, state: "viewer" } as const;
  * observer([a]);
- * observer([a, b]); // a viewer more changes no participant
+ * observer([a, b]); // a new viewer does not change the participants
  * observer([a, { ...b, state: "participant" }]);
  *
  * assertEquals(seen, ["a", "a,b"]);
  * ```
  *
- * @param observer Gets the whole list, as ckit has it, not the participants alone.
+ * @param observer Receives the full peer list, as in ckit.
  */
 export function participantObserver(observer: Observer): Observer {
   let last: readonly Peer[] = [];

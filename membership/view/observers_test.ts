@@ -55,7 +55,7 @@ describe("Observers", () => {
     assertEquals(updates(), 0);
   });
 
-  it("a change and its reversal during a call leave nothing to tell", async () => {
+  it("does not notify for a change that is reverted during a call", async () => {
     const { observers } = setUp();
     const seen: string[] = [];
     let done: () => void = () => {};
@@ -81,7 +81,7 @@ describe("Observers", () => {
     assertEquals(seen, ["a", "b"]);
   });
 
-  it("false ends the observation, also later; true and nothing keep it", async () => {
+  it("unsubscribes an observer only if it returns or resolves to false", async () => {
     const { observers } = setUp();
     observers.add(() => false, []);
     observers.add(() => Promise.resolve(false), []);
@@ -92,7 +92,7 @@ describe("Observers", () => {
     assertEquals(observers.size, 2);
   });
 
-  it("one that is removed while it is busy is not called again", async () => {
+  it("does not call an observer again if it is removed while busy", async () => {
     const { observers } = setUp();
     let calls = 0;
     let done: () => void = () => {};
@@ -108,7 +108,7 @@ describe("Observers", () => {
     assertEquals(calls, 1);
   });
 
-  it("one that removes another saves it the call", () => {
+  it("skips an observer that an earlier one removed", () => {
     const { observers } = setUp();
     let calls = 0;
     let remove: () => void = () => {};
@@ -118,7 +118,7 @@ describe("Observers", () => {
     assertEquals(calls, 0);
   });
 
-  it("failures of both kinds are reported, and the observer stays", async () => {
+  it("reports throws and rejections, and keeps the observer", async () => {
     const { observers, failures, updates } = setUp();
     observers.add(() => {
       throw new Error("at once");
@@ -153,7 +153,7 @@ describe("participantObserver()", () => {
   it("calls only when the participants changed, with the whole list", () => {
     const seen: string[] = [];
     const observer = participantObserver((peers) => void seen.push(names(peers)));
-    observer([peer("a", "viewer")]); // nobody before, nobody now
+    observer([peer("a", "viewer")]); // still no participants
     observer([peer("a", "viewer"), peer("b")]);
     observer([peer("a", "viewer"), peer("b"), peer("c", "viewer")]);
     observer([peer("b"), peer("c", "terminating")]);
@@ -163,7 +163,7 @@ describe("participantObserver()", () => {
     assertEquals(seen, ["ab", "bc", "bc", "c"]);
   });
 
-  it("passes on whether to go on, and stays where there is nothing to tell", () => {
+  it("forwards the observer's result, and stays subscribed if nothing changed", () => {
     const observer = participantObserver(() => false);
     assertEquals(observer([peer("a")]), false);
     assertEquals(observer([peer("a")]), true);

@@ -36,12 +36,12 @@ export class View {
     this.#observers = new Observers(host);
   }
 
-  /** The list now. Frozen. */
+  /** The current peers. Frozen. */
   get peers(): readonly Peer[] {
     return this.#peers;
   }
 
-  /** The sharder of the list now, made when first read after a change. */
+  /** The sharder for the current peers, computed lazily. */
   get sharder(): Sharder {
     if (this.#sharder === undefined || this.#sharded !== this.#peers) {
       this.#sharder = this.#sharder?.withPeers(this.#peers) ??
@@ -71,12 +71,12 @@ export class View {
     this.#watchers.changed();
   }
 
-  /** Adds an observer; returns what removes it. */
+  /** Adds an observer, and returns a function that removes it. */
   observe(observer: Observer): () => void {
     return this.#observers.add(observer, this.#peers);
   }
 
-  /** Iterates over the lists, beginning with the one now. */
+  /** Iterates over peer lists, starting with the current one. */
   watch(options: WatchOptions): AsyncIterableIterator<readonly Peer[]> {
     return watch<readonly Peer[]>({
       current: () => this.#peers,

@@ -4,7 +4,7 @@ import type { PlantedBug } from "./patch.ts";
 export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "gap-accepted",
-    what: "A delta that begins above what is held is applied all the same.",
+    what: "A delta that leaves a version gap is applied.",
     caughtBy: ["prefix"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -18,7 +18,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "old-entry-applied",
-    what: "An entry that is older than what is held is applied again.",
+    what: "An entry older than the stored version is applied again.",
     caughtBy: ["prefix", "versions-grow", "events-replay"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -48,7 +48,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "entry-too-large-skipped",
-    what: "An entry that does not fit is left out, and later ones are sent around it.",
+    what: "An entry that does not fit is skipped, and later ones are sent.",
     caughtBy: ["prefix"],
     patches: [{
       file: "scuttlebutt/exchange/delta.ts",
@@ -59,7 +59,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "more-ignored",
-    what: "What is too large for packets is not fetched by a stream.",
+    what: "Entries too large for packets are not fetched by stream.",
     caughtBy: ["maps-agree", "converges"],
     patches: [{
       file: "scuttlebutt/exchange/packets.ts",
@@ -69,7 +69,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "ghosts-welcome",
-    what: "A life that was removed is taken in again without a new sign of life.",
+    what: "A removed generation is readmitted without a newer heartbeat.",
     caughtBy: ["no-ghosts", "falls-silent", "maps-agree", "converges"],
     patches: [{
       file: "scuttlebutt/state/tombstones.ts",
@@ -82,13 +82,13 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
       replace: "return record.version >= 0;",
     }, {
       file: "scuttlebutt/state/table.ts",
-      search: "    return !record.left && !record.down;\n  }\n\n  /** Whether peers hold more",
-      replace: "    return !record.left;\n  }\n\n  /** Whether peers hold more",
+      search: "    return !record.left && !record.down;\n  }\n\n  /** Whether peers recently",
+      replace: "    return !record.left;\n  }\n\n  /** Whether peers recently",
     }],
   },
   {
     name: "own-name-never-defended",
-    what: "A node that hears of a later life of its own name stays at its generation.",
+    what: "A node does not raise its generation above a later one of its name.",
     caughtBy: ["converges", "maps-agree"],
     patches: [{
       file: "scuttlebutt/state/self.ts",
@@ -98,7 +98,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "own-stall-held-against-others",
-    what: "The time in which the process slept counts as silence of all others.",
+    what: "A process pause counts towards every peer's failure detection.",
     caughtBy: ["no-blameless-death"],
     patches: [{
       file: "scuttlebutt/turn.ts",
@@ -108,7 +108,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "relayed-heartbeats-ignored",
-    what: "Only what a node says of itself counts as a sign of its life.",
+    what: "Heartbeats relayed in digests are ignored.",
     caughtBy: ["no-blameless-death", "converges"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -118,7 +118,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "down-for-ever",
-    what: "A node that is down does not come back when it is heard.",
+    what: "A down node is not marked up when its heartbeats resume.",
     caughtBy: ["converges"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -128,7 +128,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "recompaction-told-to-watchers",
-    what: "A key that only got a new version is told as if its value had changed.",
+    what: "A new version of an unchanged value emits an upsert event.",
     caughtBy: ["events-replay"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -138,7 +138,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "tombstone-told-twice",
-    what: "A tombstone over a key that is not there is told as a deletion.",
+    what: "A tombstone for an absent key emits a delete event.",
     caughtBy: ["events-replay"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -148,7 +148,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "empty-value-lost-after-delete",
-    what: "A key set to the empty text after its deletion stays deleted, as in piko.",
+    what: "A key set to the empty string after its deletion stays deleted, as in piko.",
     caughtBy: ["own-keys"],
     patches: [{
       file: "scuttlebutt/state/self.ts",
@@ -158,7 +158,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "goodbye-not-remembered",
-    what: "That a node left is told, and forgotten.",
+    what: "A leave is emitted but not recorded.",
     caughtBy: ["events-replay", "converges"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -168,7 +168,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "old-life-kept",
-    what: "The keys of an older life stay when a newer one begins.",
+    what: "A new generation inherits the keys of the old one.",
     caughtBy: ["events-replay", "prefix", "versions-grow"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
@@ -180,7 +180,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "label-unchecked",
-    what: "Packets of any cluster are taken in.",
+    what: "Packets of any cluster are accepted.",
     caughtBy: ["labels-apart", "versions-grow"],
     patches: [{
       file: "scuttlebutt/wire/frame.ts",
@@ -190,7 +190,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "packet-over-the-limit",
-    what: "The digest of an answer is fitted without the delta before it.",
+    what: "A response's digest is sized without accounting for its delta.",
     caughtBy: ["canonical"],
     patches: [{
       file: "scuttlebutt/exchange/packets.ts",

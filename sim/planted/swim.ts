@@ -10,7 +10,7 @@ const IMPORT_ALIVE: Patch = {
 export const swimBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "suspicion-never-refuted",
-    what: "A node that hears that it is suspected or dead does not object.",
+    what: "A node does not refute suspect or dead messages about itself.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
       file: "swim/members/refuter.ts",
@@ -21,7 +21,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "retransmit-limit-ignored",
-    what: "A broadcast is never carried often enough.",
+    what: "Broadcasts never reach the retransmit limit.",
     caughtBy: ["queues-drain", "bounded"],
     patches: [{
       file: "swim/dissemination/broadcast_queue.ts",
@@ -31,7 +31,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "label-unchecked",
-    what: "Packets and streams of any cluster are taken in.",
+    what: "Packets and streams of any cluster are accepted.",
     caughtBy: ["labels-apart"],
     patches: [{
       file: "swim/wire/label.ts",
@@ -46,7 +46,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "incarnation-not-raised-on-rejoin",
     what:
-      "A node that is told of its own death objects with the incarnation that was declared dead.",
+      "A node refutes a dead message without raising its incarnation.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
       file: "swim/members/self.ts",
@@ -56,7 +56,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "incarnation-raised-by-others",
-    what: "Who suspects a node raises its incarnation, to be believed.",
+    what: "An accuser raises the suspect's incarnation.",
     caughtBy: ["incarnations-grow"],
     patches: [{
       file: "swim/detection/probe.ts",
@@ -66,7 +66,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "dead-news-accepted-for-self",
-    what: "A node that hears of its own death believes it.",
+    what: "A node accepts a dead message about itself.",
     caughtBy: ["view-well-formed"],
     patches: [{
       file: "swim/members/failure_transitions.ts",
@@ -77,7 +77,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "push-pull-not-merged",
-    what: "What a push/pull tells of nodes is not taken in.",
+    what: "The node states in a push/pull are not merged.",
     caughtBy: ["converges"],
     patches: [{
       file: "swim/dissemination/exchanges.ts",
@@ -87,7 +87,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "collected-name-readmitted",
-    what: "A name whose record was collected is believed by whatever echo of it comes.",
+    what: "A stale alive message resurrects a reaped member.",
     caughtBy: ["no-return"],
     patches: [{
       file: "swim/members/tombstones.ts",
@@ -97,7 +97,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "stale-incarnation-accepted",
-    what: "News that a node is alive is believed at an older incarnation as well.",
+    what: "An alive message with an older incarnation is accepted.",
     caughtBy: ["views-grow", "no-return"],
     patches: [{
       file: "swim/members/admission.ts",
@@ -112,7 +112,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "alive-overrides-dead",
-    what: "News that a node is alive revives a dead one at the incarnation at which it died.",
+    what: "An alive message revives a dead member at the same incarnation.",
     caughtBy: ["no-return", "converges"],
     patches: [{
       file: "swim/members/admission.ts",
@@ -127,7 +127,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "stale-generation-accepted",
-    what: "A former life of a name is taken for news of the present one.",
+    what: "An update about an earlier generation is applied to the current one.",
     caughtBy: ["views-grow", "no-return", "converges"],
     patches: [{
       file: "swim/members/admission.ts",
@@ -137,7 +137,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "own-stall-held-against-others",
-    what: "What timed out while the process slept counts against those who were probed.",
+    what: "Timeouts during a process pause count against the probed peers.",
     caughtBy: ["no-blameless-death"],
     patches: [{
       file: "swim/core.ts",
@@ -147,7 +147,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "suspicion-without-end",
-    what: "A suspicion never becomes a death.",
+    what: "A suspicion never times out.",
     caughtBy: ["converges"],
     patches: [{
       file: "swim/members/failure_transitions.ts",
@@ -157,7 +157,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "refuted-suspicion-still-kills",
-    what: "A suspicion that was refuted runs on to its end.",
+    what: "A refutation does not cancel the suspicion timer.",
     caughtBy: ["suspected-first"],
     patches: [{
       file: "swim/members/alive_transitions.ts",
@@ -167,7 +167,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "ping-for-another-name-acknowledged",
-    what: "A node acknowledges the pings of whoever had its address before.",
+    what: "A node acknowledges pings meant for the previous owner of its address.",
     caughtBy: ["converges", "no-return"],
     patches: [{
       file: "swim/detection/probe_responses.ts",
@@ -197,7 +197,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "older-broadcast-not-replaced",
-    what: "News of a member is queued beside the older news that it replaces.",
+    what: "A new broadcast does not replace the queued one about the same member.",
     caughtBy: ["bounded", "queues-drain", "views-grow", "no-return", "incarnations-grow"],
     patches: [{
       file: "swim/dissemination/broadcast_queue.ts",
@@ -227,7 +227,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "join-forgets-who-failed",
-    what: "An address that does not answer leaves the join that dialled it waiting.",
+    what: "A join never completes if an address does not respond.",
     caughtBy: ["operations-end", "converges"],
     patches: [{
       file: "swim/dissemination/exchanges.ts",
@@ -237,7 +237,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "moved-node-not-followed",
-    what: "A newer life of a name is kept at the address of the older one.",
+    what: "A newer generation keeps the older one's address.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
       file: "swim/members/alive_transitions.ts",

@@ -4,9 +4,9 @@ import type { NodeRecord, StoredEntry } from "../state/record.ts";
 import type { Turn } from "../turn.ts";
 import { varintLength } from "../wire/lengths.ts";
 
-/** Bytes that every node gets in the first pass, if there are any. */
+/** Minimum share of each node in the first pass, while space remains. */
 const MIN_SHARE_BYTES = 256;
-/** No block is shorter: two names of one byte, flags, and four numbers. */
+/** Minimum block size: two one-byte names, flags and four numbers. */
 const MIN_BLOCK_BYTES = 9;
 /** Backlog, in packets, above which a stream is used. */
 const MAX_BACKLOG_PACKETS = 8;
@@ -37,7 +37,7 @@ export interface PackOptions {
 export interface Delta {
   readonly blocks: readonly Block[];
   readonly bytes: number;
-  /** About how many bytes did not fit; counted up to eight packets a node. */
+  /** Approximate bytes that did not fit, counted up to eight packets per node. */
   readonly leftBytes: number;
 }
 
@@ -134,7 +134,7 @@ export function streamDeltas(
 class Draft {
   readonly lack: Lack;
   readonly backlog: number;
-  /** Exact bytes of the block; 0: it is not in the message. */
+  /** The encoded size; 0 if the block is omitted. */
   bytes = 0;
   /** The last version taken. */
   version: number;
@@ -149,7 +149,10 @@ class Draft {
     this.backlog = entries === 0 && !lack.unknown ? 0 : entries + lack.record.identityBytes + 16;
   }
 
-  /** Takes entries up to `share` bytes in all, and one even beyond, up to `most`; the bytes that were added. */
+  /**
+   * Adds entries until the block has `share` bytes; the first entry may take it up to `max`.
+   * Returns the bytes added.
+   */
   fill(share: number, most: number): number {
     const before = this.bytes;
     const { record, unknown } = this.lack;
@@ -163,7 +166,7 @@ class Draft {
     return this.bytes - before;
   }
 
-  /** Takes the next entry whatever its size; the bytes that were added. */
+  /** Adds the next entry regardless of size. Returns the bytes added. */
   takeOne(): number {
     const next = this.lack.record.next(this.version);
     if (next === undefined) return 0;
@@ -181,7 +184,7 @@ class Draft {
     if (alone > budget) this.oversize = true;
   }
 
-  /** An empty block, to say that there is more; the bytes that were added. */
+  /** Reserves an empty block to carry the `more` flag. Returns the bytes added. */
   announce(most: number): number {
     const bytes = this.#length(0);
     if (bytes > most) return 0;
@@ -189,7 +192,7 @@ class Draft {
     return bytes;
   }
 
-  /** About how many bytes are not in the block. */
+  /** Estimates the bytes omitted from the block. */
   leftBytes(enough: number): number {
     if (this.bytes === 0) return this.backlog;
     return this.lack.record.backlogBytes(this.version, enough);

@@ -6,7 +6,10 @@ import { decodePacket, encodeFrame } from "../wire/codec.ts";
 
 const A1 = entry("a", "1", 1);
 
-/** A node `b` with 500 tombstones and three keys, compacted: all blocks that it would send, by the version asked for. */
+/**
+ * Compacts a node `b` with 500 tombstones and three keys, to get its blocks for any requested
+ * version.
+ */
 function compacted(): { readonly at: (from: number) => Block; readonly versions: number } {
   const owner = new Solo({ id: "b" });
   for (const key of ["k1", "k2", "k3"]) owner.upsert(key, key);
@@ -19,7 +22,7 @@ function compacted(): { readonly at: (from: number) => Block; readonly versions:
   return { at, versions: version };
 }
 
-/** What a replica holds that stopped at version `version` of the same node before its compaction. */
+/** Builds the state of a replica that stopped at `version`, before the compaction. */
 function replicaAt(version: number): Solo {
   const owner = new Solo({ id: "b" });
   for (const key of ["k1", "k2", "k3"]) owner.upsert(key, key);
@@ -31,11 +34,11 @@ function replicaAt(version: number): Solo {
   return replica;
 }
 
-/** Some seconds of work on a busy machine: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 const LONG = { timeout: 120_000 };
 
 describe("deltas", () => {
-  it("an unknown node joins, then its keys come", () => {
+  it("emits join for an unknown node before its keys", () => {
     const solo = new Solo();
     assertEquals(words(solo.delta(block("b", [A1, entry("b", "2", 4)]))), [
       "join b",
@@ -45,7 +48,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b")!.version, 4);
   });
 
-  it("the same delta again changes nothing", () => {
+  it("is idempotent", () => {
     const solo = new Solo();
     const delta = block("b", [A1, entry("b", "2", 4)]);
     solo.delta(delta);
@@ -55,7 +58,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b"), before);
   });
 
-  it("a delta from a later version is refused as a whole", () => {
+  it("refuses a delta that would leave a version gap", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, entry("b", "2", 2)]));
     const gap = block("b", [entry("c", "3", 5)], { from: 4, heartbeat: 9, left: true });
@@ -68,7 +71,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("c"), undefined);
   });
 
-  it("entries that are held already are skipped", () => {
+  it("skips entries that are already stored", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("a", "1", 5)]));
     const events = solo.delta(
@@ -78,7 +81,7 @@ describe("deltas", () => {
     assertEquals(solo.held("b"), ["a=1@5", "c=new@6"]);
   });
 
-  it("versions that do not rise cannot be decoded; a block about the own node is ignored", () => {
+  it("rejects non-increasing versions, and ignores a block about the local node", () => {
     const solo = new Solo();
     const bytes = encodeFrame(
       {
@@ -97,7 +100,7 @@ describe("deltas", () => {
     assertEquals(solo.held("a"), ["mine=1@1"]);
   });
 
-  it("a tombstone over a live key deletes it, one for a key that is not held is silent", () => {
+  it("emits deleteKey only for a tombstone over a live key", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1]));
     const events = solo.delta(
@@ -107,7 +110,7 @@ describe("deltas", () => {
     assertEquals(solo.held("b"), ["a@2", "x@3"]);
   });
 
-  it("the same value at a new version is silent", () => {
+  it("emits no event for the same value at a new version", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1]));
     assertEquals(solo.delta(block("b", [entry("a", "1", 7)], { from: 1 })), []);
@@ -121,7 +124,7 @@ describe("deltas", () => {
     assertEquals(solo.delta(block("b", [])), []);
   });
 
-  it("an older life is ignored, a newer one takes its place", () => {
+  it("ignores an older generation, and replaces the record for a newer one", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, entry("old", "1", 2)], { generation: 7 }));
     assertEquals(solo.delta(block("b", [entry("z", "1", 9)], { generation: 5 })), []);
@@ -137,7 +140,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b")!.addr, "10.9.9.9:1");
   });
 
-  it("a newer life that begins with a hole does not end the older one", () => {
+  it("keeps the old generation if the new one's first delta has a gap", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1], { generation: 7 }));
     solo.delta(block("b", [entry("a", "2", 4)], { generation: 8, from: 3 }));
@@ -171,7 +174,7 @@ describe("deltas", () => {
   });
 
   it(
-    "the same, cut after every entry and resumed from another replica that is midway, too",
+    "replicas converge when a compaction is interrupted at any entry and resumed from a partial replica",
     LONG,
     () => {
       const { at } = compacted();
@@ -193,7 +196,7 @@ describe("deltas", () => {
     },
   );
 
-  it("a later compaction contains the earlier one", () => {
+  it("a later compaction subsumes an earlier one", () => {
     const owner = new Solo({ id: "b", compactThreshold: 3 });
     const laggard = new Solo();
     for (const key of ["x", "y", "k"]) owner.upsert(key, key);
@@ -209,7 +212,7 @@ describe("deltas", () => {
     assertEquals(laggard.core.node("b")!.entries, entries);
   });
 
-  it("a marker that no owner would write ends the block", () => {
+  it("drops the rest of a block after an invalid compaction marker", () => {
     for (const marker of ["abc", "03", "-1", "1.5", "", "4", "99999999999999999999"]) {
       const solo = new Solo();
       solo.delta(
@@ -223,7 +226,7 @@ describe("deltas", () => {
     }
   });
 
-  it("a new version of the goodbye is no second goodbye", () => {
+  it("emits leave only once when the leave marker gets a new version", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, entry("_internal:left", "", 2)]));
     assertEquals(words(solo.events), ["join b", "upsertKey b a=1", "leave b"]);
@@ -233,7 +236,7 @@ describe("deltas", () => {
     assertEquals(Math.round(solo.core.node("b")!.expiry! - expiry!), 0);
   });
 
-  it("a key and its flag that contradict each other end the block", () => {
+  it("drops the rest of a block after a key that contradicts its internal flag", () => {
     const solo = new Solo();
     solo.delta(block("b", [A1, { ...entry("_internal:left", "", 2), internal: false }]));
     assertEquals(solo.refusals, ["decode"]);
@@ -243,7 +246,7 @@ describe("deltas", () => {
     assertEquals(solo.core.node("b")!.left, false);
   });
 
-  it("who deletes without end between two sweeps is followed all the same", () => {
+  it("keeps replicating an owner that deletes many keys between sweeps", () => {
     for (const compactRatio of [0, 30]) {
       const settings = { maxKeys: 10, compactThreshold: 5, compactRatio };
       const [owner, replica] = [new Solo({ id: "b", ...settings }), new Solo(settings)];
@@ -266,7 +269,7 @@ describe("deltas", () => {
     }
   });
 
-  it("a node with more keys than any may have is cut off, and nobody else", () => {
+  it("stops replicating only the node that exceeds the key limit", () => {
     const solo = new Solo({ maxKeys: 10, compactThreshold: 1 });
     const entries = Array.from({ length: 400 }, (_, i) => entry(`k${i}`, "v", i + 1));
     solo.delta(block("b", entries), block("c", [A1]));
@@ -280,12 +283,12 @@ describe("deltas", () => {
     solo.delta(block("b", []), block("c", []), block("d", []));
     assertEquals(solo.refusals, ["limit"]);
     assertEquals(solo.core.nodes().map(({ id }) => id), ["a", "b", "c"]);
-    // Nothing is wanted that could not be held.
+    // Nodes above the limit are not requested.
     const [answer] = solo.syn([listed("e", 3)], { known: 9 });
     assertEquals(answer?.type === "synAck" && answer.digest.some(({ want }) => want), false);
   });
 
-  it("a node at no address is refused", () => {
+  it("refuses a node with an invalid address", () => {
     const solo = new Solo();
     for (const addr of ["host:80", "10.0.0.1", "10.0.0.1:0", "x"]) {
       assertEquals(solo.delta(block("b", [], { addr })), []);

@@ -17,7 +17,7 @@ export interface DigestPagerOptions {
   readonly self: NodeRecord;
 }
 
-/** Removed nodes that the ring holds at most, beside as many as there are nodes. */
+/** Removed nodes tolerated in the ring, in addition to one per known node. */
 const MAX_REMOVED = 1024;
 
 /**
@@ -27,7 +27,7 @@ const MAX_REMOVED = 1024;
  */
 export class DigestPager {
   readonly #parts: DigestPagerOptions;
-  /** All other ids, shuffled once; newcomers at random places. */
+  /** Peer ids in random order. */
   #ring: string[] = [];
   readonly #inRing = new Set<string>();
   #at = 0;
@@ -36,11 +36,11 @@ export class DigestPager {
     this.#parts = options;
   }
 
-  /** A node is to be listed. */
+  /** Inserts a node at a random position in the ring. */
   add(id: string): void {
     if (this.#inRing.has(id)) return;
     this.#inRing.add(id);
-    // Pages prune the ring; where all nodes fit into a packet there are none.
+    // Paging prunes the ring, but never runs if the full digest fits in a packet.
     if (this.#ring.length > 2 * this.#parts.table.size + MAX_REMOVED) this.#prune();
     const at = this.#parts.turn.below(this.#ring.length + 1);
     this.#ring.splice(at, 0, id);
@@ -52,7 +52,7 @@ export class DigestPager {
     return this.bytesUpTo(Infinity);
   }
 
-  /** The same, counted until it exceeds `most`. */
+  /** Returns the size of a full digest, stopping once it exceeds `max`. */
   bytesUpTo(most: number): number {
     const { table } = this.#parts;
     let bytes = 0;
@@ -77,7 +77,10 @@ export class DigestPager {
     return entries;
   }
 
-  /** At most `budget` bytes of digest. `wanted`: ids that the other side has just shown to have more of. */
+  /**
+   * Builds a page of at most `budget` bytes. `wanted` lists nodes for which the peer has newer
+   * versions.
+   */
   page(budget: number, wanted: readonly string[] = []): Page {
     const bytes = this.bytesUpTo(budget);
     if (bytes <= budget) return { entries: this.whole(), bytes };
@@ -91,7 +94,7 @@ export class DigestPager {
     }
     const since = this.#recentRound();
     const recent: NodeRecord[] = [];
-    // One walk over all nodes for each packet: with a thousand of them that is most of its cost.
+    // At a thousand nodes, this scan dominates the cost of a packet.
     for (const record of table.records) {
       if (!table.isListed(record)) continue;
       if (table.isBehind(record)) draft.offer(record, half);
@@ -120,7 +123,7 @@ export class DigestPager {
     }
   }
 
-  // Removed nodes leave the ring together, once they are many.
+  // Drops removed nodes in batches, to amortize the scan.
   #prune(): void {
     const { table } = this.#parts;
     if (this.#ring.length <= 2 * table.size) return;
@@ -145,7 +148,7 @@ class PageDraft {
     this.#budget = budget;
   }
 
-  /** Adds a record unless it is there; `false` when it does not fit. */
+  /** Adds a record if absent. Returns `false` if it does not fit. */
   offer(record: NodeRecord, limit = this.#budget): boolean {
     if (this.#ids.has(record.id)) return true;
     const bytes = lengthOf(record);

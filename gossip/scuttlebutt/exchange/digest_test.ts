@@ -3,7 +3,7 @@ import { assertLess } from "@std/assert";
 import { DigestPager, type DigestPagerOptions } from "./digest.ts";
 
 describe("digests", () => {
-  it("forget nodes that are gone, also where no page is ever needed", () => {
+  it("prune removed nodes even if the digest always fits in a packet", () => {
     let longest = 0;
     const parts = {
       table: { get: () => undefined, size: 2 },

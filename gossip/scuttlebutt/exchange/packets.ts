@@ -19,14 +19,14 @@ import { digestEntryLength, encodedLength, stringLength } from "../wire/lengths.
 
 /** Minimum interval between rejections sent to one peer. */
 const REFUSAL_MS = 60_000;
-/** Peers whose refusals are remembered. */
+/** Maximum peers tracked for rate-limiting rejections. */
 const MAX_REFUSED = 256;
-/** Bytes by which the length before a digest may grow beyond that of an empty one, within a packet. */
+/** Bytes reserved for the growth of a digest's length prefix. */
 const SECTION_BYTES = 2;
 
 /** Dependencies of {@link Packets}. */
 export interface PacketsOptions extends Parts {
-  /** A peer has more than packets should carry. */
+  /** Called when a peer's backlog is too large for packets. */
   readonly more: (from: Address) => void;
 }
 
@@ -51,7 +51,7 @@ export class Packets {
     return bytes;
   }
 
-  /** Begins an exchange; `wants`: what is asked for beyond the digest. */
+  /** Starts an exchange. `wants` are requests added to the digest. */
   syn(to: Address, wants: readonly DigestEntry[] = []): void {
     this.#exchange = (this.#exchange + 1) % 2 ** 31;
     const empty = { type: "syn" as const, ...prefixOf(this.#parts, this.#exchange), digest: [] };
@@ -59,7 +59,7 @@ export class Packets {
     send(this.#parts, to, { ...empty, digest: digest.entries });
   }
 
-  /** Takes a packet. */
+  /** Handles an inbound packet. */
   receive(bytes: Uint8Array): void {
     const { counts, turn, tag } = this.#parts;
     counts.packetsInbound++;
@@ -176,12 +176,12 @@ export class Packets {
     return this.#parts.settings.maxPacketBytes - encodedLength(empty);
   }
 
-  /** Whether a message may be answered: it comes from another node, at an address that exists. */
+  /** Whether the sender is another node with a valid address. */
   #speaksForItself({ id, generation, addr }: Source): boolean {
     const { self, table, turn } = this.#parts;
     // A record's address was validated when the record was created.
     if (table.get(id)?.addr !== addr && parseAddress(addr) === undefined) {
-      turn.refuse("address", `A peer says that it is at ${addr}`);
+      turn.refuse("address", `A peer advertised the invalid address ${addr}`);
       return false;
     }
     if (id !== self.record.id) return true;

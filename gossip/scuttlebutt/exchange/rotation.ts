@@ -1,6 +1,9 @@
 import type { Turn } from "../turn.ts";
 
-/** Walks over a random permutation, and a new one after its end: as fair as random choice, without its long waits. */
+/**
+ * Iterates over successive random permutations. This is as fair as random choice, but bounds the
+ * wait.
+ */
 export class Rotation {
   readonly #turn: Turn;
   #queue: string[] = [];
@@ -9,12 +12,15 @@ export class Rotation {
     this.#turn = turn;
   }
 
-  /** A new peer takes part, at a random place of what is left of this walk. */
+  /** Inserts a peer at a random position in the rest of the current permutation. */
   add(id: string): void {
     this.#queue.splice(this.#turn.below(this.#queue.length + 1), 0, id);
   }
 
-  /** The next that `accepts`; after the last one, another walk over `all` begins. `undefined` when there is none at all. */
+  /**
+   * Returns the next accepted id, reshuffling `all` when exhausted, or `undefined` if there is
+   * none.
+   */
   next(all: () => readonly string[], accepts: (id: string) => boolean): string | undefined {
     for (let walk = 0; walk < 2; walk++) {
       for (let id = this.#queue.pop(); id !== undefined; id = this.#queue.pop()) {

@@ -5,7 +5,7 @@ import { type Parts, prefixOf } from "../parts.ts";
 import { MAX_DIGEST_ENTRIES } from "../wire/body.ts";
 import { deltaLength, digestLength } from "../wire/lengths.ts";
 
-/** Bytes of one message of a stream, about. */
+/** Target size of one stream message. */
 const CHUNK_BYTES = 256 * 1024;
 /**
  * Maximum delta bytes per request or reply, which is applied entirely or not at all. A 4 Mbit/s
@@ -22,7 +22,7 @@ export function requestOf(
   const { self: { record }, pager, label } = parts;
   const prefix = prefixOf(parts, exchange);
   const digests = chunked(pager.whole());
-  // A sync asks for what is missing here; what the other side lacks it sees in the digest.
+  // A sync only pulls. The peer can find its own missing entries from the digest.
   const deltas = type === "join" ? deltasOf(parts, [{ record, from: 0, unknown: true }]) : [];
   const parcels: { digest: readonly DigestEntry[]; delta: readonly Block[] }[] = digests.map(
     (digest) => ({ digest, delta: [] }),

@@ -19,7 +19,7 @@ const MAX_SYNCS = 2;
 export type StreamResult =
   /** Node `id` responded. */
   | { readonly type: "answered"; readonly id: string }
-  /** It was answered by the node itself. */
+  /** The address belongs to the local node. */
   | { readonly type: "self" }
   /** The peer is overloaded. */
   | { readonly type: "overloaded"; readonly retryMs: number }
@@ -37,7 +37,7 @@ interface OwnExchange {
 
 /** Dependencies of {@link Streams}. */
 export interface StreamsOptions extends Parts {
-  /** A peer that joins or syncs has more than it was asked for yet. */
+  /** Requests the newer entries that a joining or syncing peer advertised. */
   readonly ask: (to: Address, wants: readonly DigestEntry[]) => void;
 }
 
@@ -89,7 +89,7 @@ export class Streams {
     this.begin("sync", to, () => this.#syncing.delete(to));
   }
 
-  /** A peer's whole request arrived. */
+  /** Handles a complete inbound request. */
   request(exchange: number, bytes: Uint8Array): void {
     const { turn, counts, self, table } = this.#parts;
     counts.streamsInbound++;
@@ -105,16 +105,16 @@ export class Streams {
     const whole = asks && messages.every(({ type }) => type === first.type) &&
       parseAddress(first.source.addr) !== undefined;
     if (!whole) {
-      turn.refuse("type", "A request by stream is none");
+      turn.refuse("type", "A stream request has an invalid message type or source address");
       return turn.emit({ type: "hangUp", exchange });
     }
     if (messages.some((message) => "label" in message && message.label !== this.#parts.label)) {
-      turn.refuse("label", "A request by stream belongs to another cluster");
+      turn.refuse("label", "A stream request belongs to another cluster");
       return this.#reject(exchange, REJECT_CLUSTER, 0);
     }
     const { source, exchange: echoed } = first;
     if (first.type !== "leave" && this.#answering.size >= MAX_ANSWERS) {
-      turn.refuse("overloaded", `${this.#answering.size} exchanges are being answered`);
+      turn.refuse("overloaded", `${this.#answering.size} inbound exchanges are already in progress`);
       return this.#reject(exchange, REJECT_OVERLOADED, RETRY_MS);
     }
     if (source.id === self.record.id) {
@@ -177,7 +177,7 @@ export class Streams {
     }
     const answers = first.type === "joinReply" || first.type === "leaveAck";
     if (!answers || messages.some(({ type }) => type !== first.type)) {
-      turn.refuse("type", "A reply by stream is none");
+      turn.refuse("type", "A stream reply has an unexpected message type");
       return failedBy("type");
     }
     if (messages.some((message) => "label" in message && message.label !== this.#parts.label)) {
@@ -188,7 +188,7 @@ export class Streams {
       const { id: _, ...claim } = source;
       if (source.addr === self.record.addr) return { type: "self" };
       self.claimed({ ...claim, version: 0, heartbeat: 0 });
-      return { type: "failed", cause: "name", reason: "it has the own name" };
+      return { type: "failed", cause: "name", reason: "it has this node's own name" };
     }
     if (first.type === "joinReply") {
       turn.count("eventRemoteState");
@@ -202,7 +202,7 @@ export class Streams {
     return { type: "failed", cause: "cluster", reason: "it belongs to another cluster" };
   }
 
-  /** Takes all deltas; the digest of all messages together, and whether there is more than they hold. */
+  /** Applies all deltas. Returns the combined digest, and whether the sender has more entries. */
   #apply(
     messages: readonly StreamMessage[],
   ): { readonly digest: readonly DigestEntry[]; readonly more: boolean } {

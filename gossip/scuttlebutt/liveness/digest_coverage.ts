@@ -67,7 +67,7 @@ export class DigestCoverage {
     this.#part += (part - this.#part) * WEIGHT;
   }
 
-  /** The part of the cluster that a page lists on average: above 0, and at most 1. */
+  /** The mean fraction of the cluster that a page lists, in (0, 1]. */
   get part(): number {
     return this.#part;
   }

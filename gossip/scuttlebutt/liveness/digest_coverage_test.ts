@@ -17,7 +17,7 @@ function events(effects: readonly GossipEffect[]): readonly string[] {
   );
 }
 
-/** A core that knows `count` nodes, and pages that list so many of them, with heartbeats that grow. */
+/** Creates a core that knows `count` nodes, and pages of them with increasing heartbeats. */
 function among(count: number): { readonly solo: Solo; readonly beat: (ids: string[]) => void } {
   const solo = new Solo();
   const ids = Array.from({ length: count }, (_, i) => `n${i}`);
@@ -33,21 +33,21 @@ function among(count: number): { readonly solo: Solo; readonly beat: (ids: strin
 }
 
 describe("DigestCoverage", () => {
-  it("whole pages need half an interval, the least that was ever needed", () => {
+  it("sets the minimum mean to half an interval with full digests", () => {
     const hearing = new DigestCoverage(500);
     assertEquals([hearing.part, hearing.minMeanMs], [1, 250]);
     for (let i = 0; i < 100; i++) hearing.page(page(20), 20, 19);
     assertEquals([hearing.part, hearing.minMeanMs], [1, 250]);
   });
 
-  it("pages of a tenth need ten intervals less a half", () => {
+  it("sets the minimum mean to 9.5 intervals at 10% coverage", () => {
     const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) hearing.page(page(20), 200, 200);
     assert(Math.abs(hearing.part - 0.1) < 1e-6, `${hearing.part}`);
     assert(Math.abs(hearing.minMeanMs - 4750) < 0.1, `${hearing.minMeanMs}`);
   });
 
-  it("what is asked for is no news, and a newcomer's short page is whole", () => {
+  it("ignores requests, and counts a new node's short page as a full digest", () => {
     const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) {
       const wants = page(30).map((one) => ({ ...one, id: `${one.id}x`, want: true }));
@@ -58,22 +58,22 @@ describe("DigestCoverage", () => {
     assert(hearing.part > 0.99);
   });
 
-  it("who claims to know a million nodes counts as one who knows all that are known here", () => {
+  it("caps a peer's reported node count at the local count", () => {
     const hearing = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) hearing.page(page(5), 2 ** 53 - 1, 10);
     assert(Math.abs(hearing.part - 0.5) < 1e-6, `${hearing.part}`);
     for (let i = 0; i < 20_000; i++) hearing.page([], 2 ** 53 - 1, 10);
-    assert(Math.abs(hearing.part - 0.1) < 1e-6, "even then each page is of one node at least");
+    assert(Math.abs(hearing.part - 0.1) < 1e-6, "a page counts as at least one node");
   });
 });
 
-describe("failure detection by pages", () => {
-  it("a node that was news and is listed by turns again is not down before its turn comes", () => {
+describe("failure detection with paged digests", () => {
+  it("does not mark a node down when it goes from recently changed to round-robin listing", () => {
     const { solo, beat } = among(100);
     const random = seeded(7);
     const others = (): string[] =>
       Array.from({ length: 9 }, () => `n${1 + Math.floor(random() * 99)}`);
-    // A hundred rounds among the news, as a node is that writes all the time.
+    // Listed in each of a hundred rounds, like a node that writes continuously.
     for (let round = 0; round < 100; round++) {
       solo.run(500);
       beat([...new Set(["n0", ...others()])]);
@@ -81,7 +81,7 @@ describe("failure detection by pages", () => {
     assert(solo.core.suspicion("n0", solo.now + 500)! < 0.2);
     const { digestCoverage } = solo.core.scuttlebuttStats;
     assert(digestCoverage > 0.05 && digestCoverage < 0.15, `${digestCoverage}`);
-    // Ten times the time until its turn comes on average.
+    // Ten times the mean round-robin interval.
     const downs: string[] = [];
     for (let round = 0; round < 100; round++) {
       downs.push(...events(solo.run(500)));
@@ -89,16 +89,16 @@ describe("failure detection by pages", () => {
     }
     assertEquals(downs.filter((word) => word === "down n0"), []);
     assertEquals(solo.core.node("n0")!.down, false);
-    // Silence does not go on for ever.
+    // A real failure is still detected.
     for (let round = 0; round < 150; round++) {
       downs.push(...events(solo.run(500)));
       beat([...new Set(others())]);
     }
     assertEquals(downs.filter((word) => word === "down n0"), ["down n0"]);
-    assertEquals(downs.length, 1, "nobody else");
+    assertEquals(downs.length, 1, "no other node is down");
   });
 
-  it("the same silence among whole pages is down", () => {
+  it("marks the node down after the same delay with full digests", () => {
     const { solo, beat } = among(10);
     const others = Array.from({ length: 9 }, (_, i) => `n${i + 1}`);
     for (let round = 0; round < 100; round++) {

@@ -3,13 +3,13 @@ import { shuffle } from "../exchange/rotation.ts";
 import type { StreamResult, Streams } from "../exchange/streams.ts";
 import type { Turn } from "../turn.ts";
 
-/** Streams of one join at once. */
+/** Maximum concurrent streams per join. */
 const CONCURRENCY = 4;
 /** Successes after which the other addresses only get a packet. */
 const ENOUGH = 3;
 /** Maximum number of those packets per round. */
 const PACED = 10;
-/** Addresses that were joined and are kept. */
+/** Maximum join addresses retained as seeds. */
 const MAX_SEEDS = 256;
 
 /** Dependencies of {@link Joins}. */
@@ -18,13 +18,13 @@ export interface JoinsOptions {
   readonly streams: Streams;
   /** The local address. */
   readonly own: Address;
-  /** Begins an exchange by packets. */
+  /** Starts a packet exchange. */
   readonly syn: (to: Address) => void;
 }
 
 interface Call {
   readonly operation: number;
-  /** Places of the addresses still to be tried, the next one last. */
+  /** A stack of the indexes of untried addresses. */
   readonly queue: number[];
   readonly addresses: readonly Address[];
   readonly ids: (string | undefined)[];
@@ -47,12 +47,12 @@ export class Joins {
     this.#parts = options;
   }
 
-  /** Addresses that were joined once. */
+  /** The addresses passed to earlier joins. */
   get seeds(): readonly Address[] {
     return [...this.#seeds];
   }
 
-  /** Joins through `addresses`: at most four at once in random order, until three answered. */
+  /** Joins through `addresses`, four at a time in random order, until three respond. */
   join(operation: number, addresses: readonly Address[]): void {
     const { turn, own } = this.#parts;
     const others = [...new Set(addresses)].filter((address) => address !== own);
@@ -88,7 +88,7 @@ export class Joins {
   /** Aborts all joins because the node is leaving. */
   stop(): void {
     this.#paced = [];
-    for (const call of [...this.#calls]) this.#end(call, "the node leaves");
+    for (const call of [...this.#calls]) this.#end(call, "the node is leaving");
   }
 
   #goOn(call: Call): void {

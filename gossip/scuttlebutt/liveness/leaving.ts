@@ -75,7 +75,7 @@ export class Leaving {
     const { operation, acked: count, attempted } = call;
     this.#calls.delete(call);
     if (count > 0 || attempted === 0) return turn.emit({ type: "done", operation, count });
-    const error = `None of ${attempted} peers could be told that this node leaves: ${call.reason}`;
+    const error = `None of ${attempted} peers acknowledged the leave message: ${call.reason}`;
     turn.emit({ type: "failed", operation, cause, error, attempted });
   }
 }

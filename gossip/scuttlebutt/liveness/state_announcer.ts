@@ -12,7 +12,7 @@ export interface StateAnnouncerOptions {
   readonly table: NodeTable;
 }
 
-/** Declares states, each an internal entry, and waits for a peer to know of it. */
+/** Writes state changes as internal entries, and waits until a peer has received them. */
 export class StateAnnouncer {
   readonly #parts: StateAnnouncerOptions;
   #declared: { readonly operation: number; readonly version: number }[] = [];

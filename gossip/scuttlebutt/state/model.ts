@@ -8,7 +8,7 @@ export interface Entry {
   readonly value: string;
   /** 1 or more, unique within the owner's generation. */
   readonly version: number;
-  /** Whether the entry carries a fact of the protocol, and is no user's key. */
+  /** Whether the entry is protocol metadata rather than a user key. */
   readonly internal: boolean;
   /** Whether the entry is a tombstone: the key was deleted at this version. */
   readonly deleted: boolean;
@@ -20,9 +20,9 @@ export interface NodeMetadata {
   readonly id: string;
   /** The node's generation. */
   readonly generation: number;
-  /** Where it is reached. */
+  /** The node's address. */
   readonly addr: string;
-  /** The greatest version held; 0: known, but nothing held. */
+  /** The highest version stored; 0 if there are no entries yet. */
   readonly version: number;
   /** Number of rounds that the node is known to have started. */
   readonly heartbeat: number;
@@ -55,7 +55,7 @@ export type ScuttlebuttEvent =
     readonly id: string;
     readonly generation: number;
   }
-  /** A key has a value that it did not have before. */
+  /** A key was added or changed. */
   | {
     readonly type: "upsertKey";
     readonly id: string;
@@ -63,7 +63,7 @@ export type ScuttlebuttEvent =
     readonly key: string;
     readonly value: string;
   }
-  /** A key that had a value has none any more. */
+  /** A key was deleted. */
   | {
     readonly type: "deleteKey";
     readonly id: string;
@@ -88,7 +88,7 @@ export interface LocalWrite {
   readonly version: number;
   /** `false`: the key had that value already, or was absent already. No version was used. */
   readonly changed: boolean;
-  /** Whether the value is larger than `warnValueBytes`, which is worth a line in the log. */
+  /** Whether the value exceeds `warnValueBytes`, which merits a warning. */
   readonly large: boolean;
 }
 
@@ -96,7 +96,7 @@ export interface LocalWrite {
 export const INTERNAL_PREFIX = "_internal:";
 /** The owner left. */
 export const LEFT_KEY = "_internal:left";
-/** The owner gave all that it keeps versions above the value's number. */
+/** The compaction marker: all retained entries have versions above its value. */
 export const COMPACT_KEY = "_internal:compact";
 /** The owner's declared state; viewer when absent. */
 export const STATE_KEY = "_internal:state";

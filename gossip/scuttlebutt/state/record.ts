@@ -11,7 +11,7 @@ export interface StoredEntry {
 }
 
 const STATES: ReadonlySet<string> = new Set<PeerState>(["viewer", "participant", "terminating"]);
-/** Overwritten entries that may stand in the log before it is rewritten. */
+/** Overwritten entries tolerated in the log before it is rewritten. */
 const MIN_STALE = 32;
 
 /**
@@ -26,11 +26,11 @@ export class NodeRecord {
   readonly addr: string;
   /** The highest version stored; for the local record, the last one issued. */
   version = 0;
-  /** The greatest heartbeat heard. */
+  /** The highest heartbeat received. */
   heartbeat = 0;
   left = false;
   down = false;
-  /** Whether a heartbeat was heard since the node went down. */
+  /** Whether a heartbeat arrived since the node was marked down. */
   heard = false;
   /** Removal time on the failure detector's clock; set while left or down. */
   expiry: number | undefined;
@@ -38,7 +38,7 @@ export class NodeRecord {
   changedRound = 0;
   /** The sequence number of that change. */
   changedOrder = 0;
-  /** The round in which a peer had more of it. */
+  /** The last round in which a peer advertised a newer version. */
   behindRound = -Infinity;
   /** The lowest version seen on a peer and missing locally at the time; 0 if none. */
   missedVersion = 0;
@@ -106,7 +106,7 @@ export class NodeRecord {
     return this.#entries.get(key)?.entry;
   }
 
-  /** Holds an entry in place of its key's older one. Its version must be above all before. */
+  /** Stores an entry, replacing the key's previous one. Its version must be the highest so far. */
   put(entry: Entry): void {
     const stored = { entry, bytes: entryBodyLength(entry) };
     const old = this.#entries.get(entry.key);
@@ -130,7 +130,7 @@ export class NodeRecord {
     this.changedOrder = ++turn.changes;
   }
 
-  /** Removes all entries up to a version; those removed, ascending. */
+  /** Removes all entries up to `version`, and returns them in ascending order. */
   removeUpTo(version: number): readonly Entry[] {
     const kept = this.#after(version);
     const removed: Entry[] = [];
@@ -154,7 +154,7 @@ export class NodeRecord {
     return undefined;
   }
 
-  /** About how many bytes all entries above `version` take; counting ends once `enough` are there. */
+  /** Estimates the size of the entries above `version`, stopping at `enough`. */
   backlogBytes(version: number, enough: number): number {
     let bytes = 0;
     for (let at = this.#after(version); at < this.#log.length && bytes < enough; at++) {
@@ -173,7 +173,7 @@ export class NodeRecord {
     } else if (version < this.missedVersion) this.missedVersion = version; // older, so it was missing then, too
   }
 
-  /** For how many rounds at least a write that others hold has been missing; 0: none is. */
+  /** Returns a lower bound on the replication lag in rounds; 0 if no write is missing. */
   missingFor(round: number): number {
     return this.missedVersion > this.version ? round - this.missedRound : 0;
   }
@@ -186,12 +186,12 @@ export class NodeRecord {
     return this.#snapshot;
   }
 
-  /** All but the entries, frozen. */
+  /** Returns a frozen snapshot without the entries. */
   metadata(turn: Turn): NodeMetadata {
     return Object.freeze(this.#metadata(turn));
   }
 
-  /** All of it, frozen. */
+  /** Returns a frozen snapshot with the entries. */
   snapshot(turn: Turn): NodeState {
     return Object.freeze({ ...this.#metadata(turn), entries: this.entries });
   }
@@ -212,7 +212,7 @@ export class NodeRecord {
     else if (!entry.internal) this.liveKeys--;
   }
 
-  // The first place in the log with a version above `version`.
+  // Returns the first log index with a version above `version`.
   #after(version: number): number {
     let low = 0;
     let high = this.#log.length;
@@ -225,7 +225,7 @@ export class NodeRecord {
   }
 }
 
-/** Orders ids by UTF-16 code units: the same everywhere. */
+/** Orders ids by UTF-16 code units, independently of the locale. */
 export function byId(a: { readonly id: string }, b: { readonly id: string }): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }

@@ -16,7 +16,7 @@ import { utf8Length } from "../wire/lengths.ts";
 /** Maximum generation increases per {@link RAISES_MS}. */
 const MAX_RAISES = 3;
 const RAISES_MS = 60_000;
-/** Above this a generation cannot be raised and still be written. */
+/** The highest generation that can be encoded. */
 const MAX_GENERATION = Number.MAX_SAFE_INTEGER;
 
 /** A peer's claim about the local id. */
@@ -39,7 +39,6 @@ export interface SelfOptions {
 
 /** The sole writer of the local record. */
 export class Self {
-  /** The record. */
   readonly record: NodeRecord;
   /** Compactions so far. */
   compactions = 0;
@@ -57,12 +56,12 @@ export class Self {
     this.record = new NodeRecord(options);
   }
 
-  /** Bytes of all live keys and values: what `maxNodeBytes` limits. */
+  /** Size of all live keys and values, limited by `maxNodeBytes`. */
   get liveBytes(): number {
     return this.#liveBytes;
   }
 
-  /** Sets a key. @throws When the rules forbid it; nothing changed. */
+  /** Sets a key. @throws If the write is invalid or exceeds a limit; nothing changes. */
   upsert(key: string, value: string): LocalWrite {
     const action = `upsert the key ${shown(key)}`;
     this.#check(action, key);
@@ -92,7 +91,10 @@ export class Self {
     return this.#written(true, large);
   }
 
-  /** Deletes a key: leaves a tombstone. @throws When the rules forbid it; nothing changed. */
+  /**
+   * Replaces a key with a tombstone.
+   * @throws If the key is invalid or the node has left; nothing changes.
+   */
   delete(key: string): LocalWrite {
     this.#check(`delete the key ${shown(key)}`, key);
     const old = this.#live(key);

@@ -10,7 +10,7 @@ import { byId, NodeRecord } from "./record.ts";
 import type { Self } from "./self.ts";
 import type { Turn } from "../turn.ts";
 
-/** Rounds for which a node counts as one that others have more of. */
+/** Rounds for which a record counts as lagging after a peer advertised a newer version. */
 const BEHIND_ROUNDS = 10;
 
 /** Additional expiry periods for which down nodes are kept while most nodes are down. */
@@ -20,15 +20,15 @@ const MAX_ISOLATION_EXPIRIES = 3;
 export type Standing =
   /** This generation is unknown locally. */
   | "unknown"
-  /** The peer holds more. */
+  /** The peer has a newer version. */
   | "behind"
   /** The peer has an older version of the same generation. */
   | "ahead"
   /** The peer has an older generation. */
   | "older"
-  /** Neither has what the other lacks. */
+  /** The versions are equal. */
   | "same"
-  /** Nothing may be learnt from it. */
+  /** The entry must be ignored. */
   | "ignored";
 
 /** Dependencies of {@link NodeTable}. */
@@ -42,7 +42,7 @@ export interface NodeTableOptions {
 
 /** The records of all known nodes and their state transitions. */
 export class NodeTable {
-  /** The peers: those that are up. */
+  /** The nodes that are up. */
   readonly view: PeerView = new PeerView();
   readonly hearing: DigestCoverage;
   readonly #settings: ScuttlebuttSettings;
@@ -53,7 +53,6 @@ export class NodeTable {
   readonly #records = new Map<string, NodeRecord>();
   readonly #down = new Set<NodeRecord>();
 
-  /** Begins with the node itself. */
   constructor(options: NodeTableOptions) {
     this.#settings = options.settings;
     this.#turn = options.turn;
@@ -65,12 +64,12 @@ export class NodeTable {
     this.list(options.self.record);
   }
 
-  /** All records, the own one first. */
+  /** All records, local first. */
   get records(): Iterable<NodeRecord> {
     return this.#records.values();
   }
 
-  /** Records held, the own one included. */
+  /** Number of records, including the local one. */
   get size(): number {
     return this.#records.size;
   }
@@ -116,7 +115,7 @@ export class NodeTable {
     return !record.left && !record.down;
   }
 
-  /** Whether peers hold more of a record, as far as is known. */
+  /** Whether peers recently advertised a newer version of the record. */
   isBehind(record: NodeRecord): boolean {
     return record !== this.#self.record && this.#turn.round - record.behindRound < BEHIND_ROUNDS;
   }
@@ -149,7 +148,7 @@ export class NodeTable {
     return "behind";
   }
 
-  /** Takes a block of a delta, or refuses it as a whole. */
+  /** Applies a delta block, or rejects it entirely. */
   apply(block: Block): void {
     const own = this.#self.record;
     if (block.id === own.id) {
@@ -164,7 +163,7 @@ export class NodeTable {
       if (record === undefined && !this.#admits(block)) return;
       if (block.from > 0) return this.#refuseGap(block, 0);
       if (parseAddress(block.addr) === undefined) {
-        return this.#turn.refuse("address", `${block.id} is said to be at ${block.addr}`);
+        return this.#turn.refuse("address", `${block.id} has the invalid address ${block.addr}`);
       }
       if (record !== undefined) this.#remove(record);
       record = this.#create(block);
@@ -251,7 +250,7 @@ export class NodeTable {
     }
   }
 
-  /** Shows a node as it is now among the peers. */
+  /** Adds or updates a node in the view. */
   list({ id, addr, state, generation }: NodeRecord): void {
     this.view.set({ name: id, addr, self: id === this.#self.record.id, state, generation });
   }
@@ -259,7 +258,7 @@ export class NodeTable {
   #admits(sign: { id: string; generation: number; heartbeat: number }): boolean {
     if (this.#tombstones.suppresses(sign)) return false;
     if (this.#records.size < this.#settings.maxNodes) return true;
-    this.#turn.refuse("limit", `There are ${this.#records.size} nodes, ${sign.id} is one too many`);
+    this.#turn.refuse("limit", `Ignored ${sign.id}: reached maxNodes (${this.#records.size})`);
     return false;
   }
 
@@ -362,21 +361,22 @@ export class NodeTable {
   #fault(record: NodeRecord, entry: Entry): readonly [reason: string, detail: string] | undefined {
     const { key, value, internal, deleted, version } = entry;
     if (internal !== key.startsWith(INTERNAL_PREFIX)) {
-      return ["decode", `${record.id} calls its key ${key} ${internal ? "" : "not "}internal`];
+      return ["decode", `${record.id} wrongly marks key ${key} as ${internal ? "" : "not "}internal`];
     }
     if (key === COMPACT_KEY && !deleted) {
       const number = Number(value);
       if (!/^(0|[1-9]\d{0,15})$/.test(value) || number >= version) {
-        return ["decode", `${record.id} compacts up to ${value} at version ${version}`];
+        return ["decode", `${record.id} has the invalid compaction marker ${value} at version ${version}`];
       }
     }
-    // Twice what an owner may write: a replica may hold old and new entries at once, before a marker.
+    // Allow twice the owner's limit: until the compaction marker arrives, a replica has both old
+    // and new entries.
     const { maxKeys, maxNodeBytes } = this.#settings;
     const others = maxTombstones(this.#settings) + 64;
     const most = 2 * (maxKeys + others);
     const mostBytes = 2 * maxNodeBytes + others * 512;
     if (record.size >= most || record.bytes + value.length > mostBytes) {
-      return ["limit", `${record.id} has too many keys or too large ones`];
+      return ["limit", `${record.id} exceeds maxKeys or maxNodeBytes`];
     }
     return undefined;
   }
@@ -384,7 +384,7 @@ export class NodeTable {
   #refuseGap(block: Block, version: number): void {
     this.#turn.refuse(
       "gap",
-      `The delta of ${block.id} begins after version ${block.from}, and ${version} is held`,
+      `The delta of ${block.id} begins after version ${block.from}, but the local version is ${version}`,
     );
   }
 }

@@ -1,4 +1,4 @@
-/** One core alone, fed with hand-made messages, and what the checks of the specification have in common. */
+/** A single core driven by scripted messages, and shared test helpers. */
 import type { GossipEffect, GossipInput } from "../../strategy.ts";
 import type { Block, DigestEntry, Packet, Source, StreamMessage } from "../messages.ts";
 import {
@@ -15,7 +15,7 @@ import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 export const LABEL = "prod";
 export const TAG: number = clusterTag(LABEL);
 
-/** Where the node of a letter lives. */
+/** Returns the address of a node with a one-letter name. */
 export function addressOf(id: string): string {
   return `10.0.0.${(id.codePointAt(0)! % 200) + 1}:7000`;
 }
@@ -56,7 +56,7 @@ export function block(id: string, entries: readonly Entry[], more: Partial<Block
   };
 }
 
-/** Who sends a message. */
+/** Builds a message's sender. */
 export function source(id: string, more: Partial<Source> = {}): Source {
   return { id, generation: 1, addr: addressOf(id), ...more };
 }
@@ -70,7 +70,7 @@ export interface SoloOptions extends ScuttlebuttOptions {
   readonly now?: number;
 }
 
-/** See the module. */
+/** A single core under test. */
 export class Solo {
   readonly core: ScuttlebuttCore;
   now: number;
@@ -139,7 +139,7 @@ export class Solo {
     return this.step({ type: "response", exchange, bytes: encodeStream(messages, TAG) });
   }
 
-  /** Lets time pass, round by round; all effects. */
+  /** Advances time round by round, and returns all effects. */
   run(ms: number): readonly GossipEffect[] {
     const end = this.now + ms;
     const all: GossipEffect[] = [];
@@ -160,7 +160,7 @@ export class Solo {
     return this.core.deleteLocal(key, this.now).version;
   }
 
-  /** Effects of the last step of a kind. */
+  /** Returns the last step's effects of one type. */
   of<Type extends GossipEffect["type"]>(
     type: Type,
   ): readonly Extract<GossipEffect, { type: Type }>[] {
@@ -211,7 +211,7 @@ export function words(events: readonly ScuttlebuttEvent[]): readonly string[] {
   });
 }
 
-/** Carries all packets between cores, in order, until none is left; what was sent. */
+/** Delivers packets between cores in order until none is left, and returns them. */
 export function talk(first: Solo, second: Solo, opening: readonly Packet[]): readonly Packet[] {
   const all: Packet[] = [];
   let packets = opening;
@@ -225,7 +225,7 @@ export function talk(first: Solo, second: Solo, opening: readonly Packet[]): rea
   return all;
 }
 
-/** The SYN that a core begins its next round with, though it may know nobody: made by its answer to an empty one. */
+/** Builds a core's next SYN, even if it has no peers, from its response to an empty SYN. */
 export function synOf(solo: Solo): Packet {
   const [answer] = solo.syn([], { known: -1 + 2 ** 31 });
   if (answer?.type !== "synAck") throw new Error("A SYN was not answered");

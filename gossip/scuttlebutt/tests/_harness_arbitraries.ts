@@ -1,10 +1,10 @@
-/** Any packet and any stream that the codec takes, for fast-check. */
+/** fast-check generators of valid packets and streams. */
 import fc from "fast-check";
 import { LABEL } from "./_harness.ts";
 import type { Block, DigestEntry, Packet, StreamMessage } from "../messages.ts";
 import type { Entry } from "../mod.ts";
 
-/** Records as literals make them. */
+/** Generates records with the plain object prototype. */
 function record<T>(model: { [Key in keyof T]: fc.Arbitrary<T[Key]> }): fc.Arbitrary<T> {
   return fc.record(model, { noNullPrototype: true }) as fc.Arbitrary<T>;
 }
@@ -110,7 +110,7 @@ const parts: fc.Arbitrary<StreamMessage> = fc.oneof(
   record({ type: type("leaveAck"), ...prefix }),
   reject,
 );
-/** Any request or reply: only its last message is the last. */
+/** Any request or reply; only its final message has `last` set. */
 export const streamArbitrary: fc.Arbitrary<readonly StreamMessage[]> = fc.array(parts, {
   minLength: 1,
   maxLength: 4,

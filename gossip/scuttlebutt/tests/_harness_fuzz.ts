@@ -1,4 +1,4 @@
-/** The nine fuzz targets, shared by the suite's small corpus and the long run of `tasks/fuzz.ts`. */
+/** The fuzz targets, shared by the test suite and `tasks/fuzz.ts`. */
 import { PhiEstimator } from "../../phi.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import { TAG } from "./_harness.ts";
@@ -17,14 +17,17 @@ import { decodePacket, decodeStream, decodeStreamMessage, encodeFrame } from "..
 import { DecodeError } from "../wire/decode_error.ts";
 import { StreamReader } from "../wire/stream_reader.ts";
 
-/** One target; the shape that the long run knows. */
+/** A fuzz target, as `tasks/fuzz.ts` expects it. */
 export interface FuzzTarget {
   readonly name: string;
   /** Valid inputs to start from. */
   readonly seeds: readonly Uint8Array[];
-  /** How many inputs of the suite's small corpus one of these counts for: some are worlds of their own. The long run spares none. */
+  /**
+   * Relative cost of one input. The test suite runs fewer inputs of costly targets; the long run
+   * does not.
+   */
   readonly weight: number;
-  /** Returns whether the bytes were accepted; throws what must never happen. */
+  /** Returns whether the bytes were accepted. Throws on an invariant violation. */
   run(bytes: Uint8Array, random: () => number): boolean;
 }
 
@@ -52,7 +55,7 @@ function canonical(
   });
 }
 
-/** The address parser against `URL`. */
+/** Compares the address parser with `URL`. */
 function address(bytes: Uint8Array): boolean {
   const characters = "0123456789.:[]abcdef%x/@-";
   const text = [...bytes].map((byte) => characters[byte % characters.length]).join("");
@@ -70,7 +73,7 @@ function address(bytes: Uint8Array): boolean {
   return found;
 }
 
-/** The detector against one that adds everything anew. */
+/** Compares the failure detector with a naive reference. */
 function detect(bytes: Uint8Array): boolean {
   const peer = new PhiEstimator({ priorMs: 1000, windowSize: 5, maxGapMs: 10_000 }, 0);
   const gaps: number[] = [];
@@ -88,14 +91,14 @@ function detect(bytes: Uint8Array): boolean {
     const mean = Math.max(250, sum / (gaps.length + 5));
     const expected = Math.max(0, now - last) / mean;
     const score = peer.suspicion(now);
-    must(Number.isFinite(score) && score >= 0, "no score");
-    must(Math.abs(score - expected) <= 1e-6 * Math.max(1, expected), "another score");
+    must(Number.isFinite(score) && score >= 0, "the score is invalid");
+    must(Math.abs(score - expected) <= 1e-6 * Math.max(1, expected), "the score differs");
     judged ||= peer.exceeds(20, now);
   }
   return judged;
 }
 
-/** The reader of streams, wherever the bytes are cut. */
+/** Checks that the stream reader is independent of chunking. */
 function readStream(input: Uint8Array, random: () => number): boolean {
   const bytes = mendedStream(input, random);
   const read = (cuts: boolean): Uint8Array | string => {
@@ -119,15 +122,15 @@ function readStream(input: Uint8Array, random: () => number): boolean {
     try {
       return JSON.stringify(decodeStream(part, TAG));
     } catch (error) {
-      // Why it is refused may depend on how much of it arrived.
+      // The refusal reason may depend on how many bytes arrived.
       if (error instanceof DecodeError) return "refused";
       throw error;
     }
   };
   const [whole, cut] = [read(false), read(true)];
-  must(open(whole) === open(cut), "the message depends on where the bytes were cut");
+  must(open(whole) === open(cut), "the message depends on chunk boundaries");
   if (typeof whole !== "string") return open(whole) !== "refused";
-  must(open(bytes) === "refused", `the reader says ${whole} of what can be decoded`);
+  must(open(bytes) === "refused", `the reader returned ${whole} for a decodable stream`);
   return false;
 }
 
@@ -136,49 +139,49 @@ const anything: readonly Uint8Array[] = [Uint8Array.of(1, 2, 3, 4), ...packets.s
 /** Every target. */
 export const fuzzTargets: readonly FuzzTarget[] = [
   {
-    name: "scuttlebutt F1 decode packet",
+    name: "scuttlebutt decode packet",
     seeds: packets,
     weight: 1,
     run: (bytes, random) => accepted(() => decodePacket(mended(bytes, random), TAG)),
   },
   {
-    name: "scuttlebutt F1 decode stream",
+    name: "scuttlebutt decode stream",
     seeds: streamFrames,
     weight: 1,
     run: (bytes, random) => accepted(() => decodeStreamMessage(mended(bytes, random), TAG)),
   },
   {
-    name: "scuttlebutt F2 canonical packet",
+    name: "scuttlebutt canonical packet",
     seeds: packets,
     weight: 1,
     run: (bytes, random) => canonical(mended(bytes, random), decodePacket),
   },
   {
-    name: "scuttlebutt F2 canonical stream",
+    name: "scuttlebutt canonical stream",
     seeds: streamFrames,
     weight: 1,
     run: (bytes, random) => canonical(mended(bytes, random), decodeStreamMessage),
   },
-  { name: "scuttlebutt F3 core", seeds: [...plausible, ...packets], weight: 20, run: meetAnything },
-  { name: "scuttlebutt F4 relay", seeds: anything, weight: 100, run: relay },
-  { name: "scuttlebutt F5 pack", seeds: anything, weight: 20, run: pack },
+  { name: "scuttlebutt core", seeds: [...plausible, ...packets], weight: 20, run: meetAnything },
+  { name: "scuttlebutt relay", seeds: anything, weight: 100, run: relay },
+  { name: "scuttlebutt pack", seeds: anything, weight: 20, run: pack },
   {
-    name: "scuttlebutt F6 address",
+    name: "scuttlebutt address",
     seeds: [Uint8Array.of(1, 0, 10, 0, 10, 0, 10, 1, 11, 8, 0), ...anything],
     weight: 1,
     run: address,
   },
   {
-    name: "scuttlebutt F7 detector",
+    name: "scuttlebutt detector",
     seeds: [Uint8Array.of(5, 1, 10, 1, 15, 1, 20, 2, 250, 0), ...anything],
     weight: 1,
     run: detect,
   },
   {
-    name: "scuttlebutt F8 stream",
+    name: "scuttlebutt stream",
     seeds: [...streams, ...plausibleStreams],
     weight: 2,
     run: readStream,
   },
-  { name: "scuttlebutt F9 reorder", seeds: anything, weight: 500, run: reorder },
+  { name: "scuttlebutt reorder", seeds: anything, weight: 500, run: reorder },
 ];

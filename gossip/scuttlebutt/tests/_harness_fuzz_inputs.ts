@@ -1,4 +1,4 @@
-/** What the fuzz targets feed: valid messages to start from, and mutated ones mended so far that they get past the checksum. */
+/** Fuzz inputs: valid seed messages, and mutations repaired enough to pass the checksum. */
 import fc from "fast-check";
 import { block, entry, LABEL, source, TAG } from "./_harness.ts";
 import { packetArbitrary, streamArbitrary } from "./_harness_arbitraries.ts";
@@ -17,11 +17,11 @@ export const packets: readonly Uint8Array[] = fc.sample(packetArbitrary, { seed:
 export const streams: readonly Uint8Array[] = samples.map((messages) =>
   encodeStream(messages, TAG)
 );
-/** The frames that those are made of. */
+/** The frames of those streams. */
 export const streamFrames: readonly Uint8Array[] = samples.flat()
   .map((message) => encodeFrame(message, TAG));
 
-/** Packets, and requests and replies, that a core takes to heart: few names, real addresses, small numbers. */
+/** Messages that a core is likely to apply: few names, valid addresses and small numbers. */
 const hearty = packets.map((_, i): { readonly packet: Packet; readonly stream: StreamMessage } => {
   const random = seeded(i + 1);
   const below = (limit: number): number => Math.floor(random() * limit);
@@ -59,16 +59,16 @@ const hearty = packets.map((_, i): { readonly packet: Packet; readonly stream: S
   return { packet, stream };
 });
 
-/** Packets that a core takes to heart: few names, real addresses, small numbers. */
+/** Packets that a core is likely to apply. */
 export const plausible: readonly Uint8Array[] = hearty.map(({ packet }) =>
   encodeFrame(packet, TAG)
 );
-/** The same of requests and replies. */
+/** Requests and replies that a core is likely to apply. */
 export const plausibleStreams: readonly Uint8Array[] = hearty.map(({ stream }) =>
   encodeStream([stream], TAG)
 );
 
-/** Most mutations would only ever meet the checksum: mends it, nine times in ten. */
+/** Repairs the checksum nine times in ten, because it would reject most mutations. */
 export function mended(bytes: Uint8Array, random: () => number): Uint8Array {
   if (bytes.length < HEADER_BYTES || random() < 0.1) return bytes;
   const frame = bytes.slice();
@@ -76,7 +76,7 @@ export function mended(bytes: Uint8Array, random: () => number): Uint8Array {
   return frame;
 }
 
-/** The same for each frame of a request or reply: lengths that lie stay as long as there is something to be read behind them. */
+/** Repairs each frame of a stream. Wrong lengths are kept if enough bytes follow them. */
 export function mendedStream(bytes: Uint8Array, random: () => number): Uint8Array {
   if (random() < 0.1) return bytes;
   const stream = bytes.slice();
@@ -87,7 +87,7 @@ export function mendedStream(bytes: Uint8Array, random: () => number): Uint8Arra
       length += (byte & 0x7f) * 2 ** shift;
       if (byte < 0x80) break;
     }
-    // The last one ends where the bytes end, as if nothing had been inserted or lost in it.
+    // The last frame extends to the end of the input, absorbing insertions and deletions.
     const end = Math.min(stream.length, at + length);
     if (end - at < HEADER_BYTES) break;
     const frame = stream.subarray(at, end);
@@ -97,12 +97,12 @@ export function mendedStream(bytes: Uint8Array, random: () => number): Uint8Arra
   return stream;
 }
 
-/** Throws, as something happened that never may. */
+/** Throws on an invariant violation. */
 export function must(holds: boolean, what: string): asserts holds {
   if (!holds) throw new Error(what);
 }
 
-/** A seed for a world of its own, out of any bytes. */
+/** Derives a simulation seed from arbitrary bytes. */
 export function seedOf(bytes: Uint8Array, random: () => number): number {
   let seed = Math.floor(random() * 2 ** 31);
   for (const byte of bytes.subarray(0, 16)) seed = (Math.imul(seed, 31) + byte) >>> 0;

@@ -1,4 +1,4 @@
-/** The fuzz targets that are small worlds: one core, relays, packers, exchanges in disorder. */
+/** Stateful fuzz targets: a single core, relays, delta packing and reordered exchanges. */
 import { fuzzInput } from "../../swim/wire/_harness_fuzz.ts";
 import { block, entry, liveKeys, Solo } from "./_harness.ts";
 import {
@@ -17,7 +17,7 @@ import { Turn } from "../turn.ts";
 import { blockLength, deltaLength } from "../wire/lengths.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-/** A core that meets anything. */
+/** Feeds arbitrary input to a core. */
 export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
   const solo = new Solo({ id: "a", generation: 5, maxNodes: 20 });
   solo.upsert("mine", "1");
@@ -35,16 +35,16 @@ export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
       const known = before.get(node.id);
       before.set(node.id, node);
       if (known === undefined) continue;
-      must(node.generation >= known.generation, "an older life");
+      must(node.generation >= known.generation, "the generation decreased");
       if (node.generation > known.generation) continue;
       must(
         node.version >= known.version && node.heartbeat >= known.heartbeat,
         "versions and heartbeats never decrease",
       );
-      must(!known.left || node.left, "the left one is back");
+      must(!known.left || node.left, "a departed node returned");
     }
     const now = solo.core.localNode;
-    must(now.version === own.version && now.entries === own.entries, "the own record changed");
+    must(now.version === own.version && now.entries === own.entries, "the local record changed");
     must(solo.core.nodes().length <= 20, "too many nodes");
   }
   return !refused;
@@ -65,7 +65,7 @@ function meetStream(solo: Solo, random: () => number): void {
   solo.step({ type: "response", exchange, bytes });
 }
 
-/** Random writes, compactions, cuts and relays, against copies of the whole map. */
+/** Compares random writes, compactions, truncations and relays with a model of the full map. */
 export function relay(bytes: Uint8Array, random: () => number): boolean {
   const world = seeded(seedOf(bytes, random));
   const below = (limit: number): number => Math.floor(world() * limit);
@@ -105,7 +105,7 @@ export function relay(bytes: Uint8Array, random: () => number): boolean {
     const live = held === undefined ? new Map() : liveKeys(replicas[to]!.core, "o");
     must(
       JSON.stringify([...told[to]!].sort()) === JSON.stringify([...live]),
-      "the events tell another map",
+      "the events replay to a different map",
     );
   }
   return owner.core.scuttlebuttStats.compactions > 0;
@@ -189,7 +189,7 @@ export function reorder(bytes: Uint8Array, random: () => number): boolean {
       solo.step({ type: "timeout" });
       carry(solo);
     }
-    // One at random, now and then twice, now and then never, while others wait.
+    // Deliver in random order, with occasional duplication and loss.
     while (flying.length > (i < rounds ? below(6) : 0)) {
       const [{ to, bytes }] = flying.splice(below(flying.length), 1) as [typeof flying[0]];
       if (i < rounds && below(8) === 0) continue;
@@ -211,7 +211,7 @@ export function reorder(bytes: Uint8Array, random: () => number): boolean {
       for (const one of truth.entries) {
         if (one.version <= held.version) must(mine.get(one.key) === one.version, "PREFIX");
       }
-      must(held.version <= truth.version, "a version from nowhere");
+      must(held.version <= truth.version, "the version was never issued");
     }
   }
   return agreed;

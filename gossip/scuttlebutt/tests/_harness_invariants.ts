@@ -5,7 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import { liveKeys } from "./_harness.ts";
 import type { NodeState, ScuttlebuttCore, ScuttlebuttEvent } from "../mod.ts";
 
-/** What the events of one node told of another. */
+/** A peer's state, reconstructed from one node's events. */
 export interface Replica {
   generation: number;
   version: number;
@@ -16,7 +16,7 @@ export interface Replica {
   keys: Map<string, string>;
 }
 
-/** A life of a node under watch. */
+/** One monitored generation of a node. */
 export interface Watched {
   readonly id: string;
   readonly core: ScuttlebuttCore;
@@ -24,17 +24,17 @@ export interface Watched {
   readonly replica: Map<string, Replica>;
 }
 
-/** See the module. */
+/** Checks the invariants across all nodes. */
 export class Invariants {
   readonly #seed: number;
-  /** Who had which id and generation: more than one process, when one took them by mistake. */
+  /** The processes that used each id and generation; several if misconfigured. */
   readonly #owners = new Map<string, Set<Watched>>();
 
   constructor(seed: number) {
     this.#seed = seed;
   }
 
-  /** A node's watcher was told something. */
+  /** Checks and records a watcher event. */
   told(life: Watched, event: ScuttlebuttEvent): void {
     if (event.type === "conflict") return;
     const { id, generation } = event;
@@ -44,7 +44,7 @@ export class Invariants {
       assert(known === undefined || known.gone, `${id} joined twice`);
       const record = life.core.node(id);
       const again = known?.generation === generation && record?.generation === generation;
-      if (again) assert(record.heartbeat > known.heartbeat, `${id} rose from the dead`);
+      if (again) assert(record.heartbeat > known.heartbeat, `${id} was resurrected`);
       life.replica.set(id, {
         generation,
         version: 0,
@@ -80,11 +80,11 @@ export class Invariants {
         known.keys.set(event.key, event.value);
         break;
       case "deleteKey":
-        assert(known.keys.delete(event.key), "a delete of what is not there");
+        assert(known.keys.delete(event.key), "a delete of an absent key");
     }
   }
 
-  /** Looks at a node after a step. */
+  /** Checks a node after a step. */
   check(life: Watched): void {
     const { core } = life;
     const nodes = core.nodes();
@@ -124,19 +124,20 @@ export class Invariants {
       "the peers are those that are up",
     );
     const gone = [...life.replica].filter(([id, { gone }]) => !gone && core.node(id) === undefined);
-    assertEquals(gone, [], "removed without a word");
+    assertEquals(gone, [], "removed without an event");
     assert(core.scuttlebuttStats.graves <= 4096, "tombstones are bounded");
   }
 
   #checkPrefix(held: NodeState): void {
     const owners = this.#owned(held);
-    // Two processes that took the same name and generation by mistake: until one of them knows, both are right.
+    // If two processes share a name and generation, either state is valid until one detects the
+    // conflict.
     if (owners.size !== 1) return;
     const [owner] = owners;
     const truth = owner!.core.localNode;
     if (truth.generation !== held.generation) return;
     assert(held.version <= truth.version, "a version that was never issued");
-    assert(held.heartbeat <= truth.heartbeat, "a heartbeat that never was");
+    assert(held.heartbeat <= truth.heartbeat, "a heartbeat that was never issued");
     const mine = new Map(held.entries.map((entry) => [entry.key, entry]));
     for (const entry of truth.entries) {
       if (entry.version <= held.version) {

@@ -15,12 +15,18 @@ function world({ seed, maxPacketBytes = 1400 }: ScaleOptions): FaultWorld {
   return new FaultWorld({ seed, settings: { maxPacketBytes }, checks: false });
 }
 
-/** Rounds after which all know a write, or nearly all. */
+/** Rounds in which a write reaches nearly all nodes. */
 const NEWS_ROUNDS = 8;
-/** Milliseconds between the writes of {@link spreadRounds} at most. Each is news of its own, however many are under way. */
+/**
+ * Maximum interval between the writes of {@link spreadRounds}. Concurrent writes spread
+ * independently.
+ */
 const WRITE_GAP_MS = 500;
 
-/** How many rounds pass until all nodes know a write, over `writes` writes of random nodes at random instants. */
+/**
+ * Measures the rounds until a write reaches all nodes, for `writes` writes at random nodes and
+ * times.
+ */
 export function spreadRounds(
   options: ScaleOptions & { readonly writes: number },
 ): { readonly mean: number; readonly most: number } {
@@ -49,15 +55,15 @@ export function spreadRounds(
       sum += rounds;
       most = Math.max(most, rounds);
     }
-    assert([...spreading].every(({ at }) => w.now - at < 60_000), "a write is not told");
+    assert([...spreading].every(({ at }) => w.now - at < 60_000), "a write did not spread");
     w.run(25);
   }
   return { mean: sum / options.writes, most };
 }
 
 /**
- * Lets nodes that start together meet, all joined through the first: how long it takes until each is a peer of all others, and how often
- * one was held for down until `listenMs` after that, with none that is.
+ * Starts all nodes together, joined through the first. Measures the time to full membership, and
+ * the false down events until `listenMs` after that.
  */
 export function meeting(
   options: ScaleOptions & { readonly idBytes: number; readonly listenMs: number },
@@ -79,8 +85,8 @@ function met(
 }
 
 /**
- * Until what went before is told. Where digests go by pages that takes longer; a digest that leaves a quarter of each packet free is
- * never cut.
+ * Waits for earlier writes to spread, which takes longer with paged digests. A digest that leaves a
+ * quarter of the packet free is never paged.
  */
 function settle(
   w: FaultWorld,
@@ -91,7 +97,7 @@ function settle(
   w.run(digestBytes > 0.75 * maxPacketBytes ? 10_000 : 3000);
 }
 
-/** How often a node was held for down. */
+/** Counts down events. */
 function downsOf(lives: readonly Life[]): number {
   let downs = 0;
   for (const { events } of lives) for (const { type } of events) if (type === "down") downs++;
@@ -99,15 +105,15 @@ function downsOf(lives: readonly Life[]): number {
 }
 
 /**
- * How long it takes until a crash is known to all others, for one victim each. `agesMs`: how long after the start of all nodes it crashes,
- * ascending; the detectors' windows are full after some 80 s.
+ * Measures the time until all survivors detect each crash. `agesMs` lists the crash times since
+ * startup in ascending order; the detectors' windows are full after about 80 s.
  */
 export function crashMs(
   { agesMs, ...options }: ScaleOptions & { readonly agesMs: readonly number[] },
 ): readonly number[] {
   const w = world({ maxPacketBytes: 16_384, ...options });
   const lives = w.form(options.nodes);
-  assert(w.now <= agesMs[0]!, `met after ${w.now} ms only`);
+  assert(w.now <= agesMs[0]!, `the cluster took ${w.now} ms to form`);
   const tookMs: number[] = [];
   const unknown = new Map<number, Set<Life>>();
   for (let crashed = 0; crashed < agesMs.length || unknown.size > 0; w.run(25)) {
@@ -128,7 +134,7 @@ export function crashMs(
   return tookMs;
 }
 
-/** How often a node was held for down while one after the other slept, where `loss` of all packets is lost. */
+/** Counts down events while nodes pause one after another, with packet loss rate `loss`. */
 export function downsByPauses(
   { nodes, seed, pauseMs, pauses, loss }: ScaleOptions & {
     readonly pauseMs: number;
@@ -147,7 +153,7 @@ export function downsByPauses(
   return downsOf(lives);
 }
 
-/** What is left after `ids` nodes have come, written, and crashed or left, one after the other. */
+/** Measures the state retained after `ids` nodes have each joined, written, and crashed or left. */
 export function churn(
   options: ScaleOptions & { readonly ids: number },
 ): {
@@ -193,7 +199,7 @@ export interface TrafficOptions extends ScaleOptions {
   readonly rounds: number;
 }
 
-/** Bytes that a node sends in a round, for each number of keys, once as much is told in a round as is written. */
+/** Measures the steady-state bytes sent per node and round, for each write rate. */
 export function traffic(options: TrafficOptions): readonly number[] {
   const w = world(options);
   const { lives } = met(w, options);

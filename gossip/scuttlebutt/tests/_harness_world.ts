@@ -1,6 +1,5 @@
 /**
- * A seeded world of Scuttlebutt nodes with every fault that a network has, which checks the invariants
- * after every step.
+ * A seeded Scuttlebutt cluster with network faults, which checks the invariants after every step.
  */
 import { assert, assertEquals } from "@std/assert";
 import type { GossipEffect, GossipInput } from "../../strategy.ts";
@@ -14,7 +13,7 @@ import { CoreNetwork, type NetworkNode, newProcess } from "../../_harness_networ
 
 const TAG = clusterTag("world");
 
-/** One life of one node. */
+/** One generation of a node. */
 export interface Life extends Watched, NetworkNode {
   readonly core: ScuttlebuttCore;
   readonly events: ScuttlebuttEvent[];
@@ -29,13 +28,13 @@ export interface Life extends Watched, NetworkNode {
 export interface FaultWorldOptions {
   readonly seed: number;
   readonly settings?: ScuttlebuttOptions;
-  /** Whether to keep what each node was told, to replay it. @default {false} */
+  /** Whether to record each node's inputs for replay. @default {false} */
   readonly replays?: boolean;
   /** Whether to check after every step. @default {true} */
   readonly checks?: boolean;
 }
 
-/** See the module. */
+/** A simulated cluster with fault injection. */
 export class FaultWorld extends CoreNetwork<Life> {
   duplicates = 0;
   readonly lives: Life[] = [];
@@ -100,7 +99,7 @@ export class FaultWorld extends CoreNetwork<Life> {
     this.operate(life, (operation) => ({ type: "join", operation, addresses }));
   }
 
-  /** A local write, if the node may. */
+  /** Writes a local key, if the node can write. */
   write(life: Life, key: string, value: string | undefined): void {
     if (!life.up || life.core.localNode.left) return;
     if (value === undefined) life.core.deleteLocal(key, this.now);
@@ -111,19 +110,19 @@ export class FaultWorld extends CoreNetwork<Life> {
     }
   }
 
-  /** Nothing passes between the groups; `oneWay`: from the first to the second only. */
+  /** Partitions the groups; `oneWay` blocks only traffic from the first to the second. */
   part(first: readonly Life[], second: readonly Life[], oneWay = false): void {
     const [a, b] = [new Set(first), new Set(second)];
     this.isPartitioned = (from, to) =>
       (a.has(from) && b.has(to)) || (!oneWay && b.has(from) && a.has(to));
   }
 
-  /** Lets time pass until something holds; the milliseconds that took. */
+  /** Advances until a condition holds, and returns the elapsed milliseconds. */
   until(holds: () => boolean, withinMs: number, stepMs = 25): number {
     return this.runUntil(holds, withinMs, stepMs, `${holds}`);
   }
 
-  /** Whether all running nodes hold the same of all running nodes. */
+  /** Whether all running nodes have converged. */
   get agreed(): boolean {
     const up = this.lives.filter((life) => life.up && !life.core.localNode.left);
     return up.every(({ core }) =>
@@ -141,7 +140,7 @@ export class FaultWorld extends CoreNetwork<Life> {
     }
     const { deadline } = life.core;
     assert(Number.isFinite(deadline), "the deadline is finite");
-    if (input.type === "timeout") assert(deadline > this.now, "the deadline lies ahead");
+    if (input.type === "timeout") assert(deadline > this.now, "the deadline is in the future");
     for (const effect of effects) {
       if (effect.type !== "event") continue;
       const event = effect.event as ScuttlebuttEvent;
@@ -152,12 +151,12 @@ export class FaultWorld extends CoreNetwork<Life> {
     for (const effect of effects) this.#checkEncoding(life, effect);
   }
 
-  /** All invariants, for all nodes. */
+  /** Checks all invariants on all nodes. */
   check(): void {
     for (const life of this.lives) if (life.up) this.#invariants.check(life);
   }
 
-  /** The same inputs at the same instants with the same random numbers have the same effects. */
+  /** Replays the recorded inputs, and checks that the effects are identical. */
   replay(): number {
     let steps = 0;
     for (const [life, twin] of this.#twins) {

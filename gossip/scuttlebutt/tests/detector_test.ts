@@ -10,7 +10,7 @@ function events(effects: readonly GossipEffect[]): readonly string[] {
   );
 }
 
-/** A core that knows `b` and hears of its heartbeats. */
+/** Creates a core that receives heartbeats from `b`. */
 function listening(): { readonly solo: Solo; readonly beat: (heartbeat: number) => void } {
   const solo = new Solo();
   solo.delta(block("b", []));
@@ -21,7 +21,7 @@ function listening(): { readonly solo: Solo; readonly beat: (heartbeat: number) 
 }
 
 describe("failure detection", () => {
-  it("a node that is never heard is up for 20 s, and down at the first round after", () => {
+  it("marks a node without heartbeats down in the first round after 20 s", () => {
     const { solo } = listening();
     assertEquals(events(solo.run(20_000)), []);
     assertEquals(events(solo.run(550)), ["down b"]);
@@ -29,7 +29,7 @@ describe("failure detection", () => {
     assert(solo.core.peers.every(({ name }) => name !== "b"));
   });
 
-  it("a hundred gaps of 500 ms make it 10477 ms", () => {
+  it("times out after 10477 ms given a hundred intervals of 500 ms", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 100; i++) {
       solo.run(500);
@@ -42,7 +42,7 @@ describe("failure detection", () => {
     assertEquals(events(solo.run(551)), ["down b"]);
   });
 
-  it("the same heartbeat is none, nor is a smaller one", () => {
+  it("ignores equal and lower heartbeats", () => {
     const { solo, beat } = listening();
     beat(50);
     for (let i = 0; i < 30; i++) {
@@ -53,7 +53,7 @@ describe("failure detection", () => {
     assert(solo.core.suspicion("b", solo.now)! > 14);
   });
 
-  it("a minute of sleep takes nobody down", () => {
+  it("marks no peer down after a one-minute process pause", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 50; i++) {
       solo.run(500);
@@ -61,7 +61,7 @@ describe("failure detection", () => {
     }
     const rounds = solo.core.scuttlebuttStats.rounds;
     solo.now += 60_000;
-    // The timer first, then what waited in the sockets: the worst order.
+    // The worst case: the timer fires before queued packets are read.
     assertEquals(events(solo.step({ type: "timeout" })), []);
     assertEquals(solo.core.scuttlebuttStats.rounds, rounds + 1);
     assert(solo.core.deadline - solo.now > 450, "no burst of the rounds that were missed");
@@ -74,7 +74,7 @@ describe("failure detection", () => {
     assertEquals(solo.core.node("b")!.down, false);
   });
 
-  it("the time slept never shrinks, at instants between milliseconds too", () => {
+  it("never decreases the paused time, even at fractional milliseconds", () => {
     const context = { name: "a", address: "10.0.0.1:80", clusterName: "c", generation: 1 };
     let now = 1000 / 3;
     const core = scuttlebutt().create({ ...context, random: () => 0.5, now });
@@ -86,7 +86,7 @@ describe("failure detection", () => {
     assert(Math.abs(core.scuttlebuttStats.stalledMs - 4000) < 1);
   });
 
-  it("one long gap counts as ten seconds", () => {
+  it("clamps a long heartbeat interval to ten seconds", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 100; i++) {
       solo.run(1000);
@@ -100,14 +100,14 @@ describe("failure detection", () => {
     assert(Math.abs(solo.core.suspicion("b", solo.now + 400)! - 1000 / mean) < 1e-6);
   });
 
-  it("a heartbeat brings a node back with the next round, and the detector begins anew", () => {
+  it("marks a node up in the round after a heartbeat, and restarts its detector", () => {
     const { solo, beat } = listening();
     for (let i = 1; i <= 100; i++) {
       solo.run(500);
       beat(i + 1);
     }
     assertEquals(events(solo.run(11_100)), ["down b"]);
-    assertEquals(events(solo.run(5000)), [], "the shorter prior brings nobody back");
+    assertEquals(events(solo.run(5000)), [], "the prior alone does not mark a node up");
     assert(solo.core.node("b")!.expiry! > 0);
     beat(200);
     assertEquals(solo.events, []);
@@ -118,7 +118,7 @@ describe("failure detection", () => {
     assertEquals(events(solo.run(1600)), ["down b"]);
   });
 
-  it("a clock that goes back stands still", () => {
+  it("treats a clock that goes back as stopped", () => {
     const { solo, beat } = listening();
     solo.run(5000);
     solo.now -= 4000;

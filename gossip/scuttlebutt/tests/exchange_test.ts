@@ -28,11 +28,11 @@ function converge(a: Solo, b: Solo): readonly Packet[] {
   return talk(a, b, [synOf(a)]);
 }
 
-/** Some seconds of work on a busy machine: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 const LONG = { timeout: 120_000 };
 
 describe("exchanges", () => {
-  it("two that know different nodes both know all after three packets", () => {
+  it("merges disjoint views in three packets", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     a.upsert("k", "1");
     a.upsert("k", "2");
@@ -60,7 +60,7 @@ describe("exchanges", () => {
     assertEquals(blocks(packets), []);
   });
 
-  it("an unknown id is wanted; what a whole page lacks is given", () => {
+  it("requests unknown nodes, and sends those that a full digest omits", () => {
     const solo = new Solo();
     solo.delta(block("c", [entry("x", "1", 1)]));
     const [partial] = solo.syn([listed("z", 1), listed("u", 5)], { known: 3 });
@@ -72,7 +72,7 @@ describe("exchanges", () => {
     assertEquals(whole.delta.map(({ id }) => id), ["a", "c"]);
   });
 
-  it("a want is served, a node that is held in part is asked for the rest by FIN", () => {
+  it("serves requests, and completes a partly known node with FIN", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     converge(a, b);
     b.delta(block("c", [entry("x", "1", 1), entry("y", "1", 2)]));
@@ -119,10 +119,10 @@ describe("exchanges", () => {
   });
 
   it(
-    "nor does a page that fills its packet, what asks for more, or the answer to that",
+    "full pages, requests and their responses stay within the packet limit",
     LONG,
     () => {
-      // One byte more of room each time: whatever the lengths of what is listed, some packet is filled to the last.
+      // Raise the limit byte by byte, so that some packet is exactly full for any entry lengths.
       const filled = new Set<Packet["type"]>();
       for (let maxPacketBytes = 512; maxPacketBytes < 536; maxPacketBytes++) {
         const solo = new Solo({ maxPacketBytes });
@@ -145,7 +145,7 @@ describe("exchanges", () => {
     },
   );
 
-  it("an entry larger than a packet goes by stream, and nothing goes around it", () => {
+  it("sends an oversized entry by stream, and never skips it", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     a.upsert("first", "1");
     a.upsert("large", "x".repeat(2000));
@@ -186,7 +186,7 @@ describe("exchanges", () => {
   });
 
   it(
-    "every node is listed within so many pages, and one that changed in the next",
+    "lists every node within a bounded number of pages, and a changed node in the next",
     LONG,
     () => {
       const solo = new Solo({ seed: 5 });
@@ -196,7 +196,7 @@ describe("exchanges", () => {
           block(id, [entry("k", "v", 3)], { addr: `10.2.${i >> 8}.${i & 255}:1` }),
         );
       }
-      // Everything is new at first; later, only what changes.
+      // All nodes count as recently changed at first.
       solo.run(19_500);
       const page = (): readonly string[] => {
         const packet = synOf(solo);
@@ -251,7 +251,7 @@ describe("exchanges", () => {
         for (const packet of replay) {
           const before = held();
           ("source" in packet && packet.source.id === "a" ? d : c).packet(packet);
-          assert(held().every((version, i) => version >= before[i]!), "nothing is taken back");
+          assert(held().every((version, i) => version >= before[i]!), "versions never decrease");
         }
         converge(c, d);
         for (const [left, right] of [[a, c], [b, d]] as const) {
@@ -264,7 +264,7 @@ describe("exchanges", () => {
     );
   });
 
-  it("a large backlog goes by stream", () => {
+  it("sends a large backlog by stream", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     for (let i = 0; i < 2000; i++) a.upsert(`key${i}`, "value");
     const packets = converge(b, a);
@@ -274,14 +274,15 @@ describe("exchanges", () => {
     assertEquals(opened, 1);
   });
 
-  it("who knows many more nodes than a page can list is asked for all by stream", () => {
+  it("syncs by stream with a peer that knows more than a page of unknown nodes", () => {
     const solo = new Solo();
     const synced = (): boolean => solo.of("exchange").length > 0;
     const known = Array.from({ length: 30 }, (_, i) => `k${i}`);
     solo.delta(...known.map((id, i) => block(id, [], { addr: `10.4.0.${i}:1` })));
     const unknown = Array.from({ length: 40 }, (_, i) => listed(`u${i}`, 1));
     const familiar = known.map((id) => listed(id, 0));
-    // Page and number agree that most are unknown; of a whole digest, or of a page of those that came last, they do not.
+    // Both the page and the count must indicate many unknown nodes. A full digest or a page of only
+    // the newest nodes does not.
     solo.syn([...familiar.slice(0, 10), ...unknown.slice(0, 10)], { known: 71 });
     assert(synced());
     const [exchange] = solo.of("exchange");
@@ -292,14 +293,14 @@ describe("exchanges", () => {
     solo.syn([...familiar.slice(0, 10), ...unknown.slice(0, 10)], { known: 45 });
     assert(!synced(), "no more than a page can list");
     solo.syn(familiar.slice(0, 20), { known: 2 ** 53 - 1 });
-    assert(!synced(), "a number alone may be a lie, or of those that left");
+    assert(!synced(), "the count alone may be false, or include departed nodes");
     solo.syn(unknown.map((one) => ({ ...one, left: true })), { known: 2 ** 53 - 1 });
-    assert(!synced(), "none of whom is taken in");
+    assert(!synced(), "none of the nodes is admitted");
     solo.syn([], { known: 2 ** 53 - 1 });
     assert(!synced());
   });
 
-  it("a sync brings both sides together, in as many messages as it takes", () => {
+  it("a sync converges both sides, using several messages if needed", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     for (let i = 0; i < 20; i++) a.upsert(`key${i}`, "v".repeat(60_000));
     b.upsert("mine", "1");
@@ -316,7 +317,7 @@ describe("exchanges", () => {
     assertEquals(a.held("b"), ["mine=1@1"]);
   });
 
-  it("what a reply by stream may not hold at once is asked for again", () => {
+  it("requests the remainder when a stream reply reaches its limit", () => {
     const settings = { maxStreamBytes: 1 << 20, maxNodeBytes: 1 << 24 };
     const [a, b] = [new Solo({ id: "a", ...settings }), new Solo({ id: "b", ...settings })];
     for (let i = 0; i < 40; i++) a.upsert(`key${i}`, "v".repeat(60_000));
@@ -334,7 +335,7 @@ describe("exchanges", () => {
     assertEquals(b.core.node("a")!.entries, a.core.localNode.entries);
   });
 
-  it("a state of many megabytes goes by several streams, so that a slow line gets on", () => {
+  it("splits a large state across streams, so that a slow link makes progress", () => {
     const [a, b] = [new Solo({ id: "a" }), new Solo({ id: "b" })];
     for (let i = 0; i < 115; i++) a.upsert(`key${i}`, "v".repeat(65_000));
     b.join(addressOf("a"));
@@ -349,7 +350,7 @@ describe("exchanges", () => {
     assertEquals([held.length, held.at(-1)], [2, 115]);
   });
 
-  it("versions that a liar claims for others change nothing, and for oneself raise the generation", () => {
+  it("ignores forged versions of peers, and raises the generation for a forged local one", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1)]));
     const before = solo.core.node("b")!;
@@ -361,7 +362,7 @@ describe("exchanges", () => {
     assertEquals(solo.core.localNode.generation, 2);
   });
 
-  it("one refusal is no reason for another", () => {
+  it("never responds to a rejection", () => {
     const solo = new Solo();
     const bytes = encodeFrame({ type: "reject", code: 1, a: 0, b: 0 }, TAG + 1);
     solo.step({ type: "packet", bytes });

@@ -4,7 +4,7 @@ import { FaultWorld, type Life } from "./_harness_world.ts";
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
 
-/** A minute of everything that can go wrong, seeded. */
+/** Injects a minute of seeded random faults. */
 function rough(seed: number): FaultWorld {
   const w = new FaultWorld({
     seed,
@@ -48,13 +48,13 @@ function rough(seed: number): FaultWorld {
   return w;
 }
 
-/** Some seconds of work: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 const LONG = { timeout: 120_000 };
 
-describe("scuttlebutt() in a bad world", () => {
+describe("scuttlebutt() under faults", () => {
   for (const seed of SEEDS) {
     it(
-      `keeps its invariants after every step, heals, and falls silent (seed ${seed})`,
+      `keeps its invariants after every step, converges and quiesces (seed ${seed})`,
       LONG,
       () => {
         const w = rough(seed);
@@ -62,7 +62,7 @@ describe("scuttlebutt() in a bad world", () => {
         w.loss = 0;
         w.duplicates = 0;
         w.delayMs = [1, 5];
-        // What is still under way, and those that sleep; a join that was cut off is begun again, as a node does.
+        // Wait for in-flight messages and paused nodes. Retry interrupted joins, as a `Node` does.
         w.run(60_000);
         const up = w.lives.filter((life) => life.up && !life.core.localNode.left);
         for (const life of up) {
@@ -87,15 +87,15 @@ describe("scuttlebutt() in a bad world", () => {
         w.run(60_000);
         w.blocks = 0;
         w.run(10_000);
-        assertEquals(w.blocks, 0, "nothing is left to be told");
-        assert(w.agreed, "nobody that steps is down");
+        assertEquals(w.blocks, 0, "no deltas remain");
+        assert(w.agreed, "no running node is down");
         assert(w.replay() > 1000, "replay is deterministic");
       },
     );
   }
 
   it(
-    "a cluster whose halves were parted for longer than the expiry heals by the addresses that were joined",
+    "heals a partition longer than the expiry through its seeds",
     LONG,
     () => {
       const w = new FaultWorld({ seed: 9, settings: { downExpiryMs: 160_000 }, checks: false });
@@ -104,7 +104,7 @@ describe("scuttlebutt() in a bad world", () => {
       w.run(500_000);
       assert(
         nodes.slice(3).every(({ core }) => core.nodes().length === 7),
-        "the few are forgotten",
+        "the minority has expired",
       );
       w.heal();
       w.until(() => w.agreed, 120_000, 500);
@@ -112,7 +112,7 @@ describe("scuttlebutt() in a bad world", () => {
     },
   );
 
-  it("two processes with one name and generation: both go on, both say so", LONG, () => {
+  it("two processes with the same name and generation keep running and report the conflict", LONG, () => {
     const w = new FaultWorld({ seed: 10 });
     const nodes = w.form(4);
     const twin = w.add("n2", { generation: nodes[2]!.core.localNode.generation });

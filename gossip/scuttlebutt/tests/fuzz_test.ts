@@ -6,12 +6,12 @@ import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
 const INPUTS = 2000;
 
-/** Some seconds of work on a busy machine: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 const LONG = { timeout: 120_000 };
 
 describe("fuzz", () => {
   for (const target of fuzzTargets) {
-    it(`${target.name} survives anything`, LONG, () => {
+    it(`${target.name} keeps its invariants for arbitrary input`, LONG, () => {
       const random = seeded(20_261_121);
       const inputs = Math.ceil(INPUTS / target.weight);
       let accepted = 0;
@@ -19,7 +19,7 @@ describe("fuzz", () => {
       for (let i = 0; i < inputs; i++) {
         if (target.run(fuzzInput(target.seeds, random), random)) accepted++;
       }
-      // All or none would mean that the inputs test nothing.
+      // Useful inputs must include both accepted and rejected ones.
       assert(accepted > 0 && accepted < inputs + target.seeds.length, `${accepted}`);
     });
   }

@@ -14,17 +14,17 @@ function ackFrom(id: string): StreamMessage {
 }
 
 describe("join", () => {
-  it("no addresses join nobody, and that is well", () => {
+  it("succeeds with zero peers for an empty address list", () => {
     const solo = new Solo();
     const operation = solo.join();
     assertEquals(solo.effects, [{ type: "done", operation, count: 0, names: [] }]);
   });
 
-  it("the own address joins nobody, and that is well", () => {
+  it("succeeds with zero peers for the local address", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("a"), addressOf("a"));
     assertEquals(solo.effects, [{ type: "done", operation, count: 0, names: [] }]);
-    // The same by another name: the node answers itself.
+    // An alias of the local address: the node responds to itself.
     const other = solo.join("10.77.0.1:7000");
     const { exchange, bytes } = solo.of("exchange")[0]!;
     solo.step({ type: "request", exchange: 9, bytes });
@@ -34,7 +34,7 @@ describe("join", () => {
     assertEquals(solo.core.localNode.generation, 1);
   });
 
-  it("an answer without nodes is an answer", () => {
+  it("accepts a response without nodes", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("b"));
     const { exchange } = solo.of("exchange")[0]!;
@@ -43,7 +43,7 @@ describe("join", () => {
     assertEquals(solo.of("done"), [{ type: "done", operation, count: 1, names: ["b"] }]);
   });
 
-  it("who answered is told in order of the addresses, each once, and failures are forgiven", () => {
+  it("lists each responder once in address order, and tolerates partial failure", () => {
     const solo = new Solo();
     const operation = solo.join(...[..."bcd"].map(addressOf), "10.0.99.1:7000");
     const opened = solo.of("exchange");
@@ -58,7 +58,7 @@ describe("join", () => {
     assertEquals(solo.core.peers.map(({ name }) => name), ["a", "b", "d"]);
   });
 
-  it("when none answers, the join fails with all reasons", () => {
+  it("fails with every reason when no address responds", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("b"), addressOf("c"));
     for (const { exchange } of solo.of("exchange")) {
@@ -69,7 +69,7 @@ describe("join", () => {
     for (const id of ["b", "c"]) assert(failed!.error.includes(`${addressOf(id)}: timed out`));
   });
 
-  it("another node with the own name is a failure, and a conflict", () => {
+  it("fails and reports a conflict if the peer has the local name", () => {
     const solo = new Solo();
     solo.join(addressOf("b"));
     const { exchange } = solo.of("exchange")[0]!;
@@ -81,7 +81,7 @@ describe("join", () => {
     assert(solo.of("failed")[0]!.error.includes("own name"));
   });
 
-  it("another cluster is a failure, and never merged", () => {
+  it("fails without merging if the peer belongs to another cluster", () => {
     const [prod, dev] = [new Solo(), new Solo({ id: "b", label: "dev" })];
     dev.join(addressOf("a"));
     const { exchange, bytes } = dev.of("exchange")[0]!;
@@ -91,7 +91,7 @@ describe("join", () => {
     dev.step({ type: "response", exchange, bytes: reply!.bytes });
     assertEquals(dev.of("failed").length, 1);
     assertEquals([prod.core.nodes().length, dev.core.nodes().length], [1, 1]);
-    // The same tag, another label: streams compare the whole of it.
+    // Streams compare the full label, even if the tag matches.
     const join = prod.join(addressOf("c"));
     const { exchange: other } = prod.of("exchange")[0]!;
     prod.respond(other, replyFrom("c", "prod-twin"));
@@ -103,7 +103,7 @@ describe("join", () => {
     assertEquals(prod.core.nodes().length, 1);
   });
 
-  it("after the leave there is no join, and one under way ends", () => {
+  it("rejects joins after a leave, and aborts those in progress", () => {
     const solo = new Solo();
     const before = solo.join(addressOf("b"));
     solo.leave();
@@ -124,7 +124,7 @@ describe("join", () => {
     assertEquals(solo.of("done").map(({ operation }) => operation), [first]);
   });
 
-  it("of fifty addresses at most four are dialled at once, three are enough, the rest is greeted bit by bit", () => {
+  it("dials four addresses at a time until three respond, then paces SYNs to the rest", () => {
     const solo = new Solo();
     const addresses = Array.from({ length: 50 }, (_, i) => `10.3.0.${i + 1}:7000`);
     const operation = solo.join(...addresses);
@@ -144,14 +144,14 @@ describe("join", () => {
       solo.now = solo.core.deadline;
       solo.step({ type: "timeout" });
       const strangers = solo.of("send").filter(({ to }) => to.startsWith("10.3."));
-      // One more may be met as an address that was joined once.
+      // The round may also contact one address as a seed.
       assert(strangers.length <= 11, `${strangers.length}`);
       greeted += strangers.length;
     }
     assert(greeted >= 44 && greeted <= 50, `${greeted}`);
   });
 
-  it("who is overloaded is asked once more, after a while", () => {
+  it("retries an overloaded peer once, after a delay", () => {
     const solo = new Solo();
     const operation = solo.join(addressOf("b"));
     const overloaded: StreamMessage = { type: "reject", code: 4, a: 1000, b: 0 };
@@ -167,7 +167,7 @@ describe("join", () => {
     ]);
   });
 
-  it("more than sixteen joins at once are told to come again", () => {
+  it("rejects more than sixteen concurrent joins as overloaded", () => {
     const solo = new Solo();
     const join = (id: string): StreamMessage => ({
       type: "join",
@@ -187,7 +187,7 @@ describe("join", () => {
     assertEquals(solo.request(join("z"))[0]?.type, "joinReply");
   });
 
-  it("a joiner is not told of the dead, and asked for what it alone knows", () => {
+  it("omits dead nodes from the reply, and requests state that only the joiner has", () => {
     const solo = new Solo();
     solo.delta(block("c", []), block("d", [entry("_internal:left", "", 1)]));
     solo.run(21_000);
@@ -212,7 +212,7 @@ describe("join", () => {
     assertEquals(syn.digest.filter(({ want }) => want).map(({ id }) => id), ["x"]);
   });
 
-  it("requests that are none are hung up on", () => {
+  it("closes the stream on an invalid request", () => {
     const solo = new Solo();
     const bad: readonly Uint8Array[] = [
       new Uint8Array(0),
@@ -240,7 +240,7 @@ describe("leave", () => {
     return solo;
   }
 
-  it("three of ten are told", () => {
+  it("notifies three of ten peers", () => {
     const solo = crowd("bcdefghijk");
     const operation = solo.leave();
     const opened = solo.of("exchange");
@@ -253,7 +253,7 @@ describe("leave", () => {
     assertEquals(solo.core.scuttlebuttStats.streamsOutbound, 3);
   });
 
-  it("another one takes the place of one that fails", () => {
+  it("tries another peer for each failure", () => {
     const solo = crowd("bcdefghijk");
     const operation = solo.leave();
     const [first, second, third] = solo.of("exchange");
@@ -264,7 +264,7 @@ describe("leave", () => {
     assertEquals(solo.of("done"), [{ type: "done", operation, count: 3 }]);
   });
 
-  it("when all fail, the leave fails; with nobody there it ends at once", () => {
+  it("fails if all peers fail, and completes immediately without peers", () => {
     const solo = crowd("bcde");
     const operation = solo.leave();
     let opened = [...solo.of("exchange")];
@@ -285,7 +285,7 @@ describe("leave", () => {
     assertEquals(lonely.of("done"), [{ type: "done", operation: 1, count: 0 }]);
   });
 
-  it("those that are down or left are not told, and a leave that hangs ends in time", () => {
+  it("skips down and departed peers, and times out if none responds", () => {
     const solo = crowd("bc");
     solo.run(21_000);
     solo.delta(block("d", []), block("e", [entry("_internal:left", "", 1)]));
@@ -297,7 +297,7 @@ describe("leave", () => {
     assertEquals(failed.cause, "timeout");
   });
 
-  it("one that left answers, and begins nothing", () => {
+  it("a departed node responds but initiates no exchanges", () => {
     const solo = crowd("b");
     solo.leave();
     const heartbeat = solo.core.localNode.heartbeat;
@@ -310,7 +310,7 @@ describe("leave", () => {
     assertEquals(solo.core.peers.map(({ name }) => name), ["b"]);
   });
 
-  it("a goodbye counts at once, though nothing else is held yet", () => {
+  it("applies a leave message immediately, even without the node's entries", () => {
     const solo = crowd("b");
     const messages = solo.request({
       type: "leave",
@@ -328,7 +328,7 @@ describe("leave", () => {
     assertEquals(events.map(({ type }) => type), ["upsertKey"]);
   });
 
-  it("the goodbye of another life is not that of this one", () => {
+  it("ignores a leave message from another generation", () => {
     const solo = new Solo();
     solo.delta(block("b", [], { generation: 4 }));
     const leave = (generation: number) => ({

@@ -14,7 +14,7 @@ function wants([packet]: readonly Packet[]): readonly string[] {
   return packet.digest.filter(({ want }) => want).map(({ id }) => id);
 }
 
-/** Some seconds of work on a busy machine: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 const LONG = { timeout: 120_000 };
 
 describe("lifecycle", () => {
@@ -33,11 +33,11 @@ describe("lifecycle", () => {
     }
     assertEquals(solo.delta(block("b", [entry("k", "v", 1)], later)), []);
     assertEquals(solo.core.node("b"), undefined);
-    // Another life is another matter.
+    // A new generation is admitted.
     assertEquals(words(solo.delta(block("b", [], { generation: 2 }))), ["join b"]);
   });
 
-  it("who left before it was known is not learnt of", () => {
+  it("ignores an unknown node that has already left", () => {
     const solo = new Solo();
     assertEquals(solo.delta(block("b", [], { left: true })), []);
     assertEquals(solo.delta(block("b", [], { down: true })), []);
@@ -46,14 +46,14 @@ describe("lifecycle", () => {
     assertEquals(solo.core.nodes().length, 1);
   });
 
-  it("the unknowing are not taught of those that are down or left", () => {
+  it("does not send down or departed nodes to peers that do not know them", () => {
     const solo = new Solo();
     solo.delta(
       block("b", [entry("k", "v", 1)]),
       block("c", [entry("_internal:left", "", 1)]),
       block("d", [entry("k", "v", 1)]),
     );
-    // Each page tells of one of three others, so that silence counts for less.
+    // Each page lists one of three peers, which slows failure detection.
     for (let heartbeat = 2; heartbeat < 70; heartbeat++) {
       solo.run(500);
       solo.syn([listed("d", 1, { heartbeat })], { known: 9 });
@@ -72,7 +72,7 @@ describe("lifecycle", () => {
       taught(solo.syn([listed("b", 0, want), listed("c", 0, want)], { known: 9 })),
       [],
     );
-    // Those who list that life already are told the rest.
+    // Peers that already list this generation get the remaining entries.
     assertEquals(taught(solo.syn([listed("b", 0), listed("c", 0)], { known: 9 })), ["b", "c"]);
   });
 
@@ -95,8 +95,8 @@ describe("lifecycle", () => {
     assertEquals(solo.core.node("b"), undefined);
   });
 
-  it("a crash is down and expired once at every survivor, and never joins again", LONG, () => {
-    // Scaled down: the least expiry allowed at this interval, and four times as long afterwards.
+  it("every survivor emits down and expired once for a crashed node, which never rejoins", LONG, () => {
+    // Use the minimum expiry for this interval, then run four times as long.
     const w = new FaultWorld({ seed: 38, settings: { downExpiryMs: 160_000 }, checks: false });
     const nodes = w.form(12);
     w.run(5000);
@@ -112,14 +112,14 @@ describe("lifecycle", () => {
     w.check();
   });
 
-  it("a node that was parted past its expiry joins again by a greater heartbeat", LONG, () => {
+  it("readmits a node partitioned past its expiry when its heartbeat increases", LONG, () => {
     const w = new FaultWorld({ seed: 39, settings: { downExpiryMs: 160_000 }, checks: false });
     const nodes = w.form(8);
     const [alone, ...others] = nodes;
     alone!.core.upsertLocal("k", "v", w.now);
     w.run(5000);
     w.part([alone!], others);
-    // Of those, each believes that the other is the isolated one until most are gone.
+    // Isolation handling delays expiry while most peers are down.
     w.run(400_000);
     for (const { core } of others) assertEquals(core.node(alone!.id), undefined);
     w.heal();
@@ -136,7 +136,7 @@ describe("lifecycle", () => {
     w.check();
   });
 
-  it("a newer life of a name has the keys that it writes, and no others", LONG, () => {
+  it("a new generation inherits no keys", LONG, () => {
     const w = new FaultWorld({ seed: 40 });
     const nodes = w.form(8);
     const old = nodes[3]!;
@@ -156,7 +156,7 @@ describe("lifecycle", () => {
     w.check();
   });
 
-  it("a claim on the own id is outbid at once, three times a minute", () => {
+  it("raises the generation above a claim on the local id, at most three times a minute", () => {
     const solo = new Solo({ generation: 10 });
     solo.upsert("k", "v");
     const claim = (generation: number): readonly ScuttlebuttEvent[] => {
@@ -173,7 +173,7 @@ describe("lifecycle", () => {
     assertEquals(claim(50), [{ type: "conflict", id: "a", generation: 51, persistent: false }]);
   });
 
-  it("one who lives on in the shadow of a later life, which was removed, is told of it", () => {
+  it("notifies a running node that a tombstone of a later generation supersedes it", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1), entry("_internal:left", "", 2)], { generation: 9 }));
     solo.run(66_000);
@@ -187,12 +187,12 @@ describe("lifecycle", () => {
       return answer.digest.filter(({ want }) => want).map((one) => [one.id, one.generation]);
     };
     assertEquals(asked(7, "b"), [["b", 9]]);
-    // Others are not to blame for what they repeat.
+    // Peers that only relay the old generation are not notified.
     assertEquals(asked(7, "c"), []);
     assertEquals(asked(10, "b"), [["b", 10]]);
   });
 
-  it("one of the same generation elsewhere is shown the address that is held", () => {
+  it("sends the known address to a node with the same generation at another address", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1)], { addr: "10.0.0.77:7000" }));
     const shown = (addr: string): readonly string[] => {
@@ -203,7 +203,7 @@ describe("lifecycle", () => {
     assertEquals(shown("10.0.0.77:7000"), []);
   });
 
-  it("a wish for a later life of the own id is outbid, as any claim", () => {
+  it("raises the generation when a peer requests a later generation of the local id", () => {
     const solo = new Solo({ generation: 7 });
     const wish = { generation: 9, heartbeat: 0, want: true };
     solo.syn([listed("a", 0, wish)], { known: 9 });
@@ -212,7 +212,7 @@ describe("lifecycle", () => {
     assertEquals(solo.events, []);
   });
 
-  it("so is one with a version or heartbeat that was never issued, or from elsewhere", () => {
+  it("raises the generation for an unissued version or heartbeat, or another address", () => {
     const solo = new Solo({ generation: 10 });
     solo.syn([listed("a", 1, { generation: 10, heartbeat: 0 })], { known: 9 });
     assertEquals(solo.core.localNode.generation, 11);
@@ -226,7 +226,7 @@ describe("lifecycle", () => {
     assertEquals(solo.sent, []);
   });
 
-  it("the greatest generation cannot be outbid, and stops nothing", () => {
+  it("keeps running when a peer claims the maximum generation", () => {
     const solo = new Solo({ generation: 10 });
     solo.syn([listed("a", 1, { generation: 2 ** 53 - 1 })], { known: 9 });
     assertEquals(solo.events, [
@@ -235,7 +235,7 @@ describe("lifecycle", () => {
     assertEquals(solo.sent.map(({ type }) => type), ["synAck"]);
   });
 
-  it("a delta about the own id that holds more than was ever written is outbid, too", () => {
+  it("raises the generation for a delta with unissued versions of the local id", () => {
     const solo = new Solo({ generation: 3 });
     solo.upsert("k", "1");
     assertEquals(solo.delta(block("a", [entry("k", "2", 1)], { generation: 2 })), []);
@@ -245,7 +245,7 @@ describe("lifecycle", () => {
     assertEquals(solo.held("a"), ["k=1@1"]);
   });
 
-  it("only so many of the removed are remembered, the latest", () => {
+  it("keeps only the latest maxGraves tombstones", () => {
     const solo = new Solo({ maxGraves: 2, leftExpiryMs: 1000 });
     for (const id of ["b", "c", "d"]) {
       solo.delta(block(id, []));
@@ -257,7 +257,7 @@ describe("lifecycle", () => {
     assertEquals(words(solo.delta(block("b", []), block("c", []), block("d", []))), ["join b"]);
   });
 
-  it("who is down is greeted by turns, and nobody who left: what heals a mutual suspicion", () => {
+  it("contacts down peers, but not departed ones, to heal mutual suspicion", () => {
     const solo = new Solo();
     solo.delta(block("b", []), block("c", []));
     solo.delta(block("c", [entry("_internal:left", "", 1)], { heartbeat: 2 }));
@@ -268,7 +268,7 @@ describe("lifecycle", () => {
     assertEquals([...new Set(greeted)], [addressOf("b")]);
   });
 
-  it("once a minute there is a whole exchange with a peer that is up, or never if so wished", () => {
+  it("syncs with a live peer once a minute, unless disabled", () => {
     for (const [syncIntervalMs, least, most] of [[60_000, 4, 5], [0, 0, 0]] as const) {
       const solo = new Solo({ syncIntervalMs });
       solo.delta(block("b", []));
@@ -288,7 +288,7 @@ describe("lifecycle", () => {
     }
   });
 
-  it("while most are down, nobody expires", () => {
+  it("postpones expiry while most peers are down", () => {
     const solo = new Solo();
     const ids = [..."bcdefghijk"];
     solo.delta(...ids.map((id) => block(id, [])));

@@ -19,7 +19,7 @@ describe("local state", () => {
     assertEquals(solo.held("a"), ["b=2@2", "a=3@3"]);
   });
 
-  it("the same value again takes no version", () => {
+  it("rewriting the same value does not increase the version", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     assertEquals(solo.core.upsertLocal("a", "1", 0), { version: 1, changed: false, large: false });
@@ -44,7 +44,7 @@ describe("local state", () => {
     assertEquals([...solo.live("a")], [["a", ""]]);
   });
 
-  it("what is over a limit is refused, and changes nothing", () => {
+  it("rejects writes that exceed a limit, without changing state", () => {
     const solo = new Solo({ maxValueBytes: 10, maxKeys: 2, maxNodeBytes: 20 });
     solo.upsert("k", "v");
     const refused: readonly [() => void, new (...args: never[]) => Error][] = [
@@ -75,7 +75,7 @@ describe("local state", () => {
     assert(!core.upsertLocal("a", "v".repeat(4096), 0).large);
   });
 
-  it("after the leave nothing is written any more", () => {
+  it("rejects writes after a leave", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     solo.leave();
@@ -111,7 +111,7 @@ describe("local state", () => {
     }
   });
 
-  it("a ratio holds the compaction back, and leaving forbids it", () => {
+  it("compactRatio delays compaction, and leaving disables it", () => {
     const world = (compactRatio: number): Solo => {
       const solo = new Solo({ compactThreshold: 5, compactRatio });
       for (let i = 0; i < 5; i++) solo.upsert(`t${i}`, "x");
@@ -129,7 +129,7 @@ describe("local state", () => {
     assertEquals(outcome(leaver), 0);
   });
 
-  it("snapshots are frozen, and stay as they were", () => {
+  it("snapshots are frozen and unaffected by later writes", () => {
     const solo = new Solo();
     solo.upsert("a", "1");
     const { localNode } = solo.core;

@@ -4,13 +4,13 @@ import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { digestLength } from "./lengths.ts";
 
-/** Digest entries in one frame. */
+/** Maximum digest entries per frame. */
 export const MAX_DIGEST_ENTRIES = 4096;
-/** Entries in one frame. */
+/** Maximum entries per frame. */
 export const MAX_FRAME_ENTRIES = 65_536;
-/** Bytes of a key. */
+/** Maximum key size. */
 export const MAX_KEY_BYTES = 255;
-/** Bytes of a value that a decoder takes. */
+/** Maximum value size that the decoder accepts. */
 export const MAX_WIRE_VALUE_BYTES = 1 << 20;
 /** Bytes of the shortest entry: a version, flags, and an empty key. */
 const MIN_ENTRY_BYTES = 3;
@@ -37,13 +37,13 @@ export function readPrefix(reader: ByteReader): Prefix {
   return { source, known: reader.varint(), exchange: reader.varint() };
 }
 
-/** Writes digest entries with their length in bytes before them. */
+/** Writes length-prefixed digest entries. */
 export function writeDigestSection(writer: ByteWriter, digest: readonly DigestEntry[]): void {
   writer.varint(digestLength(digest));
   writeDigest(writer, digest);
 }
 
-/** Reads digest entries with their length in bytes before them. */
+/** Reads length-prefixed digest entries. */
 export function readDigestSection(reader: ByteReader): readonly DigestEntry[] {
   const length = reader.varint();
   return reader.section(length, () => readDigest(reader));
@@ -76,7 +76,7 @@ export function readDigest(reader: ByteReader): readonly DigestEntry[] {
     const flags = reader.flags(LEFT | DOWN | WANT_OR_MORE);
     const want = (flags & WANT_OR_MORE) !== 0;
     if (want && (heartbeat !== 0 || version !== 0)) {
-      reader.fail("what is wanted cannot be held", "decode", begin);
+      reader.fail("a request has a non-zero heartbeat or version", "decode", begin);
     }
     const left = (flags & LEFT) !== 0;
     digest.push({ id, generation, heartbeat, version, left, down: (flags & DOWN) !== 0, want });
@@ -123,7 +123,7 @@ export function readDelta(reader: ByteReader): readonly Block[] {
     const count = reader.varint();
     if (count > entriesLeft) reader.fail("it holds too many entries", "limit", begin);
     if (count * MIN_ENTRY_BYTES > reader.left) {
-      reader.fail("it promises more entries than it holds", "decode", begin);
+      reader.fail("its entry count exceeds its length", "decode", begin);
     }
     entriesLeft -= count;
     const entries: Entry[] = [];
@@ -153,7 +153,7 @@ function readEntry(reader: ByteReader, previous: number): Entry {
   const step = reader.varint();
   const version = previous + step;
   if (step === 0 || version > Number.MAX_SAFE_INTEGER) {
-    reader.fail("versions must rise", "decode", begin);
+    reader.fail("versions must increase", "decode", begin);
   }
   const flags = reader.flags(INTERNAL | DELETED);
   const deleted = (flags & DELETED) !== 0;

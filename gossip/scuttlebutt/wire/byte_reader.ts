@@ -1,14 +1,17 @@
 import { ByteReader as Bytes } from "../../../kit/pure/byte_reader.ts";
 import { DecodeError, type DecodeReason } from "./decode_error.ts";
 
-/** Reads a frame of Scuttlebutt. Every method throws a {@link DecodeError} when what it reads is not there. */
+/**
+ * Reads a Scuttlebutt frame. Every method throws a {@link DecodeError} on truncated or malformed
+ * input.
+ */
 export class ByteReader extends Bytes {
-  /** Refuses what was read. */
+  /** Throws a {@link DecodeError}. */
   override fail(message: string, reason: DecodeReason = "decode", offset: number = this.at): never {
     throw new DecodeError(`Cannot decode a frame as ${message}`, { offset, reason });
   }
 
-  /** Bits of which only those in `known` may be set. */
+  /** Reads a flags byte, rejecting bits outside `known`. */
   flags(known: number): number {
     const flags = this.u8();
     if ((flags & ~known) !== 0) {
@@ -17,7 +20,7 @@ export class ByteReader extends Bytes {
     return flags;
   }
 
-  /** A number from 0 to 2^53 − 1 in its shortest form. */
+  /** Reads a minimally encoded varint from 0 to 2^53 − 1. */
   varint(): number {
     const begin = this.at;
     let value = 0;
@@ -34,14 +37,14 @@ export class ByteReader extends Bytes {
     return this.fail("a number is too long", "decode", begin);
   }
 
-  /** A text of at most `maxBytes` bytes of UTF-8. */
+  /** Reads a UTF-8 string of at most `maxBytes`. */
   string(maxBytes: number): string {
     const begin = this.at;
     const length = this.varint();
-    if (length > this.left) this.fail("a text is truncated", "decode", begin);
+    if (length > this.left) this.fail("a string is truncated", "decode", begin);
     if (length > maxBytes) {
       this.fail(
-        `a text must have at most ${maxBytes} bytes: current value is ${length}`,
+        `a string must have at most ${maxBytes} bytes: current value is ${length}`,
         "limit",
         begin,
       );
@@ -49,12 +52,12 @@ export class ByteReader extends Bytes {
     return this.text(length, begin);
   }
 
-  /** A text that names something: not empty, at most 255 bytes, no NUL. */
+  /** Reads a name: 1 to 255 bytes without NUL. */
   name(): string {
     const begin = this.at;
     const text = this.string(255);
     if (text === "" || text.includes("\0")) {
-      this.fail("a name is empty or holds NUL", "decode", begin);
+      this.fail("a name is empty or contains NUL", "decode", begin);
     }
     return text;
   }
@@ -65,7 +68,7 @@ export class ByteReader extends Bytes {
     const end = this.end;
     this.end = this.at + length;
     const value = read();
-    if (this.left > 0) this.fail("a section is longer than what it holds");
+    if (this.left > 0) this.fail("a section has trailing bytes");
     this.end = end;
     return value;
   }

@@ -5,17 +5,17 @@ const encoder = new TextEncoder();
 
 /** Writes a frame of Scuttlebutt. */
 export class ByteWriter extends Bytes {
-  /** A number from 0 to 2^53 − 1: seven bits a byte, the lowest first. */
+  /** Writes an integer from 0 to 2^53 − 1 as unsigned LEB128. */
   varint(value: number): void {
-    // No more than it takes: a packet is written into an array of its own length.
+    // Reserve the exact length, because packet buffers are allocated at their final size.
     this.reserve(varintLength(value));
     let rest = value;
-    // Of what is stored the lowest eight bits count.
+    // The store truncates to the low eight bits.
     for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.memory[this.at++] = 0x80 | rest;
     this.memory[this.at++] = rest;
   }
 
-  /** A text after its length in bytes. */
+  /** Writes a length-prefixed string. */
   string(text: string): void {
     // Names are short and ASCII: a loop beats the native encoder's call there.
     if (text.length < 64) {
@@ -34,7 +34,7 @@ export class ByteWriter extends Bytes {
     this.bytes(encoder.encode(text));
   }
 
-  /** Bytes after their number. */
+  /** Writes length-prefixed bytes. */
   bytes(bytes: Uint8Array): void {
     this.varint(bytes.length);
     this.raw(bytes);

@@ -1,5 +1,6 @@
 /**
- * Frames to messages and back. A packet is one frame; a stream's request or reply is a sequence of frames, each after its length.
+ * The message codec. A packet is one frame; a stream request or reply is a sequence of
+ * length-prefixed frames.
  *
  * @module
  */
@@ -19,11 +20,11 @@ import { ByteWriter } from "./byte_writer.ts";
 import { MessageType, readHeader, writeHeader } from "./frame.ts";
 import { encodedLength, HEADER_BYTES } from "./lengths.ts";
 
-/** Bytes of a packet that a decoder takes, whatever the own limit of what is sent. */
+/** Maximum inbound packet size, independent of the local send limit. */
 export const MAX_PACKET_BYTES = 65_535;
-/** Bytes of one frame in a stream. */
+/** Maximum size of a stream frame. */
 export const MAX_FRAME_BYTES = 1 << 20;
-/** Bytes of a cluster's label. */
+/** Maximum size of a cluster label. */
 export const MAX_LABEL_BYTES = 64;
 
 const LAST = 1;
@@ -41,7 +42,7 @@ export function encodeFrame(message: Packet | StreamMessage, tag: number): Uint8
 /**
  * Decodes a packet.
  *
- * @throws {DecodeError} When it is none; nothing is lost but the packet.
+ * @throws {DecodeError} When the packet is invalid. No state changes.
  */
 export function decodePacket(frame: Uint8Array, tag: number): Packet {
   const type = readHeader(frame, tag);
@@ -72,7 +73,7 @@ export function decodePacket(frame: Uint8Array, tag: number): Packet {
 /**
  * Decodes one frame of a stream.
  *
- * @throws {DecodeError} When it is none.
+ * @throws {DecodeError} When the frame is invalid.
  */
 export function decodeStreamMessage(frame: Uint8Array, tag: number): StreamMessage {
   const type = readHeader(frame, tag);
@@ -103,11 +104,11 @@ export function decodeStreamMessage(frame: Uint8Array, tag: number): StreamMessa
     case MessageType.reject:
       return readReject(reader);
     default:
-      return reader.fail(`no message of a stream has type ${type}`, "type", 3);
+      return reader.fail(`no stream message has type ${type}`, "type", 3);
   }
 }
 
-/** Encodes a request or a reply: all its messages, each after its length. */
+/** Encodes a request or reply as length-prefixed frames. */
 export function encodeStream(messages: readonly StreamMessage[], tag: number): Uint8Array {
   const writer = new ByteWriter();
   for (const message of messages) writer.bytes(encodeFrame(message, tag));
@@ -117,7 +118,7 @@ export function encodeStream(messages: readonly StreamMessage[], tag: number): U
 /**
  * Decodes a whole request or reply.
  *
- * @throws {DecodeError} When a part of it is no message, or the end is missing.
+ * @throws {DecodeError} When a frame is invalid or the last one is missing.
  */
 export function decodeStream(bytes: Uint8Array, tag: number): readonly StreamMessage[] {
   const messages: StreamMessage[] = [];

@@ -44,7 +44,7 @@ const ACK: Packet = {
 const ACK_HEX = "c501020305d5ce5aa3e3a1aa0161010d31302e302e302e313a373030300207000162ac02" +
   "0d31302e302e302e323a3730303000090002010001" + "6b01760202" + "0164";
 
-/** A frame with a right header around any body. */
+/** Wraps any body in a valid header. */
 function frameOf(type: number, body: string, tag = TAG): Uint8Array {
   const bytes = decodeHex("00".repeat(HEADER_BYTES) + body.replaceAll(" ", ""));
   writeHeader(bytes, type, tag);
@@ -53,11 +53,11 @@ function frameOf(type: number, body: string, tag = TAG): Uint8Array {
 
 const PREFIX = "01 61 01 0d 31302e302e302e313a37303030 01 07";
 
-/** Some seconds of work on a busy machine: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 const LONG = { timeout: 120_000 };
 
 describe("wire", () => {
-  it("the vectors of the specification, both ways", () => {
+  it("encodes and decodes the golden vectors", () => {
     assertEquals(crc32c(new TextEncoder().encode("123456789")), 0xe3069283);
     assertEquals(clusterTag("prod"), 0x05d5ce5a);
     assertEquals(TAG, 0x05d5ce5a);
@@ -93,7 +93,7 @@ describe("wire", () => {
     }
   });
 
-  it("what is malformed is refused with its place", () => {
+  it("rejects malformed input and reports the offset", () => {
     const body = (rest: string): Uint8Array => frameOf(1, `${PREFIX} ${rest}`);
     const fin = (rest: string): Uint8Array => frameOf(4, `${PREFIX} ${rest}`);
     const at = HEADER_BYTES + 19;
@@ -110,7 +110,7 @@ describe("wire", () => {
       ["NUL in an id", body("01 00 01 00 00 00"), at],
       ["generation 0", body("01 62 00 00 00 00"), at + 2],
       ["an unknown flag", body("01 62 01 00 00 08"), at + 5],
-      ["a want that is held", body("01 62 01 01 00 04"), at],
+      ["a request with a heartbeat", body("01 62 01 01 00 04"), at],
       ["an id twice", body("01 62 01 00 00 00 01 62 01 00 00 00"), at + 6],
       ["a long id", body(`8002 ${"61".repeat(256)} 01 00 00 00`), at, "limit"],
       ["more entries than bytes", fin("01 62 01 01 78 00 00 00 7f 01 00 00"), at + 8],
@@ -136,7 +136,7 @@ describe("wire", () => {
     }
   });
 
-  it("a packet may have 65535 bytes whatever the own limit", () => {
+  it("accepts packets of 65535 bytes regardless of the local send limit", () => {
     const digest = (ids: number) =>
       Array.from({ length: ids }, (_, i) => listed(`${"x".repeat(40)}${1e6 + i}`, 1));
     const bytes = encodeFrame({ ...SYN, digest: digest(1200) }, TAG);
@@ -160,7 +160,7 @@ describe("wire", () => {
     assertThrows(() => decodeStreamMessage(encodeFrame(join, TAG), TAG), DecodeError);
   });
 
-  it("another cluster is dropped, and told so once a minute", () => {
+  it("drops another cluster's packets, and sends a rejection once a minute", () => {
     const solo = new Solo();
     const own = { ...from, addr: solo.core.localNode.addr };
     const foreign = encodeFrame({ ...SYN, source: own }, clusterTag("dev"));
@@ -169,7 +169,7 @@ describe("wire", () => {
       assertEquals(solo.refusals, ["label"]);
       return solo.of("send").length;
     };
-    // The sender says that it is at the own address: nobody is there to be told.
+    // The sender claims the local address, so no rejection is sent.
     assertEquals(rejects(), 0);
     const elsewhere = encodeFrame(
       { ...SYN, source: { ...from, addr: "10.0.0.77:7000" } },
@@ -188,7 +188,7 @@ describe("wire", () => {
     assertEquals(solo.core.nodes().length, 1);
   });
 
-  it("many foreign addresses are told at most so often", () => {
+  it("bounds the rejections sent to many foreign addresses", () => {
     const solo = new Solo();
     let told = 0;
     for (let i = 0; i < 1000; i++) {
@@ -199,12 +199,12 @@ describe("wire", () => {
     assertEquals(told, 256);
   });
 
-  it("another version and another protocol are left alone", () => {
+  it("refuses other wire versions and protocols", () => {
     const solo = new Solo();
     const altered = (at: number, value: number): Uint8Array => {
       const frame = encodeFrame({ ...SYN, source: { ...from, addr: "10.0.0.9:1" } }, TAG);
       frame[at] = value;
-      // The checksum is over all but itself.
+      // The checksum covers all other bytes.
       const crc = crc32c(frame, { start: 12, before: crc32c(frame, { end: 8 }) });
       new DataView(frame.buffer).setUint32(8, crc);
       return frame;
@@ -217,7 +217,7 @@ describe("wire", () => {
     assertEquals(solo.sent, [{ type: "reject", code: 2, a: 1, b: 1 }]);
   });
 
-  it("any packet decodes to itself, and its length is known before", () => {
+  it("round-trips any packet, and predicts its length", () => {
     fc.assert(
       fc.property(packetArbitrary, (packet) => {
         const bytes = encodeFrame(packet, TAG);
@@ -228,7 +228,7 @@ describe("wire", () => {
     );
   });
 
-  it("any request or reply decodes to itself, wherever the stream is cut", LONG, () => {
+  it("round-trips any request or reply, regardless of chunking", LONG, () => {
     fc.assert(
       fc.property(
         streamArbitrary,
@@ -257,7 +257,7 @@ describe("wire", () => {
     );
   });
 
-  it("a stream that grows without end is cut off, one of another kind at once", () => {
+  it("stops an endless stream at the limit, and a foreign one immediately", () => {
     const reader = new StreamReader({ maxStreamBytes: 5000 });
     const part = encodeStream(
       [{ ...SYN, type: "join", label: "prod", last: false, digest: [], delta: [] }],
@@ -277,7 +277,7 @@ describe("wire", () => {
     }
   });
 
-  it("lengths of numbers and texts", () => {
+  it("computes the lengths of varints and strings", () => {
     for (const [value, length] of [[0, 1], [127, 1], [128, 2], [16383, 2], [16384, 3]] as const) {
       assertEquals(varintLength(value), length);
     }

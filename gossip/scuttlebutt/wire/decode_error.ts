@@ -1,6 +1,6 @@
 import { WireDecodeError, type WireDecodeErrorOptions } from "../../../kit/pure/decode_error.ts";
 
-/** Why bytes were refused: a metric label. */
+/** The reason for a decode failure, used as a metric label. */
 export type DecodeReason =
   /** The checksum does not match. */
   | "crc"

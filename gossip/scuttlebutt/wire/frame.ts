@@ -19,7 +19,7 @@ import { HEADER_BYTES } from "./lengths.ts";
 
 /** First byte of every frame. */
 export const MAGIC = 0xc5;
-/** The wire version written and understood. */
+/** The supported wire version. */
 export const WIRE_VERSION = 1;
 /** This protocol. */
 export const SCUTTLEBUTT = 2;
@@ -37,7 +37,7 @@ export const MessageType = {
   reject: 9,
 } as const;
 
-/** The tag of a cluster's label: keeps accidents apart, two in four thousand million being equal. */
+/** Hashes a cluster label to 32 bits, which keeps clusters from merging by accident. */
 export function clusterTag(label: string): number {
   return crc32c(new TextEncoder().encode(label));
 }
@@ -56,14 +56,14 @@ export function writeHeader(frame: Uint8Array, type: number, tag: number): void 
  * Checks the header of a frame, in the order length, magic, checksum, version, tag, protocol.
  *
  * @returns The message type.
- * @throws {DecodeError} When it is none of ours.
+ * @throws {DecodeError} When a check fails.
  */
 export function readHeader(frame: Uint8Array, tag: number): number {
   const fail = (message: string, offset: number, reason: DecodeReason): never => {
     throw new DecodeError(`Cannot decode a frame as ${message}`, { offset, reason });
   };
   if (frame.length < HEADER_BYTES) return fail("it is shorter than its header", 0, "decode");
-  if (frame[0] !== MAGIC) return fail("it begins with another magic", 0, "decode");
+  if (frame[0] !== MAGIC) return fail("its magic byte is wrong", 0, "decode");
   if (readU32(frame, 8) !== checksum(frame)) return fail("its checksum is wrong", 8, "crc");
   if (frame[1] !== WIRE_VERSION) {
     return fail(`its version must be ${WIRE_VERSION}: current value is ${frame[1]}`, 1, "version");
@@ -75,10 +75,13 @@ export function readHeader(frame: Uint8Array, tag: number): number {
   return frame[3]!;
 }
 
-/** Where the sender of a frame is reached, when it is one that a refusal may answer. The frame need not be understood otherwise. */
+/**
+ * Returns the sender's address if the frame may get a rejection. The rest of the frame need not be
+ * decodable.
+ */
 export function refusableSource(frame: Uint8Array): string | undefined {
   if (frame.length < HEADER_BYTES || frame[0] !== MAGIC || frame[2] !== SCUTTLEBUTT) return;
-  // A refusal is never refused: two clusters would go on for ever.
+  // Never reject a rejection, or two clusters would loop forever.
   if (frame[3] === MessageType.reject || readU32(frame, 8) !== checksum(frame)) return;
   try {
     const reader = new ByteReader(frame, HEADER_BYTES);

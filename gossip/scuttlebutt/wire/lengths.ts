@@ -1,5 +1,5 @@
 /**
- * The exact number of bytes that the codec writes, computed without writing: what fills a packet to the byte.
+ * Computes exact encoded sizes without encoding, so that packets can be filled to their limit.
  *
  * @module
  */
@@ -9,14 +9,14 @@ import type { Entry } from "../state/model.ts";
 /** Bytes before a message's body. */
 export const HEADER_BYTES = 12;
 
-/** Bytes of a number. */
+/** Returns the size of a varint. */
 export function varintLength(value: number): number {
   let length = 1;
   for (let beyond = 0x80; value >= beyond; beyond *= 0x80) length++;
   return length;
 }
 
-/** Bytes of a text in UTF-8. A lone surrogate counts as U+FFFD, which takes its place. */
+/** Returns the UTF-8 size of a string. A lone surrogate counts as its replacement, U+FFFD. */
 export function utf8Length(text: string): number {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {
@@ -31,7 +31,7 @@ export function utf8Length(text: string): number {
   return bytes;
 }
 
-/** Bytes of a text with its length before it. */
+/** Returns the size of a length-prefixed string. */
 export function stringLength(text: string): number {
   const bytes = utf8Length(text);
   return varintLength(bytes) + bytes;
@@ -64,14 +64,14 @@ export function blockLength(block: Block): number {
   return bytes;
 }
 
-/** Bytes of what a message begins with. */
+/** Returns the size of a message prefix. */
 export function prefixLength(prefix: Prefix): number {
   const { source, known, exchange } = prefix;
   return stringLength(source.id) + varintLength(source.generation) + stringLength(source.addr) +
     varintLength(known) + varintLength(exchange);
 }
 
-/** Bytes of a frame: of a packet, or of one message of a stream without its length before it. */
+/** Returns the size of a packet, or of a stream frame without its length prefix. */
 export function encodedLength(message: Packet | StreamMessage): number {
   if (message.type === "reject") {
     return HEADER_BYTES + 1 + varintLength(message.a) + varintLength(message.b);

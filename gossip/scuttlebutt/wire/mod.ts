@@ -1,5 +1,5 @@
 /**
- * The bytes of Scuttlebutt, version 1.
+ * The Scuttlebutt wire format, version 1.
  *
  * @module
  */

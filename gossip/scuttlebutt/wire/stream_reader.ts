@@ -6,18 +6,19 @@ import { MAGIC, MessageType, SCUTTLEBUTT, WIRE_VERSION } from "./frame.ts";
 import { HEADER_BYTES } from "./lengths.ts";
 import { readPrefix } from "./body.ts";
 
-/** Bytes of the longest length before a frame. */
+/** Maximum size of a frame's length prefix. */
 const MAX_LENGTH_BYTES = 3;
 
 /** Options of {@link StreamReader}. */
 export interface StreamReaderOptions {
-  /** Bytes that a peer may make this node hold. */
+  /** Maximum bytes buffered for one stream. */
   readonly maxStreamBytes: number;
 }
 
 /**
- * Finds the end of a request or reply while its bytes arrive. Every byte is copied at most twice and every frame looked at once, however
- * the stream is cut. What can never become a message ends at once, for the decoder to say why.
+ * Finds the end of a request or reply incrementally. Regardless of chunking, each byte is copied at
+ * most twice and each frame is inspected once. Invalid input ends the stream immediately, and the
+ * decoder reports the reason.
  */
 export class StreamReader implements MessageReader {
   readonly #options: StreamReaderOptions;
@@ -52,7 +53,7 @@ export class StreamReader implements MessageReader {
     return this.#done;
   }
 
-  /** Moves over the frame under way when it is complete; where it ends, as far as that is known. */
+  /** Returns the end offset of the current frame, if known, and advances past a complete frame. */
   #frameEnd(): number | undefined {
     let length = 0;
     let at = this.#frameAt;
@@ -73,7 +74,7 @@ export class StreamReader implements MessageReader {
     return end;
   }
 
-  /** Ends with all that arrived. */
+  /** Ends the stream with all bytes received so far. */
   #refuse(): undefined {
     this.#frameAt = this.#length;
     this.#done = true;
@@ -91,7 +92,7 @@ export class StreamReader implements MessageReader {
   }
 }
 
-/** Whether what was seen of a frame may be one of ours. */
+/** Whether a partial frame matches the expected header. */
 function isOurs(seen: Uint8Array): boolean {
   const header = [MAGIC, WIRE_VERSION, SCUTTLEBUTT];
   return header.every((byte, i) => i >= seen.length || seen[i] === byte);

@@ -3,24 +3,24 @@ import type { Turn } from "../turn.ts";
 /** Maximum pending acks; further indirect probes are rejected. */
 const MAX_PENDING = 2048;
 
-/** Sequence numbers, and what to do when each is acknowledged. */
+/** Pending ack handlers, by sequence number. */
 export class Acks {
   readonly #pending = new Map<number, () => void>();
   #seqNo = 0;
 
-  /** Whether one more can be waited for. */
+  /** Whether another handler can be registered. */
   get hasRoom(): boolean {
     return this.#pending.size < MAX_PENDING;
   }
 
-  /** Waits for the acknowledgement of a new sequence number. */
+  /** Registers a handler and returns its new sequence number. */
   expect(acked: () => void): number {
     do this.#seqNo = (this.#seqNo + 1) >>> 0; while (this.#pending.has(this.#seqNo));
     this.#pending.set(this.#seqNo, acked);
     return this.#seqNo;
   }
 
-  /** Waits for one no longer. */
+  /** Removes a handler. */
   forget(seqNo: number): void {
     this.#pending.delete(seqNo);
   }
@@ -33,7 +33,7 @@ export class Acks {
     acked();
   }
 
-  /** Calls `acked` when the number is acknowledged in time, else `silent`. */
+  /** Calls `acked` if the ack arrives in time, otherwise `timedOut`. */
   expectWithin(
     ms: number,
     options: { readonly turn: Turn; readonly acked: () => void; readonly silent?: () => void },

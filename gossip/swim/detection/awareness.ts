@@ -20,7 +20,7 @@ export class Awareness {
     this.#score = Math.min(this.#max, Math.max(0, this.#score + delta));
   }
 
-  /** A duration, the longer the worse the health: `ms × (score + 1)`. */
+  /** Scales a timeout by the local health multiplier: `ms × (score + 1)`. */
   scaleMs(ms: number): number {
     return ms * (this.#score + 1);
   }

@@ -13,7 +13,7 @@ import type { Timer } from "../timers.ts";
 import type { Turn } from "../turn.ts";
 import type { FailureTransitions } from "../members/failure_transitions.ts";
 
-/** The first protocol version whose speakers send nacks. */
+/** The first protocol version with nacks. */
 const NACK_PROTOCOL = 4;
 
 /** Dependencies of {@link Prober}. */
@@ -33,10 +33,10 @@ export interface ProberOptions {
 interface Probe {
   readonly seqNo: number;
   readonly target: Member;
-  /** As known when the probe began. */
+  /** The target's incarnation when the probe started. */
   readonly incarnation: number;
   readonly generation: number | undefined;
-  /** When it fails. */
+  /** The probe's deadline. */
   failsAt: number;
   timer: Timer;
   due: () => void;
@@ -63,7 +63,7 @@ export class Prober {
     this.#tick = turn.timers.set(this.#tickAt, () => this.#ticked());
   }
 
-  /** Begins no more probes. */
+  /** Stops probing. */
   stop(): void {
     const { turn, acks } = this.#parts;
     this.#stopped = true;
@@ -92,7 +92,7 @@ export class Prober {
     const { turn } = this.#parts;
     const { at } = probe.timer;
     const dueAt = Math.max(at, turn.now) + ms;
-    // Later by as much, so that the helpers have their time too.
+    // Shift the deadline equally, so that indirect probes get their full time.
     probe.failsAt += dueAt - at;
     turn.timers.cancel(probe.timer);
     probe.timer = turn.timers.set(dueAt, probe.due);
@@ -129,7 +129,8 @@ export class Prober {
     };
     const ping = pingFrom(self, { seqNo, node });
     if (target.state !== SUSPECT) return dissemination.send(target.address, ping);
-    // Told of the suspicion at once, it can refute with the ack (Lifeguard §IV.C, buddy system).
+    // Notify the suspect directly, so that it can refute with its ack (Lifeguard §IV.C, buddy
+    // system).
     const suspect = { type: "suspect", incarnation, node, from: self.name } as const;
     dissemination.sendAlone(target, [ping, suspect]);
   }

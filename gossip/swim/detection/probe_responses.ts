@@ -29,18 +29,21 @@ export class ProbeResponder {
     this.#parts = options;
   }
 
-  /** Acknowledges a ping for this node. One for another name is dropped: the address was used by that one before. */
+  /**
+   * Acknowledges a ping. Drops pings for another name, which target a previous owner of the
+   * address.
+   */
   ping(ping: Ping): void {
     const { turn, self, dissemination } = this.#parts;
     if (ping.node !== "" && ping.node !== self.name) {
-      return turn.refuse("name", `A ping for ${ping.node} arrived`);
+      return turn.refuse("name", `Received a ping for another node: ${ping.node}`);
     }
     const to = this.#source(ping);
     if (to === undefined) return;
     dissemination.send(to, { type: "ack", seqNo: ping.seqNo, payload: undefined });
   }
 
-  /** Pings a node for another one; exactly one of ack and nack follows, the nack only if wanted. */
+  /** Relays an indirect probe. Forwards the ack, or on timeout sends a nack if requested. */
   relay(request: IndirectPing): void {
     const { turn, settings, self, dissemination, acks } = this.#parts;
     const requester = this.#source(request);
@@ -48,9 +51,9 @@ export class ProbeResponder {
     const port = request.port === 0 ? DEFAULT_PORT : request.port;
     const target = formatAddress({ addr: request.target, port });
     if (target === undefined) {
-      return turn.refuse("address", `A probe of an address of ${request.target.length} bytes`);
+      return turn.refuse("address", `An indirect ping has an invalid target of ${request.target.length} bytes`);
     }
-    if (!acks.hasRoom) return turn.refuse("limit", "Too many probes for others are under way");
+    if (!acks.hasRoom) return turn.refuse("limit", "Too many indirect probes are in progress");
     const answered = { seqNo: request.seqNo };
     const seqNo = acks.expectWithin(settings.probeTimeoutMs, {
       turn,
@@ -62,7 +65,7 @@ export class ProbeResponder {
     dissemination.send(target, pingFrom(self, { seqNo, node: request.node }));
   }
 
-  /** Pings a tombstoned node, and passes the update to `believe` if it responds. */
+  /** Pings a tombstoned node, and passes the update to `accept` if it responds. */
   ask(news: Alive, believe: (news: Alive) => void): void {
     const { turn, settings, self, dissemination, collected, acks } = this.#parts;
     const port = news.port === 0 ? DEFAULT_PORT : news.port;
@@ -87,7 +90,7 @@ export class ProbeResponder {
     }
     const to = port === 0 ? undefined : formatAddress({ addr, port });
     if (to === undefined) {
-      this.#parts.turn.refuse("source", `A ${message.type} says not where to answer`);
+      this.#parts.turn.refuse("source", `A ${message.type} has no valid source address`);
     }
     return to;
   }

@@ -6,16 +6,15 @@ export const MAX_POSTPONED = 8;
 
 /** Options of {@link Suspicion}. */
 export interface SuspicionOptions {
-  /** Records held, see `formulas.ts`. */
+  /** Number of member records; see `formulas.ts`. */
   readonly n: number;
   readonly suspicionMult: number;
   readonly suspicionMaxTimeoutMult: number;
   readonly probeIntervalMs: number;
-  /** The instant. */
   readonly now: number;
 }
 
-/** One running suspicion: who confirmed it, and when it becomes a death (Lifeguard §IV.B). */
+/** A suspicion timer that independent confirmations shorten (Lifeguard §IV.B). */
 export class Suspicion {
   /** Set and moved by the owner; fires at {@link deadline}. */
   timer: Timer | undefined;
@@ -39,7 +38,9 @@ export class Suspicion {
     this.#accusers = new Set([accuser]);
   }
 
-  /** The instant of death unless refuted or confirmed before. */
+  /**
+   * The time at which the member is declared dead, absent a refutation or further confirmations.
+   */
   get deadline(): number {
     return this.#deadline;
   }

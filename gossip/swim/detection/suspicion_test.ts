@@ -6,7 +6,7 @@ import { Suspicion } from "./suspicion.ts";
 const settings = { suspicionMult: 4, suspicionMaxTimeoutMult: 6, probeIntervalMs: 5000 };
 
 describe("Suspicion", () => {
-  it("lasts 120, 56.907 and 20 s with 0, 1 and 2 further accusers of 4 nodes", () => {
+  it("lasts 120, 56.907 and 20 s with 0, 1 and 2 confirmations among 4 nodes", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 4, now: 1000 });
     assertEquals(suspicion.deadline, 121_000);
     assertEquals(suspicion.confirm("b", 1500), true);
@@ -15,7 +15,7 @@ describe("Suspicion", () => {
     assertEquals(suspicion.deadline, 21_000);
   });
 
-  it("counts each accuser once, the first one not, and no more than wanted", () => {
+  it("ignores the first accuser, duplicates and surplus confirmations", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 4, now: 0 });
     assertEquals(["a", "b", "b", "c", "d"].map((from) => suspicion.confirm(from, 10)), [
       false,
@@ -33,13 +33,13 @@ describe("Suspicion", () => {
     assertEquals(suspicion.deadline, 56_907);
   });
 
-  it("lasts the minimum where nobody can confirm", () => {
+  it("uses the minimum timeout when no peer can confirm", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 3, now: 0 });
     assertEquals(suspicion.deadline, 20_000);
     assertEquals(suspicion.confirm("b", 10), false);
   });
 
-  it("postpone() shifts the deadline, and keeps the time out of later confirmations", () => {
+  it("postpone() shifts the deadline, and excludes the pause from later confirmations", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 4, now: 0 });
     suspicion.postpone({ now: 7000, lateMs: 7000, graceMs: 5000 });
     assertEquals(suspicion.deadline, 127_000);
@@ -47,7 +47,7 @@ describe("Suspicion", () => {
     assertEquals(suspicion.deadline, 63_907);
   });
 
-  it("postpone() leaves time to read what waited, also before the confirmations among it", () => {
+  it("postpone() allows time to read queued messages, even if they include confirmations", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 4, now: 0 });
     suspicion.postpone({ now: 180_000, lateMs: 60_000, graceMs: 5000 });
     assertEquals(suspicion.deadline, 185_000);
@@ -56,7 +56,7 @@ describe("Suspicion", () => {
     assertEquals(suspicion.deadline, 185_000);
   });
 
-  it("postpone() works eight times: what is always late still ends", () => {
+  it("postpone() applies at most eight times", () => {
     const suspicion = new Suspicion("a", { ...settings, n: 3, now: 0 });
     for (let i = 1; i <= 20; i++) suspicion.postpone({ now: i * 1000, lateMs: 999, graceMs: 999 });
     assertEquals(suspicion.deadline, 20_000 + 8 * 999);
@@ -64,7 +64,7 @@ describe("Suspicion", () => {
 });
 
 describe("Awareness", () => {
-  it("stays within 0 and the multiplier less 1, and scales durations", () => {
+  it("clamps the score to [0, multiplier − 1], and scales durations", () => {
     const awareness = new Awareness(8);
     assertEquals(awareness.scaleMs(5000), 5000);
     awareness.apply(-3);

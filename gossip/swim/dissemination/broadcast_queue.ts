@@ -1,25 +1,25 @@
 import { retransmitLimit } from "../formulas.ts";
 
-/** A message waiting to be carried by a number of packets. */
+/** A message queued for a limited number of transmissions. */
 export interface Broadcast {
   /** A newer broadcast of the same name replaces this one. */
   readonly name: string;
   /** The encoded message. */
   readonly bytes: Uint8Array;
-  /** Called once it was carried often enough, or was replaced or pruned. */
+  /** Called when the broadcast reaches the retransmit limit, or is replaced or pruned. */
   readonly finished?: () => void;
 }
 
 interface Entry extends Broadcast {
   readonly id: number;
   transmits: number;
-  /** Whether it was given up while it waited in a bucket. */
+  /** Marks the entry for lazy removal from its bucket. */
   removed: boolean;
 }
 
 /**
- * Entries of one transmit count and length: a binary heap, the newest on top. Removed ones stay until they are half of it, so that no
- * step moves all others.
+ * A binary heap of entries with equal transmit count and length, newest first. Removed entries are
+ * swept when they exceed half the heap, which amortizes the cost.
  */
 class Bucket {
   #heap: Entry[] = [];
@@ -130,7 +130,7 @@ export class BroadcastQueue {
   // Never reset: two entries of one id in one bucket would hide each other.
   #nextId = 0;
 
-  /** @param maxEntries Beyond it the entry carried most often is given up. */
+  /** @param maxEntries Above this size, the most transmitted entry is dropped. */
   constructor(retransmitMult: number, maxEntries: number) {
     this.#retransmitMult = retransmitMult;
     this.#maxEntries = maxEntries;
@@ -150,17 +150,17 @@ export class BroadcastQueue {
     if (this.#byName.size > this.#maxEntries) this.#prune(entry);
   }
 
-  /** Gives a broadcast up; it counts as finished. */
+  /** Drops a broadcast, which counts as finished. */
   drop(name: string): void {
     const entry = this.#byName.get(name);
     if (entry !== undefined) this.#finish(entry);
   }
 
   /**
-   * Takes what fits into one packet and counts it as transmitted.
+   * Returns the broadcasts that fit in one packet, and counts them as transmitted.
    *
    * @param overheadBytes Added to the length of each.
-   * @param options `maxBytes`: room in the packet; `n`: nodes, for the limit.
+   * @param options `maxBytes`: free space in the packet; `n`: the cluster size, for the retransmit limit.
    */
   take(
     overheadBytes: number,
@@ -206,7 +206,7 @@ export class BroadcastQueue {
       const tier = this.#tiers[transmits]!;
       let entry = tier.take(Infinity);
       if (entry === newest) {
-        // In tier 0 the longest of all goes, but never the one just asked for.
+        // In tier 0, drop the longest entry other than the one just enqueued.
         entry = tier.take(Infinity);
         tier.add(newest);
       }

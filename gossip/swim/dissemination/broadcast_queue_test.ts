@@ -25,7 +25,7 @@ describe("BroadcastQueue", () => {
     assertEquals(queue.take(2, { maxBytes: 1000, n: 3 }), []);
   });
 
-  it("take() gives each its packets although only one fits", () => {
+  it("take() fully retransmits every entry when only one fits per packet", () => {
     const queue = new BroadcastQueue(4, 100);
     const seen = new Map<string, number>();
     for (let i = 0; i < 6; i++) {
@@ -58,7 +58,7 @@ describe("BroadcastQueue", () => {
     assertEquals([takeOne(queue, 100, 0), takeOne(queue, 100, 0)], ["a", undefined]);
   });
 
-  it("take() wants more than the overhead as room, and passes over what does not fit", () => {
+  it("take() accounts for overhead, and skips entries that do not fit", () => {
     const queue = new BroadcastQueue(1, 100);
     queue.enqueue({ name: "long", bytes: bytes("long") });
     queue.enqueue({ name: "s", bytes: bytes("s") });
@@ -70,7 +70,7 @@ describe("BroadcastQueue", () => {
     assertEquals(queue.size, 1);
   });
 
-  it("enqueue() beyond the bound gives up what was carried most", () => {
+  it("enqueue() drops the most transmitted entry at capacity", () => {
     const queue = new BroadcastQueue(4, 2);
     const gone: string[] = [];
     const add = (name: string) =>
@@ -82,13 +82,13 @@ describe("BroadcastQueue", () => {
     assertEquals([gone, queue.size], [["a"], 2]);
   });
 
-  it("enqueue() keeps the bound also while nothing was carried and all are alike", () => {
+  it("enqueue() enforces the capacity when all entries are equal and untransmitted", () => {
     const queue = new BroadcastQueue(4, 2);
     for (const name of ["a", "b", "c", "d"]) queue.enqueue({ name, bytes: bytes(name) });
     assertEquals([queue.size, takeOne(queue, 3)], [2, "d"]);
   });
 
-  it("replaces fifty thousand of one length without moving all others each time", () => {
+  it("replaces fifty thousand equal-length entries without quadratic work", () => {
     const queue = new BroadcastQueue(1, 100_000);
     for (let i = 0; i < 100_000; i++) {
       queue.enqueue({ name: `n${i % 50_000}`, bytes: Uint8Array.of(i >> 16, i >> 8, i) });
@@ -148,7 +148,7 @@ describe("BroadcastQueue", () => {
     );
   });
 
-  it("handles ten thousand entries without a search of all", () => {
+  it("handles ten thousand entries without full scans", () => {
     const queue = new BroadcastQueue(4, 100_000);
     for (let i = 0; i < 10_000; i++) {
       queue.enqueue({ name: `n${i}`, bytes: new Uint8Array(20 + i % 30) });

@@ -13,11 +13,11 @@ import { encodeMessage } from "../wire/messages_codec.ts";
 import type { PacketCodec } from "../wire/packet.ts";
 
 const CRC_BYTES = 5;
-/** Room below which memberlist does not ask the layer above for more. */
+/** Free space below which memberlist does not request delegate broadcasts. */
 const MIN_ROOM_BYTES = 3;
-/** Broadcasts that each queue holds at most. */
+/** Capacity of each queue. */
 const MAX_BROADCASTS = 65_536;
-/** The first protocol version whose speakers check CRCs. */
+/** The first protocol version with CRCs. */
 const CRC_PROTOCOL = 5;
 
 /** Dependencies of {@link Dissemination}. */
@@ -62,7 +62,7 @@ export class Dissemination {
     this.#fresh = true;
   }
 
-  /** Spreads what a node declared. */
+  /** Queues a node's state message. */
   broadcastState(state: StateMessage, finished?: () => void): void {
     const bytes = encodeMessage({ type: "user", payload: encodeStateMessage(state) });
     this.#states.enqueue({ name: state.nodeName, bytes, ...(finished && { finished }) });
@@ -90,7 +90,7 @@ export class Dissemination {
     this.#seal(to, [bytes, ...this.#news(bytes.length)], false);
   }
 
-  /** Sends just these messages, in one packet. */
+  /** Sends these messages in one packet, without piggybacking. */
   sendAlone(to: Member, messages: readonly PacketMessage[]): void {
     this.#seal(to.address, messages.map(encodeMessage), checksCrc(to));
   }
@@ -115,7 +115,7 @@ export class Dissemination {
     if (settings.gossipGapMs >= settings.gossipIntervalMs) return;
     const at = this.#gossipedAt + settings.gossipGapMs;
     if (at <= turn.now) return this.#gossip();
-    // Never after the next round, which would have told it already.
+    // The next round would send the update first.
     if (at >= this.#nextRound()) return;
     this.#early = turn.timers.set(at, () => {
       this.#early = undefined;
@@ -140,7 +140,7 @@ export class Dissemination {
     // Rounds keep their phase while idle.
     const rounds = Math.floor((turn.now - this.#phase) / settings.gossipIntervalMs) + 1;
     const at = this.#phase + Math.max(0, rounds) * settings.gossipIntervalMs;
-    // Rounding may find the instant of the round that just was.
+    // Rounding may yield the time of the round that just ran.
     return at > turn.now ? at : at + settings.gossipIntervalMs;
   }
 

@@ -18,7 +18,7 @@ import { decodeLocalState, encodeLocalState } from "../wire/ckit.ts";
 import { DecodeError } from "../wire/decode_error.ts";
 import type { StreamCodec } from "../wire/stream.ts";
 
-/** Accepted push/pulls whose answer is being written; memberlist's counter stays below 128. */
+/** Maximum concurrent inbound push/pulls; memberlist's counter stays below 128. */
 const MAX_ACCEPTED = 127;
 /** Memory limit for unmerged push/pulls. A few compressed kilobytes can expand to 300 MB. */
 const MAX_ACCEPTED_BYTES = 256 * 2 ** 20;
@@ -52,7 +52,7 @@ export interface ExchangesOptions {
   readonly transitions: Transitions;
   readonly states: PeerStates;
   readonly codec: StreamCodec;
-  /** Takes a user message that came over a stream. */
+  /** Handles a user message received on a stream. */
   readonly user: (message: User) => void;
 }
 
@@ -64,9 +64,9 @@ interface Own {
 }
 
 interface Accepted {
-  /** Merged once the answer was taken. */
+  /** Merged after the response is written. */
   readonly message: PushPull;
-  /** Memory that the message holds, about. */
+  /** Estimated memory use of the message. */
   readonly heldBytes: number;
   readonly since: number;
 }
@@ -91,7 +91,7 @@ export class Exchanges {
     }
   }
 
-  /** Begins no more. */
+  /** Stops initiating exchanges. */
   stop(): void {
     this.#stopped = true;
     this.#parts.turn.timers.cancel(this.#timer);
@@ -110,7 +110,7 @@ export class Exchanges {
     this.#dial(join);
   }
 
-  /** A peer's request was read. */
+  /** Handles a complete inbound request. */
   request(exchange: number, bytes: Uint8Array): void {
     const { turn, self, codec } = this.#parts;
     const message = this.#open(bytes, true);
@@ -130,16 +130,16 @@ export class Exchanges {
         const held = heldBytes(message);
         if (!this.#hasRoom(held)) this.#giveUpAccepted();
         if (!this.#hasRoom(held)) {
-          turn.refuse("limit", `${this.#accepted.size} push/pulls are under way`);
+          turn.refuse("limit", `${this.#accepted.size} push/pulls are already in progress`);
           break;
         }
-        // Answered before it is merged: the answer must not list the peer that it goes to.
+        // Respond before merging, so that the response does not list the joining peer.
         this.#accepted.set(exchange, { message, heldBytes: held, since: turn.now });
         return this.#answer(exchange, this.#state(message.join, false));
       }
       case "ping":
         if (message.node !== "" && message.node !== self.name) {
-          turn.refuse("name", `A ping for ${message.node} arrived`);
+          turn.refuse("name", `Received a ping for another node: ${message.node}`);
           break;
         }
         return this.#answer(
@@ -188,7 +188,7 @@ export class Exchanges {
       return;
     }
     if (message.type !== "pushPull") {
-      return this.#ended(exchange, `answered with ${message.type} instead of its state`);
+      return this.#ended(exchange, `responded with ${message.type} instead of its state`);
     }
     const { turn, settings, table } = this.#parts;
     const known = table.size;

@@ -3,7 +3,7 @@ import type { Turn } from "../turn.ts";
 
 const MAX_REASONS = 8;
 
-/** One join: some addresses, a few dialled at a time. */
+/** A join operation, which dials its addresses with bounded concurrency. */
 export class Join {
   readonly #operation: number;
   readonly #turn: Turn;
@@ -34,14 +34,14 @@ export class Join {
     return address;
   }
 
-  /** An address that was dialled answered, or why not. */
+  /** Records the result of a dial; `reason` is set if it failed. */
   ended(address: Address, reason: string | undefined): void {
     this.#dialling--;
     if (reason === undefined) this.#joined++;
     else this.failed(address, reason);
   }
 
-  /** An address cannot be joined through. */
+  /** Records a failed address. */
   failed(address: Address, reason: string): void {
     this.#failed++;
     if (this.#reasons.length < MAX_REASONS) this.#reasons.push(`${address}: ${reason}`);

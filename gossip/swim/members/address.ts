@@ -23,7 +23,7 @@ export function parseAddress(text: Address): Endpoint | undefined {
   return ip && port ? { addr: new Uint8Array(ip.bytes), port } : undefined;
 }
 
-/** An endpoint as text; IPv6 as RFC 5952 has it. `undefined` when `addr` is neither 4 nor 16 bytes long. */
+/** Formats an endpoint, IPv6 per RFC 5952. Returns `undefined` unless `addr` has 4 or 16 bytes. */
 export function formatAddress(endpoint: Endpoint): Address | undefined {
   const host = formatHost(endpoint.addr);
   return host && hostPort(host, endpoint.port);
@@ -48,7 +48,7 @@ export function formatHost(addr: Uint8Array): string | undefined {
   return `${hex.slice(0, start).join(":")}::${hex.slice(start + length).join(":")}`;
 }
 
-/** Whether two byte strings are equal; absent and empty are. */
+/** Compares byte strings, treating `undefined` as empty. */
 export function sameBytes(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
   const length = a?.length ?? 0;
   if (length !== (b?.length ?? 0)) return false;

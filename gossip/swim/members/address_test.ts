@@ -66,7 +66,7 @@ describe("parseAddress()", () => {
 });
 
 describe("formatAddress()", () => {
-  it("tells an IPv4 address in 16 bytes apart from one in 4", () => {
+  it("distinguishes 16-byte and 4-byte IPv4 addresses", () => {
     const mapped = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 127, 0, 0, 1);
     assertEquals(formatAddress({ addr: mapped, port: 1 }), "[::ffff:127.0.0.1]:1");
   });
@@ -77,7 +77,7 @@ describe("formatAddress()", () => {
 });
 
 describe("sameBytes()", () => {
-  it("holds absent and empty for equal", () => {
+  it("treats undefined and empty as equal", () => {
     assert(sameBytes(undefined, new Uint8Array()));
     assert(!sameBytes(undefined, Uint8Array.of(0)));
     assert(!sameBytes(Uint8Array.of(1), Uint8Array.of(2)));

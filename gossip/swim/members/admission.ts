@@ -57,7 +57,7 @@ export class Admission {
     const current = known.generation;
     const comparable = generation !== undefined && current !== undefined;
     if (comparable && generation < current) {
-      turn.refuse("stale", `${update.node} lives in generation ${current}, not ${generation}`);
+      turn.refuse("stale", `${update.node} is at generation ${current}, not ${generation}`);
       return;
     }
     const evicts = comparable && generation > current;
@@ -92,11 +92,11 @@ export class Admission {
     });
     if (decision === "ask") ask(update);
     if (decision !== "admit") {
-      turn.refuse("collected", `${update.node} was collected, last news is not newer`);
+      turn.refuse("collected", `${update.node} was reaped, and the alive message is stale`);
       return;
     }
     if (table.size >= settings.maxMembers) {
-      turn.refuse("limit", `${table.size} members are known, ${update.node} is one too many`);
+      turn.refuse("limit", `Ignored ${update.node}: reached maxMembers (${table.size})`);
       return;
     }
     return { address, evicts: false };

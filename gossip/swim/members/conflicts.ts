@@ -13,7 +13,7 @@ export class ConflictReports {
     this.#turn = turn;
   }
 
-  /** `claimed` was heard for a name known at `known`. */
+  /** Reports that a name known at `known` was also claimed at `claimed`. */
   report(name: string, known: Address, claimed: Address): void {
     const { now } = this.#turn;
     this.#turn.count("eventNodeConflict");

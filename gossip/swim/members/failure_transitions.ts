@@ -28,7 +28,7 @@ export class FailureTransitions {
     this.#parts = options;
   }
 
-  /** Applies a suspect message. `own` is true if a local probe raised it. */
+  /** Applies a suspect message. `local` is true if a local probe raised it. */
   suspect(update: Suspect, own = false): void {
     const { turn, settings, self, table, dissemination, refuter } = this.#parts;
     const known = this.#current(update, own);
@@ -88,7 +88,7 @@ export class FailureTransitions {
       return undefined;
     }
     if (update.from.length > MAX_NAME_LENGTH) {
-      turn.refuse("limit", `The name of who accuses ${update.node} is too long`);
+      turn.refuse("limit", `The name of the node accusing ${update.node} is too long`);
       return undefined;
     }
     return known;

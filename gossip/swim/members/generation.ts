@@ -24,13 +24,15 @@ export function generationTag(generation: number): Uint8Array {
   return tag;
 }
 
-/** The generation in a node's metadata; `undefined` when there is none, or none that a double holds exactly. */
+/**
+ * Decodes the generation from metadata. Returns `undefined` if it is absent or not a safe integer.
+ */
 export function generationOf(meta: Uint8Array | undefined): number | undefined {
   if (meta?.length !== TAG_BYTES || meta[0] !== 0x63 || meta[1] !== 0x6b || meta[2] !== 1) {
     return undefined;
   }
   let value = 0;
   for (let i = 3; i < TAG_BYTES; i++) value = value * 256 + meta[i]!;
-  // Below the largest safe integer: the owner must still be able to raise its own above it.
+  // The owner must still be able to increment it.
   return value < Number.MAX_SAFE_INTEGER ? value : undefined;
 }

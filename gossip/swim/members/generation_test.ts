@@ -9,7 +9,7 @@ describe("generationTag()", () => {
   });
 
   for (const generation of [0, 1, 2 ** 32, Number.MAX_SAFE_INTEGER - 1]) {
-    it(`is undone by generationOf() for ${generation}`, () => {
+    it(`round-trips ${generation} through generationOf()`, () => {
       assertEquals(generationOf(generationTag(generation)), generation);
     });
   }

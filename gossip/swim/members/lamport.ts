@@ -1,4 +1,4 @@
-/** Times this close to 2⁶⁴ are never observed: they would wrap a clock that counts on. */
+/** Times this close to 2⁶⁴ are rejected, because further ticks could overflow. */
 const GUARD = 1n << 32n;
 const LIMIT = (1n << 64n) - GUARD;
 /**
@@ -7,11 +7,10 @@ const LIMIT = (1n << 64n) - GUARD;
  */
 const MAX_JUMP = 1n << 40n;
 
-/** A Lamport clock: orders what causes what, without a wall clock. uint64, starts at 0. */
+/** A uint64 Lamport clock, which starts at 0. */
 export class LamportClock {
   #now: bigint;
 
-  /** Starts at an instant of 0 or later. */
   constructor(now = 0n) {
     this.#now = now;
   }
@@ -21,7 +20,7 @@ export class LamportClock {
     return this.#now;
   }
 
-  /** Whether {@link observe} takes a time as it is. */
+  /** Whether {@link observe} would accept this time. */
   isSane(time: bigint): boolean {
     return time >= 0n && time <= this.#now + MAX_JUMP && time < LIMIT;
   }
@@ -39,7 +38,7 @@ export class LamportClock {
    * needs 16 million messages to exhaust a clock, and peers catch up with an inflated clock in a
    * few messages. Within 2³² of 2⁶⁴ the clock does not advance.
    *
-   * @returns Whether the time was taken as it is.
+   * @returns Whether the time was accepted.
    */
   observe(time: bigint): boolean {
     const sane = this.isSane(time);

@@ -10,7 +10,7 @@ function at(time: bigint): LamportClock {
 }
 
 describe("LamportClock", () => {
-  it("observe() moves past the present and the future: 5 sees 4, 5, 9", () => {
+  it("observe() advances past equal and later times only", () => {
     const results = [4n, 5n, 9n].map((time) => {
       const clock = at(5n);
       clock.observe(time);
@@ -24,7 +24,7 @@ describe("LamportClock", () => {
     assertEquals([clock.now, clock.tick(), clock.tick(), clock.now], [0n, 1n, 2n, 2n]);
   });
 
-  it("observe() keeps times beyond what a double holds", () => {
+  it("observe() is exact beyond double precision", () => {
     const clock = new LamportClock();
     while (clock.now < 2n ** 54n) clock.observe(clock.now + 2n ** 40n);
     const { now } = clock;
@@ -32,14 +32,14 @@ describe("LamportClock", () => {
     assertEquals([clock.tick(), clock.observe(now + 7n), clock.now], [now + 1n, true, now + 8n]);
   });
 
-  it("observe() takes no time more than 2^40 ahead, but moves towards it", () => {
+  it("observe() rejects a time more than 2^40 ahead, but advances towards it", () => {
     const clock = at(3n);
     assertEquals([clock.observe(2n ** 40n + 4n), clock.now], [false, 2n ** 40n + 3n]);
     assertEquals([clock.observe(2n ** 41n + 3n), clock.now], [true, 2n ** 41n + 4n]);
     assertEquals([clock.observe(-1n), clock.now], [false, 2n ** 41n + 4n]);
   });
 
-  it("observe() never wraps, nor comes near it: 16 million lies use a clock up, not one", () => {
+  it("observe() never overflows, and one forged time cannot exhaust the clock", () => {
     const end = 2n ** 64n - 1n;
     const limit = 2n ** 64n - 2n ** 32n;
     const clock = at(3n);

@@ -4,21 +4,21 @@ import { generationOf, generationTag } from "./generation.ts";
 import type { NodeState } from "../messages.ts";
 import type { Suspicion } from "../detection/suspicion.ts";
 
-/** Believed alive. */
+/** Considered alive. */
 export const ALIVE = 0 satisfies NodeState;
 /** Suspected; still a peer. */
 export const SUSPECT = 1 satisfies NodeState;
 /** Declared dead. */
 export const DEAD = 2 satisfies NodeState;
-/** Left on purpose. */
+/** Left gracefully. */
 export const LEFT = 3 satisfies NodeState;
 
 export { VERSIONS } from "../wire/versions.ts";
 
-/** UTF-16 units in the longest name that is taken up. */
+/** Maximum name length in UTF-16 code units. */
 export const MAX_NAME_LENGTH = 1024;
 
-/** Whether a name may be taken up. */
+/** Whether a name is valid. */
 export function isName(name: string): boolean {
   return name !== "" && name.length <= MAX_NAME_LENGTH;
 }
@@ -28,7 +28,7 @@ export function describeInvalidName(name: string): string {
   return `has ${name.length} characters, not 1 to ${MAX_NAME_LENGTH}: ${name.slice(0, 32)}…`;
 }
 
-/** One node as this one knows it. Owned and changed by the core alone. */
+/** The local record of a node. Only the core modifies it. */
 export interface Member {
   readonly name: string;
   /** 4 or 16 bytes. */
@@ -52,7 +52,7 @@ export interface Member {
    */
   formerIncarnation: number;
   suspicion: Suspicion | undefined;
-  /** Where it stands in the table's list. Owned by the table. */
+  /** The position in the table's list, maintained by the table. */
   index: number;
 }
 
@@ -66,7 +66,7 @@ export function metaOf(member: Member): Uint8Array | undefined {
   return member.generation === undefined ? member.otherMeta : generationTag(member.generation);
 }
 
-/** Takes over metadata; whether they differ from those before. */
+/** Stores metadata and returns whether it changed. */
 export function changeMeta(member: Member, meta: Uint8Array | undefined): boolean {
   if (hasMeta(member, meta)) return false;
   member.generation = generationOf(meta);

@@ -7,7 +7,7 @@ import { LEFT, type Member } from "./member.ts";
  */
 export class MemberEventTracker {
   readonly #self: string;
-  /** Records that are no peers, until they are collected. */
+  /** Dead and departed members that have not been reaped. */
   readonly #absent = new Map<string, "down" | "left">();
   #told: MemberEvent[] = [];
 

@@ -9,12 +9,11 @@ export class MemberTable {
   readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
   readonly #random: Prng;
 
-  /** Starts empty. */
   constructor(random: Prng) {
     this.#random = random;
   }
 
-  /** Records held: the `n` of all formulas. */
+  /** Number of records: the `n` of all formulas. */
   get size(): number {
     return this.#list.length;
   }
@@ -43,7 +42,7 @@ export class MemberTable {
     this.#swap(member.index, this.#draw(this.#list.length));
   }
 
-  /** Changes a record's state at an instant. */
+  /** Changes a record's state and timestamps the change. */
   turn(member: Member, state: NodeState, now: number): void {
     this.#counts[member.state]--;
     this.#counts[state]++;

@@ -31,7 +31,7 @@ function table(count: number): MemberTable {
 }
 
 describe("MemberTable", () => {
-  it("keeps list, index, names and counts in step", () => {
+  it("keeps list, index, names and counts consistent", () => {
     const members = table(20);
     for (let i = 0; i < 20; i += 3) members.remove(members.named(`n${i}`)!);
     members.turn(members.named("n1")!, DEAD, 5);
@@ -42,7 +42,7 @@ describe("MemberTable", () => {
     assertEquals(members.named("n0"), undefined);
   });
 
-  it("pick() finds every wanted member of a small table", () => {
+  it("pick() finds every matching member of a small table", () => {
     const members = table(5);
     for (let i = 0; i < 50; i++) {
       const picked = members.pick(3, ({ name }) => name !== "n0" && name !== "n1");
@@ -50,7 +50,7 @@ describe("MemberTable", () => {
     }
   });
 
-  it("pick() draws different, wanted members of a large table, each about equally often", () => {
+  it("pick() samples distinct matching members of a large table uniformly", () => {
     const members = table(50);
     const seen = new Map<string, number>();
     for (let i = 0; i < 5000; i++) {
@@ -63,7 +63,7 @@ describe("MemberTable", () => {
     for (const [name, times] of seen) assert(times > 200 && times < 411, `${name}: ${times}`);
   });
 
-  it("pick() is empty where nobody is wanted", () => {
+  it("pick() is empty when no member matches", () => {
     assertEquals(table(30).pick(3, () => false), []);
   });
 });
@@ -89,21 +89,22 @@ describe("Tombstones", () => {
     assertEquals(names.size, 0);
   });
 
-  it("asks once in a while about the collected incarnation and about older generations", () => {
+  it("requests rate-limited pings for the reaped incarnation and older generations", () => {
     const names = new Tombstones(1000, 10);
     names.remember(member("x"), 0);
     assertEquals(
       [judge(names, [1, 3], 1), judge(names, [1, 3], 2), judge(names, [0, 9], 2)],
       ["ask", "stale", "stale"],
     );
-    // A twin with a newer generation was seen here alone: the older one may be the one that lives on.
+    // Only this node saw the duplicate with the newer generation, so the older one may still be
+    // running.
     assertEquals(judge(names, [0, 9], 101), "ask");
     assertEquals(judge(names, [0, 9], 102), "stale");
     names.remember(member("x"), 0);
     assertEquals([judge(names, [1, 2], 101), judge(names, [undefined, 1], 101)], ["ask", "admit"]);
   });
 
-  it("forgets after its time, and the oldest beyond its bound", () => {
+  it("expires tombstones, and evicts the oldest at capacity", () => {
     const names = new Tombstones(1000, 3);
     names.remember(member("x"), 0);
     assertEquals(judge(names, [1, 1], 1000), "admit");
@@ -111,7 +112,7 @@ describe("Tombstones", () => {
     assertEquals([names.size, judge(names, [1, 1], 1)], [3, "admit"]);
   });
 
-  it("does not remember lives without a generation", () => {
+  it("keeps no tombstone for a member without a generation", () => {
     const names = new Tombstones(1000, 3);
     names.remember(member("x", { generation: undefined }), 0);
     assertEquals(names.size, 0);

@@ -9,7 +9,7 @@ import type { Self } from "./self.ts";
 import type { Turn } from "../turn.ts";
 
 const NAMES: readonly PeerState[] = Object.freeze(["viewer", "participant", "terminating"]);
-/** States kept of names that are no peers (yet, or any more). */
+/** Maximum states retained for names that are not currently peers. */
 const MAX_STRANGERS = 4096;
 
 /** Dependencies of {@link PeerStates}. */
@@ -20,7 +20,7 @@ export interface PeerStatesOptions {
   readonly lives: MemberEventTracker;
 }
 
-/** ckit's layer: what each node declared last, in Lamport order, and the view of the peers. */
+/** ckit's layer: each node's latest declared state in Lamport order, and the peer view. */
 export class PeerStates implements MemberEvents {
   /** Orders declarations. */
   readonly clock: LamportClock = new LamportClock();
@@ -54,7 +54,7 @@ export class PeerStates implements MemberEvents {
     this.#list(member);
   }
 
-  /** A peer died or left: what it declared goes with it. */
+  /** Removes a dead or departed peer and its declared state. */
   left(member: Member): void {
     this.#parts.turn.count("eventNodeLeave");
     this.#forget(member.name);
@@ -91,14 +91,14 @@ export class PeerStates implements MemberEvents {
     this.#parts.dissemination.broadcastState(spread);
   }
 
-  /** A whole remote state arrived. Names that are no peers are skipped. */
+  /** Merges a full remote state, skipping names that are not peers. */
   merge(state: LocalState): void {
     this.#parts.turn.count("eventRemoteState");
     if (!this.clock.observe(state.currentTime)) return this.#refuseTime("a remote state");
     const spread: StateMessage[] = [];
     for (const message of state.nodeStates) {
       const own = message.nodeName === this.#parts.self.name;
-      // Nearly all of it is known: looking that up by name is cheaper than finding the peer.
+      // Most entries are stale, and this lookup is cheaper than finding the peer.
       const known = this.#states.get(message.nodeName);
       if (!own && known !== undefined && message.time <= known.time) continue;
       if (this.view.named(message.nodeName) === undefined) continue;
@@ -193,7 +193,7 @@ export class PeerStates implements MemberEvents {
   }
 
   #refuseTime(whose: string): void {
-    this.#parts.turn.refuse("lamport", `The Lamport time of ${whose} is far ahead of all others`);
+    this.#parts.turn.refuse("lamport", `The Lamport time of ${whose} is too far ahead of the local clock`);
   }
 }
 

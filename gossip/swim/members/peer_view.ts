@@ -1,18 +1,18 @@
 import { compareNames } from "../../../kit/pure/names.ts";
 import { type Peer, samePeer } from "../../../shard/peer.ts";
 
-/** The peers in order of name, and whether they differ from the last view that was handed out. */
+/** The peers sorted by name, with change detection. */
 export class PeerView {
   readonly #sorted: Peer[] = [];
   #handedOut: readonly Peer[] = Object.freeze([]);
   #touched = false;
 
-  /** The last view taken. */
+  /** The view last returned by {@link take}. */
   get last(): readonly Peer[] {
     return this.#handedOut;
   }
 
-  /** Peers now. */
+  /** The current number of peers. */
   get size(): number {
     return this.#sorted.length;
   }
@@ -41,7 +41,7 @@ export class PeerView {
     this.#touched = true;
   }
 
-  /** The view when it differs from the last one taken. */
+  /** Returns the view if it changed since the last call. */
   take(): readonly Peer[] | undefined {
     if (!this.#touched) return undefined;
     this.#touched = false;

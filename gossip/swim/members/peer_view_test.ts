@@ -8,7 +8,7 @@ const peer = (name: string, addr = "10.0.0.1:1") =>
   ({ name, addr, self: false, state: "viewer" }) as const;
 
 describe("compareNames()", () => {
-  it("orders as the UTF-8 bytes do, where UTF-16 does not", () => {
+  it("uses UTF-8 byte order where it differs from UTF-16 order", () => {
     assert(compareNames("\uffee", "\u{1f600}") < 0);
     assert("\uffee" > "\u{1f600}");
   });
@@ -35,7 +35,7 @@ describe("compareNames()", () => {
 });
 
 describe("PeerView", () => {
-  it("take() hands out sorted, frozen views, and only when they differ", () => {
+  it("take() returns a sorted, frozen view only after a change", () => {
     const view = new PeerView();
     assertEquals(view.take(), undefined);
     for (const name of ["b", "a", "c"]) view.set(peer(name));

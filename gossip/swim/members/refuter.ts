@@ -66,7 +66,7 @@ export class Refuter {
     const elsewhere = !sameBytes(update.addr, self.addr) || portOf(update) !== self.port;
     if (generation === self.generation && !elsewhere) return false;
     if (generation > self.generation + MAX_GENERATION_JUMP) {
-      turn.refuse("generation", `${self.name} is said to be in generation ${generation}`);
+      turn.refuse("generation", `${self.name} was reported at the implausible generation ${generation}`);
     } else if (self.raiseGeneration(generation, turn.now, elsewhere && running)) {
       this.refute(Math.min(update.incarnation, MAX_ACCUSED_INCARNATION));
     } else {

@@ -15,7 +15,7 @@ export interface SelfOptions {
   readonly name: string;
   readonly endpoint: Endpoint;
   readonly generation: number;
-  /** Whether the generation is told to others. */
+  /** Whether the generation is advertised. */
   readonly announce: boolean;
 }
 
@@ -56,7 +56,10 @@ export class Self {
     return this.#meta;
   }
 
-  /** The next incarnation, and above `accused`; at {@link MAX_INCARNATION} it stays. */
+  /**
+   * Raises the incarnation above both its current value and `accused`, saturating at
+   * {@link MAX_INCARNATION}.
+   */
   raiseIncarnation(accused: number): number {
     const next = Math.max(this.#incarnation, accused) + 1;
     this.#incarnation = Math.min(next, MAX_INCARNATION);

@@ -19,18 +19,17 @@ export class Tombstones {
   readonly #memoryMs: number;
   readonly #maxNames: number;
 
-  /** Remembers each name for `memoryMs`, and at most `maxNames`, the latest. */
+  /** Keeps the latest `maxNames` tombstones, each for `memoryMs`. */
   constructor(memoryMs: number, maxNames: number) {
     this.#memoryMs = memoryMs;
     this.#maxNames = maxNames;
   }
 
-  /** Names remembered. */
   get size(): number {
     return this.#names.size;
   }
 
-  /** Remembers a record that is about to be removed. */
+  /** Adds a tombstone for a member that is about to be reaped. */
   remember(member: Member, now: number): void {
     if (member.generation === undefined || this.#maxNames === 0) return;
     this.#names.delete(member.name);
@@ -46,7 +45,7 @@ export class Tombstones {
     }
   }
 
-  /** Forgets a name: it was seen alive. */
+  /** Removes the tombstone of a node that proved to be alive. */
   forget(name: string): void {
     this.#names.delete(name);
   }

@@ -13,10 +13,11 @@ export function fitsAll(vsn: Uint8Array): boolean {
 }
 
 /**
- * Whether two sides can understand each other (memberlist's protocol verification): this node must understand what every other one
- * speaks, whatever its state, and all alive ones what this one speaks. Members fit each other already, see {@link fitsAll}.
+ * Verifies protocol compatibility as memberlist does: this node must support every remote node's
+ * current version, and every alive remote node must support this node's. Existing members are
+ * already compatible; see {@link fitsAll}.
  *
- * @returns Why not.
+ * @returns A description of the mismatch, if any.
  */
 export function protocolMismatch(remote: readonly PushNodeState[]): string | undefined {
   for (const { name, state, vsn } of remote) {
@@ -36,15 +37,15 @@ export function protocolMismatch(remote: readonly PushNodeState[]): string | und
   return undefined;
 }
 
-/** Where the lowest, the highest and the spoken version of each kind stand. */
+/** Offset of each (minimum, maximum, current) version triple. */
 const KINDS = [["protocol", 0], ["delegate", 3]] as const;
 
-// Whether `one` speaks a version that `other` understands.
+// Whether `other` supports the current version of `one`.
 function speaks(one: Uint8Array, other: Uint8Array, at: number): boolean {
   return one[at + 2]! >= other[at]! && one[at + 2]! <= other[at + 1]!;
 }
 
-// Whether `one` understands all that `other` does.
+// Whether `one` supports every version that `other` does.
 function covers(one: Uint8Array, other: Uint8Array, at: number): boolean {
   return one[at]! <= other[at]! && one[at + 1]! >= other[at + 1]!;
 }

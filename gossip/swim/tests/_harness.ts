@@ -5,7 +5,7 @@ import type { GossipStrategy, StrategyEvent } from "../../strategy.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 import { CoreNetwork, type NetworkNode, newProcess } from "../../_harness_network.ts";
 
-/** What a {@link WorldNode} is made of. */
+/** The parameters of a {@link WorldNode}. */
 export interface NodeOptions {
   readonly address?: Address;
   readonly clusterName?: string;
@@ -13,7 +13,7 @@ export interface NodeOptions {
   readonly strategy?: GossipStrategy;
 }
 
-/** A node of a {@link World}, with what its core said. */
+/** A node of a {@link World}, with its recorded effects. */
 export interface WorldNode extends NetworkNode {
   readonly name: string;
   peers: readonly Peer[];
@@ -27,7 +27,7 @@ export interface WorldNode extends NetworkNode {
   /** Bytes of requests and replies by stream. */
   streamBytesSent: number;
   steps: number;
-  /** What only its protocol tells. */
+  /** Protocol-specific events. */
   readonly events: StrategyEvent[];
 }
 
@@ -41,7 +41,7 @@ export interface WorldOptions {
   readonly loss?: number;
 }
 
-/** See the module. */
+/** A simulated cluster. */
 export class World extends CoreNetwork<WorldNode> {
   readonly nodes: WorldNode[] = [];
   readonly #options: WorldOptions;
@@ -110,7 +110,7 @@ export class World extends CoreNetwork<WorldNode> {
     return this.operate(node, (operation) => ({ type: "changeState", operation, state }));
   }
 
-  /** Nothing passes between groups. */
+  /** Partitions the groups from each other. */
   partition(...groups: readonly (readonly WorldNode[])[]): void {
     const sides = new Map(groups.flatMap((group, i) => group.map((node) => [node, i] as const)));
     this.isPartitioned = (from, to) => sides.get(from) !== sides.get(to);
@@ -129,7 +129,7 @@ export class World extends CoreNetwork<WorldNode> {
     return nodes.every(({ peers }) => peers.find((peer) => peer.name === name)?.state === state);
   }
 
-  /** Lets time pass until something holds; the milliseconds that took. */
+  /** Advances until a condition holds, and returns the elapsed milliseconds. */
   until(holds: () => boolean, withinMs: number, what: string): number {
     return this.runUntil(holds, withinMs, 20, what);
   }
@@ -177,7 +177,7 @@ export class World extends CoreNetwork<WorldNode> {
     const reader = node.core.reader(kind);
     const cut = Math.floor(this.random() * bytes.length);
     if (reader.push(bytes.slice(0, cut)) || !reader.push(bytes.slice(cut))) {
-      // A foreign label ends the reading early; the core then refuses what was read.
+      // A foreign label stops the reader early, and the core refuses the partial message.
       return bytes;
     }
     return reader.bytes;

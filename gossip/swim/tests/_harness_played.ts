@@ -1,4 +1,4 @@
-/** Played peers' messages, and how to read what the core sent. */
+/** Builders of scripted peer messages, and helpers to inspect the core's output. */
 import type { Ack, Dead, PacketMessage, Ping, Suspect } from "../messages.ts";
 import { type Sent, Solo, type SoloOptions } from "./_harness_solo.ts";
 
@@ -15,12 +15,12 @@ export function ping(node: string, fields: Partial<Ping> = {}): Ping {
   };
 }
 
-/** An accusation. */
+/** A suspect message. */
 export function suspect(node: string, incarnation: number, from = "p1"): Suspect {
   return { type: "suspect", node, incarnation, from };
 }
 
-/** A death. */
+/** A dead message. */
 export function dead(node: string, incarnation: number, from = "p9"): Dead {
   return { type: "dead", node, incarnation, from };
 }
@@ -47,7 +47,7 @@ export function messages<T extends PacketMessage["type"]>(
   );
 }
 
-/** Runs to the next ping that the core sends of its own accord; the ping. */
+/** Advances to the core's next probe, and returns its ping. */
 export function nextPing(it: Solo): Sent & { readonly message: Ping } {
   for (let i = 0; i < 100_000; i++) {
     const found = it.run(1).find(({ message }) => message.type === "ping");

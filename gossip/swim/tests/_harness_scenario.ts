@@ -1,11 +1,11 @@
-/** What the scenarios ask of a {@link World}. */
+/** Helpers for scenarios in a {@link World}. */
 import { World, type WorldNode } from "./_harness.ts";
 import type { SwimOptions, SwimPreset } from "../options.ts";
 import { swim } from "../swim.ts";
 
 /** Seeds of the scenarios that are cheap enough to run several times. */
 export const SEEDS: readonly number[] = [1, 2, 3];
-/** Some seconds of work: Bun gives a test five unless told otherwise. */
+/** Extends Bun's 5 s default timeout for slow tests. */
 export const LONG: { readonly timeout: number } = { timeout: 120_000 };
 
 /** A world of nodes with these settings. */
@@ -13,17 +13,17 @@ export function world(seed: number, options: SwimOptions | SwimPreset = {}): Wor
   return new World({ seed, strategy: swim(options) });
 }
 
-/** Their names. */
+/** Returns the nodes' names. */
 export function names(nodes: readonly WorldNode[]): readonly string[] {
   return nodes.map(({ name }) => name);
 }
 
-/** Names that anybody lost from view since an instant. */
+/** Returns the names dropped from any view since a given time. */
 export function lost(nodes: readonly WorldNode[], since = 0): readonly string[] {
   return nodes.flatMap((node) => node.lost.filter(({ at }) => at >= since).map(({ name }) => name));
 }
 
-/** How often something was counted by all of them. */
+/** Sums a counter across nodes. */
 export function counted(
   nodes: readonly WorldNode[],
   counter: "suspicion" | "refutation" | "lateTimer",
@@ -31,7 +31,7 @@ export function counted(
   return nodes.reduce((sum, { counters }) => sum + (counters.get(counter) ?? 0), 0);
 }
 
-/** News reaches most by gossip at once; whom it missed by chance, the next push/pull tells. */
+/** Asserts that gossip quickly reaches most nodes, and that push/pull reaches the rest. */
 export function spreads(
   w: World,
   nodes: readonly WorldNode[],

@@ -1,4 +1,4 @@
-/** One core under test, its peers played by the test: messages in, decoded messages out, on a virtual clock. */
+/** A single core with scripted peers and a virtual clock. */
 import type { Address, GossipCore, GossipEffect, GossipInput } from "../../strategy.ts";
 import { parseAddress } from "../members/address.ts";
 import type {
@@ -18,7 +18,7 @@ import { PacketCodec } from "../wire/packet.ts";
 import { StreamCodec } from "../wire/stream.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-/** Protocol 1…5, speaking 2. */
+/** Protocol versions 1…5, current 2. */
 export const VSN: Uint8Array = Uint8Array.of(1, 5, 2, 0, 0, 0);
 
 /** A message that the core sent, and when. */
@@ -36,7 +36,7 @@ export interface SoloOptions extends SwimOptions {
   readonly seed?: number;
 }
 
-/** See the module. The node is `me` at 10.0.0.1:8080 unless said otherwise. */
+/** The core under test; by default `me` at 10.0.0.1:8080. */
 export class Solo {
   readonly core: GossipCore;
   readonly packets: PacketCodec;
@@ -82,7 +82,7 @@ export class Solo {
     return effects;
   }
 
-  /** Feeds messages, in one packet; returns what was sent at once. */
+  /** Feeds messages in one packet, and returns those sent immediately. */
   receive(...messages: readonly PacketMessage[]): readonly Sent[] {
     const before = this.sent.length;
     for (const bytes of this.packets.seal(messages.map(encodeMessage), { crc: true })) {
@@ -102,7 +102,7 @@ export class Solo {
     return this.input({ type: "request", exchange, bytes });
   }
 
-  /** Feeds a push/pull that is answered, and takes the answer. */
+  /** Feeds a push/pull, and reports its reply as delivered. */
   pushPull(
     nodes: readonly PushNodeState[],
     local?: LocalState,
@@ -120,7 +120,7 @@ export class Solo {
     return this.streams.open(replies[0]!.bytes, { label: false });
   }
 
-  /** The core's whole state, as it tells it in a push/pull. */
+  /** Returns the core's full state, from a push/pull. */
   state(): PushPull {
     const userState = new Uint8Array();
     const effects = this.request(98, { type: "pushPull", join: false, nodes: [], userState });
@@ -133,7 +133,7 @@ export class Solo {
     return this.state().nodes.find((node) => node.name === name);
   }
 
-  /** Lets time pass, with every timer on time; returns what was sent meanwhile. */
+  /** Advances time, firing timers punctually, and returns the messages sent. */
   run(ms: number): readonly Sent[] {
     const before = this.sent.length;
     const end = this.now + ms;
@@ -145,7 +145,7 @@ export class Solo {
     return this.sent.slice(before);
   }
 
-  /** Lets time pass until all broadcasts were carried often enough. */
+  /** Advances until the broadcast queues are empty. */
   drain(): readonly Sent[] {
     const before = this.sent.length;
     for (let i = 0; this.core.stats.queuedBroadcasts > 0; i++) {
@@ -155,7 +155,7 @@ export class Solo {
     return this.sent.slice(before);
   }
 
-  /** Makes peers known: `count` of them, `p1` at 10.0.1.1:8080 and so on; their broadcasts are gone when it returns. */
+  /** Adds `count` peers (`p1` at 10.0.1.1:8080 and so on), and drains their broadcasts. */
   meet(count: number): void {
     this.answering = true;
     for (let i = 1; i <= count; i++) this.receive(alive(`p${i}`, `10.0.1.${i}:8080`));
@@ -166,7 +166,7 @@ export class Solo {
     this.answering = false;
   }
 
-  /** How often something was counted. */
+  /** Returns a counter's value. */
   counted(counter: string): number {
     let count = 0;
     for (const effect of this.effects) {

@@ -18,8 +18,8 @@ const declaration = (node: string) => ({
 } as const);
 
 // Requirements that span several components.
-describe("SwimCore conforms", () => {
-  it("takes a node that left back only by its own higher incarnation", () => {
+describe("SwimCore conformance", () => {
+  it("readmits a departed node only with a higher incarnation", () => {
     const it = solo(2);
     it.receive(dead("p1", 1, "p1"));
     assertEquals([it.names, it.record("p1")?.state], [["me", "p2"], 3]);
@@ -29,7 +29,7 @@ describe("SwimCore conforms", () => {
     assertEquals(it.names, ["me", "p1", "p2"]);
   });
 
-  it("survives a compound whose count wrapped, and reads what follows", () => {
+  it("keeps processing after a compound whose count overflowed", () => {
     const it = solo(1);
     const part = encodeMessage(alive("x", "10.0.2.1:80"));
     const count = 300;
@@ -45,7 +45,7 @@ describe("SwimCore conforms", () => {
     assertEquals(messages(it.receive(ping("me")), "ack").length, 1);
   });
 
-  it("takes nothing up that no part of a compound could carry on", () => {
+  it("rejects updates too large to rebroadcast in a compound", () => {
     const it = solo(1);
     const node = "\uffff".repeat(1024);
     const meta = new Uint8Array(512);
@@ -69,7 +69,7 @@ describe("SwimCore conforms", () => {
     const it = solo(9);
     it.receive(dead("p1", 1));
     it.drain();
-    // Ten records, nine peers: news goes into 8 packets, a declaration into 4.
+    // Ten records and nine peers: a member update is sent 8 times, a state message 4 times.
     it.receive(alive("p2", "10.0.1.2:8080", { incarnation: 2 }), {
       type: "user",
       payload: encodeStateMessage(state("p3", 1, 5)),
@@ -79,7 +79,7 @@ describe("SwimCore conforms", () => {
     assertEquals(messages(sent, "user").length, 4);
   });
 
-  it("may carry one piece of news in three packets of one round", () => {
+  it("may send one update in three packets of a round", () => {
     const it = solo(5);
     it.receive(alive("p2", "10.0.1.2:8080", { incarnation: 2 }));
     const sent = it.run(200).filter(({ message }) => message.type === "alive");
@@ -87,14 +87,14 @@ describe("SwimCore conforms", () => {
     assertEquals(new Set(sent.map(({ at }) => at)).size, 1);
   });
 
-  it("probes nobody in some ticks of a cluster of two", () => {
+  it("skips some probe ticks in a two-node cluster", () => {
     const it = solo(1);
     it.answering = true;
     const pings = messages(it.run(500_000), "ping").length;
     assert(pings > 20 && pings < 90, `${pings} pings in 100 ticks`);
   });
 
-  it("gossips on what it understood, not what it read", () => {
+  it("rebroadcasts the decoded message, not the received bytes", () => {
     const it = solo(1);
     const news = alive("x", "10.0.2.1:80");
     const known = encodeMessage(news);
@@ -120,7 +120,7 @@ describe("SwimCore conforms", () => {
     assertEquals([it.core.stats.lamportTime, it.core.peers[1]?.state], [801, "participant"]);
   });
 
-  it("tells whose accusation it passes on", () => {
+  it("preserves the accuser when rebroadcasting", () => {
     const it = solo(3);
     it.receive(dead("p1", 1, "p2"), dead("p3", 1, "p3"));
     const told = messages(it.drain(), "dead");
@@ -130,7 +130,7 @@ describe("SwimCore conforms", () => {
     );
   });
 
-  it("sends nothing that crashes a Go node, whatever it was fed", () => {
+  it("never sends a message that would crash a Go node", () => {
     const it = new Solo();
     for (let length = 0; length < 8; length++) {
       const vsn = Uint8Array.of(1, 5, 2, 0, 0, 0, 0, 0).subarray(0, length);
@@ -146,7 +146,7 @@ describe("SwimCore conforms", () => {
     }
   });
 
-  it("keeps the two enumerations of states apart", () => {
+  it("does not confuse memberlist states with ckit states", () => {
     const it = solo(1);
     it.declare(state("p1", 2, 5));
     assertEquals([it.core.peers[1]?.state, it.record("p1")?.state], ["terminating", 0]);

@@ -24,7 +24,7 @@ const types = (effects: readonly GossipEffect[]) =>
   effects.map(({ type }) => type).filter((type) => type !== "counted");
 
 describe("SwimCore accepting exchanges", () => {
-  it("answers with its state before merging, without the joiner, the Join flag echoed", () => {
+  it("responds before merging, omitting the joiner and echoing the Join flag", () => {
     const it = solo(1);
     const effects = it.request(7, pushPull([entry("new", "10.0.2.1:80")], { join: true }));
     const answer = it.reply(effects);
@@ -35,7 +35,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(it.names, ["me", "new", "p1"]);
   });
 
-  it("merges nothing when the answer was not taken", () => {
+  it("merges nothing if the response could not be written", () => {
     const it = solo(1);
     it.request(7, pushPull([entry("new", "10.0.2.1:80")]));
     it.input({ type: "replied", exchange: 7, ok: false });
@@ -43,7 +43,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(it.names, ["me", "p1"]);
   });
 
-  it("tells self, alive, suspect, dead and left", () => {
+  it("lists itself and alive, suspect, dead and departed members", () => {
     const it = solo(4);
     it.receive(
       { type: "suspect", node: "p2", incarnation: 1, from: "x" },
@@ -54,7 +54,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(states, ["me:0", "p1:0", "p2:1", "p3:2", "p4:3"]);
   });
 
-  it("hangs up on a foreign label or none", () => {
+  it("closes the stream on a foreign or missing label", () => {
     const it = solo(0);
     for (const label of ["", "other", "pro", "prodd"]) {
       const bytes = new StreamCodec({ label, random: () => 0 }).seal(pushPull([]), { label: true });
@@ -65,7 +65,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(new Set(it.refusals), new Set(["label"]));
   });
 
-  it("acks a stream ping for itself, hangs up on one for another", () => {
+  it("acks a stream ping for itself, and closes on one for another node", () => {
     const it = solo(0);
     const ping = (node: string) =>
       ({
@@ -86,7 +86,7 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals(types(it.request(3, ping("other"))), ["refused", "hangUp"]);
   });
 
-  it("takes a declaration over a stream, without an answer", () => {
+  it("accepts a state message on a stream without responding", () => {
     const it = solo(1);
     const payload = decodeHex("12010183a84e6577537461746501a84e6f64654e616d65a27031a454696d6505");
     assertEquals(types(it.request(3, { type: "user", payload })).at(-2), "hangUp");
@@ -96,7 +96,7 @@ describe("SwimCore accepting exchanges", () => {
   const bad: readonly (readonly [string, string, "reply" | "hangUp"])[] = [
     ["an unknown type", "ff", "hangUp"],
     ["something encrypted", "0a0000000500", "reply"],
-    ["a push/pull that is no msgpack", "06c1", "hangUp"],
+    ["a push/pull with invalid msgpack", "06c1", "hangUp"],
     ["an ack", "0282a75061796c6f6164c0a55365714e6f01", "hangUp"],
     ["an error", "0d81a54572726f72a3454f46", "hangUp"],
     ["-1 nodes", "0683a44a6f696ec2a54e6f646573ffac5573657253746174654c656e00", "hangUp"],
@@ -123,7 +123,7 @@ describe("SwimCore accepting exchanges", () => {
     });
   }
 
-  it("refuses a whole state with one node that speaks no version", () => {
+  it("refuses a push/pull containing a node without versions", () => {
     for (
       const vsn of [[], [1, 5, 2], [1, 5, 0, 0, 0, 0], [1, 5, 2, 0, 0, 0, 0], [1, 5, 6, 0, 0, 0]]
     ) {
@@ -139,13 +139,13 @@ describe("SwimCore accepting exchanges", () => {
     }
   });
 
-  it("refuses a whole state whose range of versions excludes an own member", () => {
+  it("refuses a push/pull whose version range excludes a known member", () => {
     const it = solo(1);
     it.pushPull([entry("new", "10.0.2.1:80", { vsn: Uint8Array.of(3, 5, 3, 0, 0, 0) })]);
     assertEquals([it.names, it.refusals], [["me", "p1"], ["version"]]);
   });
 
-  it("merges on although somebody made up members that do not understand each other", () => {
+  it("keeps merging after forged members with incompatible versions", () => {
     const narrow = { vsn: Uint8Array.of(1, 2, 2, 0, 0, 0) };
     const newer = { vsn: Uint8Array.of(1, 5, 3, 0, 0, 0) };
     const it = solo(1);
@@ -155,14 +155,14 @@ describe("SwimCore accepting exchanges", () => {
       entry("lie3", "10.0.9.3:80", newer),
       entry("new", "10.0.2.1:80"),
     ]);
-    // Who speaks a newer version is a member, as it understands the others.
+    // A node using a newer version is admitted, because it supports the older ones.
     assertEquals([it.names, it.refusals], [["lie2", "lie3", "me", "new", "p1"], [
       "version",
       "version",
     ]]);
   });
 
-  it("holds the limit of entries against those of the layer above, too", () => {
+  it("applies the entry limit to the user state too", () => {
     const it = new Solo({ limits: { maxNodes: 2 } });
     const told = (names: readonly string[]) => ({
       currentTime: 9n,
@@ -174,14 +174,14 @@ describe("SwimCore accepting exchanges", () => {
     assertEquals([it.refusals, it.core.stats.lamportTime], [["limit"], 10]);
   });
 
-  it("merges the nodes although the user state is broken", () => {
+  it("merges the nodes even if the user state is malformed", () => {
     const it = solo(0);
     it.request(1, pushPull([entry("new", "10.0.2.1:80")], { userState: Uint8Array.of(0xc1) }));
     it.input({ type: "replied", exchange: 1, ok: true });
     assertEquals([it.names, it.refusals], [["me", "new"], ["decode"]]);
   });
 
-  it("has at most 127 push/pulls under way, and hangs up on more", () => {
+  it("refuses more than 127 concurrent push/pulls", () => {
     const it = solo(0);
     for (let i = 0; i < 127; i++) assertEquals(types(it.request(i, pushPull([]))), ["reply"]);
     assertEquals(types(it.request(127, pushPull([]))), ["refused", "hangUp"]);
@@ -192,8 +192,8 @@ describe("SwimCore accepting exchanges", () => {
   });
 });
 
-describe("SwimCore under push/pulls that hold much", () => {
-  it("keeps no more of them than a bounded memory allows, but always one", () => {
+describe("SwimCore with large push/pulls", () => {
+  it("bounds their total memory, but always accepts one", () => {
     const it = solo(0);
     const bytes = it.streams.seal(pushPull([], { userState: new Uint8Array(20 << 20) }), {
       label: true,
@@ -221,7 +221,7 @@ describe("SwimCore joining", () => {
       bytes: it.streams.seal(pushPull(nodes, { join: true }), { label: false }),
     });
 
-  it("tells its state with the Join flag, and merges the answer", () => {
+  it("sends its state with the Join flag, and merges the response", () => {
     const it = solo(0);
     const [exchange] = join(it, ["10.0.2.1:80"]);
     assertEquals([exchange?.to, exchange?.timeoutMs], ["10.0.2.1:80", 2000]);
@@ -233,7 +233,7 @@ describe("SwimCore joining", () => {
     assertEquals(it.names, ["me", "seed", "x"]);
   });
 
-  it("dials five at a time, each address once, itself never", () => {
+  it("dials five addresses at a time, skipping duplicates and itself", () => {
     const it = solo(0);
     const seeds = Array.from({ length: 7 }, (_, i) => `10.0.2.${i + 1}:80`);
     const first = join(it, ["10.0.0.1:8080", ...seeds, ...seeds]);
@@ -247,14 +247,14 @@ describe("SwimCore joining", () => {
     assertEquals(it.of("done"), [{ type: "done", operation: 1, count: 6 }]);
   });
 
-  it("is done with none where there is nobody to join", () => {
+  it("succeeds with a count of zero if there is no peer address", () => {
     const it = solo(0);
     assertEquals(join(it, []), []);
     assertEquals(join(it, ["10.0.0.1:8080"], 2), []);
     assertEquals(it.of("done").map(({ operation, count }) => [operation, count]), [[1, 0], [2, 0]]);
   });
 
-  it("fails with the reasons where nobody answers, also with another error", () => {
+  it("fails with every reason when no address can be joined", () => {
     const it = solo(0);
     const [a, b, c] = join(it, ["host:80", "10.0.2.1:80", "10.0.2.2:80", "10.0.2.3:80"]);
     it.input({ type: "exchangeFailed", exchange: a!.exchange, reason: "timed out" });
@@ -276,7 +276,7 @@ describe("SwimCore joining", () => {
     ) assert(failed?.error.includes(reason), `${reason} in ${failed?.error}`);
   });
 
-  it("does not believe an answer with a label, nor one twice", () => {
+  it("rejects a labelled response, and ignores a duplicate", () => {
     const it = solo(0);
     const [exchange] = join(it, ["10.0.2.1:80"]);
     const bytes = it.streams.seal(pushPull([entry("x", "10.0.2.2:80")]), { label: true });
@@ -294,14 +294,14 @@ describe("SwimCore push/pulls", () => {
     it.receive({ type: "suspect", node: "p2", incarnation: 1, from: "x" });
     it.run(200_000);
     const mine = it.of("exchange");
-    // Unanswered ones do not hold up the next.
+    // An exchange without a response does not block the next.
     assert(mine.length >= 6 && mine.length <= 7, `${mine.length}`);
     assert(mine.every(({ to }) => to !== "10.0.1.1:8080"));
     const told = it.streams.open(mine[0]!.bytes, { label: true });
     assert(told.type === "pushPull" && !told.join);
   });
 
-  it("slow down as the cluster grows, and are off at 0", () => {
+  it("slow down as the cluster grows, and are disabled by an interval of 0", () => {
     const it = solo(40);
     it.run(600_000);
     const count = it.of("exchange").length;

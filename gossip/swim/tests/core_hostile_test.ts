@@ -67,12 +67,12 @@ const entry: fc.Arbitrary<PushNodeState> = fc.record({
   vsn: fc.oneof({ arbitrary: fc.constant(Uint8Array.of(1, 5, 2, 0, 0, 0)), weight: 20 }, vsn),
 });
 
-/** What holds whatever arrived: the node is there, its view is sound, and it goes on. */
+/** Asserts that the node lists itself, has a well-formed view and makes progress. */
 function checkSound(it: Solo): void {
   const { peers, stats } = it.core;
   assertEquals(peers.length, stats.alive + stats.suspect);
   assertEquals(peers.filter(({ self, name }) => self && name === "me").length, 1);
-  assert(it.core.deadline > it.now || it.core.deadline === Infinity, "the deadline stands still");
+  assert(it.core.deadline > it.now || it.core.deadline === Infinity, "the deadline did not advance");
   it.run(6000);
   const ping = {
     type: "ping",
@@ -101,7 +101,7 @@ describe("SwimCore against hostile peers", () => {
     );
   });
 
-  it("survives any whole states", () => {
+  it("survives arbitrary push/pull states", () => {
     const local = fc.record({
       currentTime: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
       nodeStates: fc.array(
@@ -127,7 +127,7 @@ describe("SwimCore against hostile peers", () => {
     );
   });
 
-  it("survives any bytes, in packets, requests and answers", () => {
+  it("survives arbitrary bytes in packets, requests and responses", () => {
     const head = fc.constantFrom([], [0xf4, 4, 0x70, 0x72, 0x6f, 0x64]);
     const mutated = fc.tuple(message, fc.nat(), fc.nat({ max: 255 })).map(([each, at, byte]) => {
       const encoded = encodeMessage(each);
@@ -157,7 +157,7 @@ describe("SwimCore against hostile peers", () => {
     checkSound(it);
   });
 
-  it("reports no more refusals a step than anybody reads", () => {
+  it("caps the refusals per step", () => {
     const it = new Solo({ maxMembers: 2 });
     const nodes = Array.from({ length: 5000 }, (_, i) => ({
       name: `x${i}`,
@@ -173,7 +173,7 @@ describe("SwimCore against hostile peers", () => {
     checkSound(it);
   });
 
-  it("reports no more refusals of a packet either, and counts of a kind as one", () => {
+  it("caps the refusals per packet, and coalesces counter increments", () => {
     const it = new Solo();
     const junk = Array.from({ length: 1000 }, () => Uint8Array.of(99));
     for (const bytes of it.packets.seal(junk, { crc: false })) it.input({ type: "packet", bytes });
@@ -201,7 +201,7 @@ describe("SwimCore against hostile peers", () => {
     checkSound(it);
   });
 
-  it("does not write out what a peer sent by the megabyte", () => {
+  it("truncates peer-supplied text in refusals", () => {
     const it = new Solo();
     const node = "x".repeat(1_000_000);
     const vsn = new Uint8Array(1_000_000).fill(255);
@@ -214,7 +214,7 @@ describe("SwimCore against hostile peers", () => {
     checkSound(it);
   });
 
-  it("survives a storm of forged accusations and lives, and is itself in the end", () => {
+  it("keeps its identity through a flood of forged accusations and generations", () => {
     const it = new Solo();
     it.meet(20);
     for (let i = 0; i < 2000; i++) {
@@ -232,7 +232,7 @@ describe("SwimCore against hostile peers", () => {
     checkSound(it);
   });
 
-  it("does not die when its exchanges are answered out of turn", () => {
+  it("survives unexpected exchange responses", () => {
     const it = new Solo();
     const bytes = new Uint8Array();
     it.input({ type: "response", exchange: 77, bytes });

@@ -20,8 +20,8 @@ const own = (generation: number, address: string, fields = {}) =>
 
 const address = (it: Solo) => it.core.peers.find(({ name }) => name === "x")?.addr;
 
-describe("SwimCore identity of others", () => {
-  it("lets a newer generation evict a living one at once, at any incarnation", () => {
+describe("SwimCore peer identity", () => {
+  it("lets a newer generation evict an alive one immediately, at any incarnation", () => {
     const it = solo();
     it.receive(life(10, A, 9));
     it.receive(life(11, B, 1));
@@ -30,7 +30,7 @@ describe("SwimCore identity of others", () => {
     assertEquals(it.counted("eventNodeLeave"), 1);
   });
 
-  it("takes an evicted name's declaration away with it", () => {
+  it("drops an evicted generation's declared state", () => {
     const it = solo();
     it.receive(life(10));
     it.pushPull([], {
@@ -42,7 +42,7 @@ describe("SwimCore identity of others", () => {
     assertEquals(it.core.peers[1]?.state, "viewer");
   });
 
-  it("evicts suspects, dead and left ones as well", () => {
+  it("also evicts suspect, dead and departed members", () => {
     for (const from of ["y", "x"]) {
       const it = solo();
       it.receive(life(10, A, 4), { type: "dead", node: "x", incarnation: 4, from });
@@ -57,7 +57,7 @@ describe("SwimCore identity of others", () => {
     assertEquals([address(it), it.core.stats.suspect], [B, 0]);
   });
 
-  it("refuses an older generation, wherever and however high its incarnation", () => {
+  it("refuses an older generation at any address and incarnation", () => {
     const it = solo();
     it.receive(life(11, B));
     it.receive(life(10, A, 50), life(10, B, 50));
@@ -65,7 +65,7 @@ describe("SwimCore identity of others", () => {
     assertEquals([it.refusals, it.of("conflict")], [["stale", "stale"], []]);
   });
 
-  it("falls back to memberlist's rules for the same generation, and for none", () => {
+  it("uses memberlist's rules for an equal or absent generation", () => {
     const metas = [[generationTag(10), generationTag(10)], [undefined, generationTag(10)], [
       generationTag(10),
       undefined,
@@ -82,7 +82,7 @@ describe("SwimCore identity of others", () => {
     }
   });
 
-  it("does not hold the death of a former life against the newer one", () => {
+  it("ignores dead messages about an earlier generation", () => {
     const it = solo();
     it.receive(life(10, A, 4));
     it.receive(life(11, A, 1));
@@ -95,7 +95,7 @@ describe("SwimCore identity of others", () => {
     assertEquals(it.core.stats.suspect, 1);
   });
 
-  it("does not hold the end of a former life, as a whole state tells it, against the newer one", () => {
+  it("ignores an earlier generation's failure in a push/pull", () => {
     for (const state of [1, 2, 3]) {
       const it = solo();
       it.receive(life(10, A, 2), life(11, B, 1));
@@ -105,7 +105,7 @@ describe("SwimCore identity of others", () => {
     }
   });
 
-  it("does not suspect a newer life because the former one was silent", () => {
+  it("does not suspect a new generation when a probe of the old one fails", () => {
     const it = solo();
     it.receive(life(10, A, 4));
     it.answering = false;
@@ -117,7 +117,7 @@ describe("SwimCore identity of others", () => {
     assertEquals([it.counted("probeFailed"), it.core.stats.suspect], [1, 0]);
   });
 
-  it("still finds a newer life dead by its own probes", () => {
+  it("still detects a new generation's failure with local probes", () => {
     const it = solo();
     it.receive(life(10, A, 4));
     it.receive(life(11, A, 1));
@@ -126,7 +126,7 @@ describe("SwimCore identity of others", () => {
     assertEquals(address(it), undefined);
   });
 
-  it("refuses generations more than 100 years ahead of what is known", () => {
+  it("refuses a generation more than 100 years ahead", () => {
     const it = solo();
     it.receive(life(1000 + MAX_GENERATION_JUMP + 1));
     assertEquals([address(it), it.refusals], [undefined, ["generation"]]);
@@ -135,10 +135,10 @@ describe("SwimCore identity of others", () => {
   });
 });
 
-describe("SwimCore's own identity", () => {
+describe("SwimCore local generation", () => {
   const told = (it: Solo) => generationOf(it.record("me")?.meta);
 
-  it("is raised above another life of its name, and announced (clock went back)", () => {
+  it("is raised above a higher one and announced after a clock rollback", () => {
     for (const state of [0, 1, 2, 3]) {
       const it = solo();
       it.pushPull([own(2000, B, { state, incarnation: 6 })]);
@@ -147,7 +147,7 @@ describe("SwimCore's own identity", () => {
     }
   });
 
-  it("is raised above an equal one elsewhere, and not above itself", () => {
+  it("is raised above an equal one only at another address", () => {
     const it = solo();
     it.pushPull([own(1000, "10.0.0.1:8080")]);
     assertEquals([told(it), it.record("me")?.incarnation], [1000, 1]);
@@ -155,7 +155,7 @@ describe("SwimCore's own identity", () => {
     assertEquals(told(it), 1001);
   });
 
-  it("is not raised by an older life, whose incarnation is outdone", () => {
+  it("is not raised by an older one, whose incarnation is refuted instead", () => {
     const it = solo();
     it.pushPull([own(900, B, { incarnation: 4 }), own(900, "10.0.0.1:8080", { incarnation: 6 })]);
     assertEquals([told(it), it.record("me")?.incarnation, it.of("conflict")], [1000, 7, []]);
@@ -167,7 +167,7 @@ describe("SwimCore's own identity", () => {
     assertEquals([told(it), it.refusals], [1000, ["generation"]]);
   });
 
-  it("yields to a duplicate that answered its raise: a conflict, and no more raises", () => {
+  it("stops rising and reports a conflict when a duplicate counters the raise", () => {
     const it = solo();
     it.pushPull([own(2000, B)]);
     for (let i = 0; i < 10; i++) {
@@ -176,19 +176,19 @@ describe("SwimCore's own identity", () => {
     }
     assertEquals([told(it), it.counted("eventNodeConflict")], [2001, 10]);
     assertEquals(it.of("conflict").length, 4);
-    // Once the other one is believed dead, the name is free.
+    // The name is free once the duplicate is declared dead.
     it.pushPull([own(2002, B, { incarnation: 9, state: 2 })]);
     assertEquals(told(it), 2003);
   });
 
-  it("is a mere name where generations are not announced", () => {
+  it("is ignored when announceGeneration is off", () => {
     const it = solo({ announceGeneration: false });
     it.pushPull([own(2000, B)]);
     assertEquals([told(it), it.of("conflict").length], [undefined, 1]);
   });
 });
 
-describe("SwimCore collected names", () => {
+describe("SwimCore reaped members", () => {
   function collected(): Solo {
     const it = solo();
     it.receive(alive("p1", "10.0.3.1:80"), life(10, A, 4));
@@ -199,7 +199,7 @@ describe("SwimCore collected names", () => {
     return it;
   }
 
-  it("do not return by an echo of their last life", () => {
+  it("are not resurrected by a stale alive message", () => {
     const it = collected();
     const sent = it.receive(life(10, A, 4));
     assertEquals([address(it), it.refusals], [undefined, ["collected"]]);
@@ -214,14 +214,14 @@ describe("SwimCore collected names", () => {
     assertEquals(address(it), undefined);
   });
 
-  it("return when they answer for themselves", () => {
+  it("return when they acknowledge a ping", () => {
     const it = collected();
     it.answering = true;
     it.receive(life(10, A, 4));
     assertEquals(address(it), A);
   });
 
-  it("return in a newer life, a higher incarnation, or after 15 minutes", () => {
+  it("return with a newer generation, a higher incarnation, or after 15 minutes", () => {
     for (const news of [life(11), life(10, A, 5)]) {
       const it = collected();
       it.receive(news);
@@ -235,7 +235,7 @@ describe("SwimCore collected names", () => {
     assertEquals(address(it), A);
   });
 
-  it("do not pile up: ten thousand names pass through", () => {
+  it("do not accumulate when ten thousand names churn", () => {
     const it = solo({ gossipToTheDeadMs: 1000, maxCollectedNames: 500, probeIntervalMs: 2100 });
     for (let i = 0; i < 10_000; i++) {
       const name = `pod-${i}`;

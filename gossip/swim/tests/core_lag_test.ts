@@ -15,14 +15,14 @@ function begin(it: Solo): number {
   }
 }
 
-/** The process sleeps; then the timer fires. */
+/** Pauses the process, then fires the timer. */
 function sleep(it: Solo, ms: number): void {
   it.now += ms;
   it.input({ type: "timeout" });
 }
 
-describe("SwimCore that stalls", () => {
-  it("trusts itself less, and counts it, once an event", () => {
+describe("SwimCore after a process pause", () => {
+  it("worsens its local health and counts a late timer, once per pause", () => {
     const it = solo(2);
     it.answering = true;
     sleep(it, it.core.deadline - it.now + 500);
@@ -32,7 +32,7 @@ describe("SwimCore that stalls", () => {
     assertEquals([it.counted("lateTimer"), it.core.stats.healthScore], [1, 1]);
   });
 
-  it("does not judge the probe whose timer was late, but waits as long again", () => {
+  it("extends the current probe by the length of the pause", () => {
     const it = solo(2);
     const seqNo = begin(it);
     it.run(4000);
@@ -43,7 +43,7 @@ describe("SwimCore that stalls", () => {
     assertEquals([it.counted("probeFailed"), it.core.stats.suspect], [0, 0]);
   });
 
-  it("judges it after that time, which is bounded by one probe interval", () => {
+  it("fails the probe after an extension of at most one probe interval", () => {
     const it = solo(2);
     begin(it);
     it.run(4000);
@@ -54,7 +54,7 @@ describe("SwimCore that stalls", () => {
     assertEquals([it.counted("probeFailed"), it.core.stats.suspect], [1, 1]);
   });
 
-  it("takes the time out of the account of its suspicions", () => {
+  it("excludes the pause from suspicion timeouts", () => {
     const it = solo(2);
     it.answering = true;
     it.receive({ type: "suspect", node: "p1", incarnation: 1, from: "p2" });
@@ -69,7 +69,7 @@ describe("SwimCore that stalls", () => {
     assertEquals(it.names, ["me", "p2"]);
   });
 
-  it("takes what waited for it before it judges, also when that comes first", () => {
+  it("processes queued input before timeouts, even if it precedes the timer", () => {
     const it = solo(2);
     it.receive({ type: "suspect", node: "p1", incarnation: 1, from: "p2" });
     it.answering = true;
@@ -85,14 +85,14 @@ describe("SwimCore that stalls", () => {
     assertEquals([it.counted("lateTimer"), it.names], [1, ["me", "p1", "p2"]]);
   });
 
-  it("reads what waited before it lets anybody die, though the suspicion was due next", () => {
+  it("reads queued messages before an overdue suspicion expires", () => {
     const it = solo(2);
     it.answering = true;
     it.receive({ type: "suspect", node: "p1", incarnation: 1, from: "p2" });
     const due = it.now + 20_000;
     while (it.core.deadline < due) it.run(it.core.deadline - it.now);
     sleep(it, due + 60_000 - it.now);
-    // All that the runtime reads in the next moments, accusations first.
+    // Deliver the queued messages, accusations first.
     it.now += 100;
     it.receive({ type: "suspect", node: "p1", incarnation: 1, from: "x" });
     it.receive({ type: "suspect", node: "p1", incarnation: 1, from: "y" });
@@ -102,7 +102,7 @@ describe("SwimCore that stalls", () => {
     assertEquals(it.names, ["me", "p1", "p2"]);
   });
 
-  it("grants the helpers of a probe their time, too", () => {
+  it("extends the deadline of indirect probes too", () => {
     const it = solo(4);
     begin(it);
     sleep(it, 30_000);
@@ -115,13 +115,13 @@ describe("SwimCore that stalls", () => {
     assertEquals(it.counted("probeFailed"), 1);
   });
 
-  it("finds the dead also when all its timers are late, always", () => {
+  it("detects failures even if every timer is late", () => {
     for (const lateMs of [501, 900, 4000, 30_000]) {
       for (const peers of [1, 2, 6]) {
         const it = solo(peers);
         const begin = it.now;
         while (it.names.includes("p1")) {
-          // Never on time, and awake just long enough to run what is due.
+          // Always late, and awake only long enough to fire due timers.
           sleep(it, it.core.deadline + lateMs - it.now);
           assert(it.now - begin < 3_600_000, `${lateMs} ms late, ${peers} peers`);
         }
@@ -130,7 +130,7 @@ describe("SwimCore that stalls", () => {
     }
   });
 
-  it("exchanges states soon after a long stall, not after a short one", () => {
+  it("brings the next push/pull forward only after a long pause", () => {
     for (const [ms, exchanges] of [[1000, 0], [6000, 1]] as const) {
       const it = solo(2);
       it.answering = true;

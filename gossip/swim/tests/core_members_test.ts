@@ -4,7 +4,7 @@ import { dead, messages, solo } from "./_harness_played.ts";
 import { alive } from "./_harness_solo.ts";
 
 describe("SwimCore members", () => {
-  it("are not made by incarnation 0", () => {
+  it("are not created by an alive message at incarnation 0", () => {
     const it = solo(0);
     it.receive(alive("x", "10.0.2.1:80", { incarnation: 0 }));
     assertEquals([it.names, it.record("x")], [["me"], undefined]);
@@ -46,7 +46,7 @@ describe("SwimCore members", () => {
     assertEquals(reclaiming.names, ["me", "p1", "p2"]);
   });
 
-  it("with the same address in 16 bytes are in conflict", () => {
+  it("conflict when their IPv4 address arrives in 16-byte form", () => {
     const it = solo(1);
     const addr = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 1, 1);
     it.receive(alive("p1", "10.0.1.1:8080", { addr, incarnation: 4 }));
@@ -54,7 +54,7 @@ describe("SwimCore members", () => {
     assertEquals(it.record("p1")?.incarnation, 1);
   });
 
-  it("in conflict are told once in 30 s and name, and counted each time", () => {
+  it("have every conflict counted, but reported once per name in 30 s", () => {
     const it = solo(2);
     const claim = () => it.receive(alive("p1", "10.0.7.7:1", { incarnation: 4 }));
     for (let i = 0; i < 5; i++) claim();
@@ -94,7 +94,7 @@ describe("SwimCore members", () => {
     });
   }
 
-  it("are left when they say so themselves, else dead; what they are they stay", () => {
+  it("are marked left by their own dead message and dead by a peer's, and keep that state", () => {
     const it = solo(3);
     it.receive(dead("p1", 1, "p1"), dead("p2", 1, "p3"));
     assertEquals([it.record("p1")?.state, it.record("p2")?.state], [3, 2]);
@@ -106,7 +106,7 @@ describe("SwimCore members", () => {
     assert(told.some((message) => message.from === "p3" && message.node === "p2"));
   });
 
-  it("with other metadata are updated", () => {
+  it("are updated when their metadata changes", () => {
     const it = solo(1);
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 2, meta: Uint8Array.of(7) }));
     assertEquals([it.counted("eventNodeUpdate"), it.record("p1")?.meta], [1, Uint8Array.of(7)]);
@@ -114,7 +114,7 @@ describe("SwimCore members", () => {
     assertEquals(told[0]?.meta, Uint8Array.of(7));
   });
 
-  it("with a name or metadata beyond the limits are refused, and it is said which", () => {
+  it("are refused with a specific message if their name or metadata is too long", () => {
     const it = solo(0);
     it.receive(
       alive("x".repeat(10_000), "10.0.2.1:80"),
@@ -131,19 +131,19 @@ describe("SwimCore members", () => {
     }, { reason: "limit", detail: "y has more than 512 bytes of metadata" }]);
   });
 
-  it("without a port have 7946", () => {
+  it("default to port 7946", () => {
     const it = solo(0);
     it.receive({ ...alive("x", "10.0.2.1:80"), port: 0 });
     assertEquals(it.core.peers[1]?.addr, "10.0.2.1:7946");
   });
 
-  it("beyond the bound are refused", () => {
+  it("are refused above maxMembers", () => {
     const it = solo(0, { maxMembers: 3 });
     for (let i = 1; i < 6; i++) it.receive(alive(`x${i}`, `10.0.2.${i}:80`));
     assertEquals([it.names, it.refusals], [["me", "x1", "x2"], ["limit", "limit", "limit"]]);
   });
 
-  it("dead or left for more than 30 s are collected at the end of a round", () => {
+  it("are reaped at the end of a probe round after 30 s dead or departed", () => {
     const it = solo(4);
     it.receive(dead("p1", 1), dead("p2", 1, "p2"));
     const begin = it.now;
@@ -151,7 +151,7 @@ describe("SwimCore members", () => {
     const gone: number[] = [];
     it.answering = true;
     for (let step = 0; step < 1000; step++) {
-      // Something to gossip, always.
+      // Keep the broadcast queue non-empty.
       it.receive(alive("p3", "10.0.1.3:8080", { incarnation: step + 2 }));
       for (const { to, message } of it.run(100)) {
         if (message.type !== "alive") continue;
@@ -162,7 +162,7 @@ describe("SwimCore members", () => {
       if (n === 0 && gone.length === 0) gone.push(it.now - begin);
     }
     assert(gossiped.has("10.0.1.1:8080"), "no gossip to the dead");
-    assert(!gossiped.has("10.0.1.2:8080"), "gossip to the left");
+    assert(!gossiped.has("10.0.1.2:8080"), "gossip to a departed node");
     assert(!gossiped.has("10.0.0.1:8080"), "gossip to self");
     assert(gone[0]! > 30_000 && gone[0]! < 46_000, `collected after ${gone[0]}`);
     assertEquals(it.record("p1"), undefined);

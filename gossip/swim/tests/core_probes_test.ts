@@ -4,8 +4,8 @@ import { ack, dead, messages, nextPing, ping, solo, suspect } from "./_harness_p
 import { alive } from "./_harness_solo.ts";
 import type { Ping } from "../messages.ts";
 
-describe("SwimCore probes of others", () => {
-  it("acks a ping for itself, where it says, with its number", () => {
+describe("SwimCore inbound probes", () => {
+  it("acks a ping to its source address with its sequence number", () => {
     const it = solo(1);
     for (const node of ["me", ""]) {
       assertEquals(it.receive(ping(node)), [{
@@ -16,13 +16,13 @@ describe("SwimCore probes of others", () => {
     }
   });
 
-  it("is silent to a ping for another name", () => {
+  it("ignores a ping for another name", () => {
     const it = solo(1);
     assertEquals(it.receive(ping("other")), []);
     assertEquals(it.refusals, ["name"]);
   });
 
-  it("is silent to a ping that says not where to answer", () => {
+  it("ignores a ping without a source address", () => {
     const it = solo(1);
     assertEquals(it.receive(ping("me", { sourceAddr: new Uint8Array() })), []);
     assertEquals(it.receive(ping("me", { sourcePort: 0 })), []);
@@ -41,7 +41,7 @@ describe("SwimCore probes of others", () => {
     sourceNode: "p1",
   } as const;
 
-  it("relays a probe under a number of its own, and the ack, and no nack then", () => {
+  it("relays a probe with a new sequence number, and forwards the ack without a nack", () => {
     const it = solo(0);
     const [relayed] = it.receive(request);
     assertEquals(relayed?.to, "10.0.9.9:99");
@@ -54,7 +54,7 @@ describe("SwimCore probes of others", () => {
     assertEquals(it.run(10_000).filter(({ message }) => message.type !== "alive"), []);
   });
 
-  it("sends a nack after 2 s of silence, if wanted", () => {
+  it("sends a nack after 2 s without an ack, if requested", () => {
     const it = solo(0);
     it.receive(request);
     assertEquals(it.run(1999), []);
@@ -66,7 +66,7 @@ describe("SwimCore probes of others", () => {
     assertEquals(it.receive(ack(late!.seqNo)), []);
   });
 
-  it("promises only so many relays", () => {
+  it("bounds the number of pending relays", () => {
     const it = solo(0);
     for (let i = 0; i < 2100; i++) it.receive({ ...request, seqNo: i });
     assertEquals(it.refusals.filter((reason) => reason === "limit").length, 2100 - 2048);
@@ -75,8 +75,8 @@ describe("SwimCore probes of others", () => {
   });
 });
 
-describe("SwimCore's own probes", () => {
-  it("say where to answer, and end with the ack", () => {
+describe("SwimCore outbound probes", () => {
+  it("carry the source address, and end with the ack", () => {
     const it = solo(1);
     const { to, message } = nextPing(it);
     assertEquals([to, message.node, message.sourceNode, message.sourcePort], [
@@ -92,7 +92,7 @@ describe("SwimCore's own probes", () => {
     assertEquals(messages(it.sent, "indirectPing"), []);
   });
 
-  it("ask 3 others after 2 s under the same number, and suspect after 5 s", () => {
+  it("use 3 relays after 2 s with the same sequence number, and suspect after 5 s", () => {
     const it = solo(5);
     const { at, message } = nextPing(it);
     const asked = it.run(4998).filter((sent) => sent.message.type === "indirectPing");
@@ -113,7 +113,7 @@ describe("SwimCore's own probes", () => {
     assertEquals(it.record(message.node)?.state, 1);
   });
 
-  it("succeed by a relayed or late ack", () => {
+  it("succeed with a relayed or late ack", () => {
     const it = solo(5);
     const { message } = nextPing(it);
     it.run(4900);
@@ -122,7 +122,7 @@ describe("SwimCore's own probes", () => {
     assertEquals([it.core.stats.suspect, it.core.stats.healthScore], [0, 0]);
   });
 
-  it("lower the health by the nacks that did not come; with all of them it stays", () => {
+  it("worsen local health by the number of missing nacks", () => {
     for (const [nacks, score] of [[0, 3], [1, 2], [3, 0], [5, 0]] as const) {
       const it = solo(5);
       const { message } = nextPing(it);
@@ -134,12 +134,12 @@ describe("SwimCore's own probes", () => {
     }
   });
 
-  it("lower the health by 1 where nobody could be asked, and take longer then", () => {
+  it("worsen local health by 1 without relays, which lengthens later probes", () => {
     const it = solo(1);
     nextPing(it);
     const sent = it.run(5001);
     assertEquals([it.core.stats.healthScore, it.counted("probeFailed")], [1, 1]);
-    // Where the round comes to the node itself there is none at once.
+    // A tick that selects the local node sends no probe.
     const { at } = sent.find(({ message }) => message.type === "ping") ?? nextPing(it);
     const begun = it.counted("probe");
     while (it.counted("probeFailed") < 2) it.run(10);
@@ -147,7 +147,7 @@ describe("SwimCore's own probes", () => {
     assertEquals(it.counted("probe"), begun + 1);
   });
 
-  it("tell a suspect so along with the ping, and nothing else (5.4)", () => {
+  it("send a suspect only the ping and its suspicion", () => {
     const it = solo(1);
     it.receive(suspect("p1", 1));
     it.drain();
@@ -166,7 +166,7 @@ describe("SwimCore's own probes", () => {
     throw new Error("The suspect was not probed");
   });
 
-  it("go round the whole table before they repeat, never to self, the dead or the left", () => {
+  it("visit every live peer before repeating, skipping self, dead and departed members", () => {
     const it = solo(6);
     it.receive(dead("p5", 1), dead("p6", 1, "p6"));
     const probed: string[] = [];

@@ -6,7 +6,7 @@ import { generationOf, generationTag } from "../members/generation.ts";
 import { alive, entry, Solo } from "./_harness_solo.ts";
 
 describe("SwimCore leaving", () => {
-  it("tells the others within a few rounds, and is done then", () => {
+  it("completes after broadcasting for a few rounds", () => {
     const it = solo(1);
     const begin = it.now;
     it.input({ type: "leave", operation: 5 });
@@ -17,7 +17,7 @@ describe("SwimCore leaving", () => {
     assert(it.now - begin <= 900);
   });
 
-  it("is done at once when alone, and when repeated", () => {
+  it("completes immediately when alone or repeated", () => {
     const it = new Solo();
     it.input({ type: "leave", operation: 1 });
     it.input({ type: "leave", operation: 2 });
@@ -25,7 +25,7 @@ describe("SwimCore leaving", () => {
     assertEquals(it.core.peers, []);
   });
 
-  it("is done as soon as nobody is left to be told, left or dead (all leave at once)", () => {
+  it("completes as soon as all peers have left or died", () => {
     for (const from of ["p2", "p9"]) {
       const it = solo(2);
       it.input({ type: "leave", operation: 1 });
@@ -38,7 +38,7 @@ describe("SwimCore leaving", () => {
     }
   });
 
-  it("does not return over the next life of its name", () => {
+  it("does not evict the next generation of its name", () => {
     const it = solo(2, { announceGeneration: true, generation: 1000 });
     it.input({ type: "leave", operation: 1 });
     const meta = generationTag(2000);
@@ -49,7 +49,7 @@ describe("SwimCore leaving", () => {
     assertEquals(generationOf(it.record("me")?.meta), 1000);
   });
 
-  it("fails after 5 s when the news cannot be spread, for everyone who waits", () => {
+  it("fails all pending calls after 5 s if the message cannot spread", () => {
     const it = solo(1, { gossipIntervalMs: 60_000 });
     it.input({ type: "leave", operation: 1 });
     it.input({ type: "leave", operation: 2 });
@@ -62,14 +62,14 @@ describe("SwimCore leaving", () => {
     ]);
   });
 
-  it("believes its own death then, and no longer its own life", () => {
+  it("accepts dead messages and ignores alive messages about itself", () => {
     const it = solo(2);
     it.input({ type: "leave", operation: 1 });
     it.receive(alive("me", "10.0.0.1:8080", { incarnation: 9 }), suspect("me", 9), dead("me", 9));
     assertEquals([it.counted("refutation"), it.names], [0, ["p1", "p2"]]);
   });
 
-  it("begins no more probes and exchanges, and joins no more", () => {
+  it("starts no more probes, exchanges or joins", () => {
     const it = solo(2);
     it.input({ type: "leave", operation: 1 });
     it.drain();
@@ -81,7 +81,7 @@ describe("SwimCore leaving", () => {
 });
 
 describe("SwimCore gossip", () => {
-  it("piggybacks news on acks, and packs no more than 255 parts", () => {
+  it("piggybacks updates on acks, at most 255 parts per packet", () => {
     const it = solo(0);
     for (let i = 0; i < 300; i++) {
       it.receive(alive(`x${i}`, `10.9.${i >> 8}.${i & 255}:80`));
@@ -92,7 +92,7 @@ describe("SwimCore gossip", () => {
     assertEquals(it.refusals, []);
   });
 
-  it("keeps packets within their bound", () => {
+  it("keeps packets within maxPacketBytes", () => {
     const it = solo(0, { maxPacketBytes: 1400, compression: false });
     for (let i = 0; i < 300; i++) it.receive(alive(`x${i}`, `10.9.1.${i & 255}:80`));
     it.receive(ping("me"));
@@ -102,25 +102,25 @@ describe("SwimCore gossip", () => {
     assert(Math.max(...sizes) > 1250, "not filled");
   });
 
-  it("sends each piece of news in as many packets as its size of cluster wants", () => {
+  it("scales retransmissions with the cluster size", () => {
     const it = solo(20);
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 2 }));
     assertEquals(messages(it.drain(), "alive").length, 8);
   });
 
-  it("tells fresh news at once, and more of it only after the gap", () => {
+  it("gossips a new update immediately, and further ones after gossipGapMs", () => {
     const it = solo(20);
     it.drain();
     it.run(1_000);
     const news = (name: string) => messages(it.receive(alive(name, "10.9.1.1:80")), "alive").length;
-    assertEquals(news("x1"), 3, "nobody heard anything for a while");
+    assertEquals(news("x1"), 3, "the first update after an idle period");
     assertEquals(news("x2"), 0);
     const heard = it.run(51);
     assertEquals(heard.filter(({ message }) => (message as Alive).node === "x2").length, 3);
     assertEquals(messages(it.drain(), "alive").length, 2 * 8 - 3 - 3 - 3);
   });
 
-  it("keeps to its rounds, as memberlist does, when the gap is an interval", () => {
+  it("gossips only in rounds, like memberlist, when the gap equals the interval", () => {
     const it = solo(20, { gossipGapMs: 200 });
     it.drain();
     it.run(1_000);
@@ -133,7 +133,7 @@ describe("SwimCore gossip", () => {
     assertEquals(phases.size, 1);
   });
 
-  it("wakes up for no round while there is nothing to tell", () => {
+  it("schedules no rounds while the queues are empty", () => {
     const it = solo(3, { pushPullIntervalMs: 0 });
     it.answering = true;
     const wakes: number[] = [];

@@ -11,7 +11,7 @@ function states(sent: readonly Sent[]): readonly StateMessage[] {
   );
 }
 
-/** What one ping brings back on its ack. */
+/** Returns the updates piggybacked on the ack of one ping. */
 function piggyback(solo: Solo): readonly StateMessage[] {
   return states(solo.receive({
     type: "ping",
@@ -58,7 +58,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.counted("eventStateMessage"), 3);
   });
 
-  it("overrules what others declare of itself, later than they did", () => {
+  it("overrides a peer's claim about the local state with a later time", () => {
     const it = solo();
     const before = it.core.peers;
     it.declare(state("me", 1, 100));
@@ -72,7 +72,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.core.stats.lamportTime, 105);
   });
 
-  it("gossips the state of an unknown name on, and uses it once that joins", () => {
+  it("rebroadcasts an unknown node's state, and applies it when the node joins", () => {
     const it = solo();
     it.declare(state("late", 1, 3));
     assertEquals(piggyback(it), [state("late", 1, 3)]);
@@ -81,7 +81,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.core.peers.find(({ name }) => name === "late")?.state, "participant");
   });
 
-  it("skips unknown names of a whole state, and counts it", () => {
+  it("skips unknown names in a push/pull, and counts the merge", () => {
     const it = solo();
     it.pushPull([], {
       currentTime: 50n,
@@ -94,7 +94,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.core.peers.find(({ name }) => name === "nobody")?.state, "viewer");
   });
 
-  it("counts what it passes on by gossip, and each time that it tells its whole state, as ckit", () => {
+  it("counts rebroadcasts and full states sent, as ckit does", () => {
     const it = solo();
     it.declare(state("p1", 1, 5));
     it.declare(state("p1", 1, 5));
@@ -106,19 +106,19 @@ describe("SwimCore declarations", () => {
     assertEquals([it.counted("broadcast"), it.counted("eventLocalState")], [2, 2]);
   });
 
-  it("observes the clock of a whole state, but not its single times", () => {
+  it("observes a push/pull's clock, but not its per-entry times", () => {
     const it = solo();
     it.pushPull([], { currentTime: 3n, nodeStates: [state("p1", 1, 900)] });
     assertEquals(it.core.stats.lamportTime, 4);
   });
 
-  it("announces itself once a whole state lists it as never declared", () => {
+  it("announces its state when a push/pull lists it as undeclared", () => {
     const it = solo();
     it.pushPull([], { currentTime: 7n, nodeStates: [state("me", 0, 0)] });
     assertEquals(piggyback(it), [state("me", 0, 9)]);
   });
 
-  it("takes a peer that left and came back for a viewer", () => {
+  it("resets a peer to viewer when it leaves and returns", () => {
     const it = solo();
     it.declare(state("p1", 1, 5));
     it.receive({ type: "dead", node: "p1", from: "p1", incarnation: 1 });
@@ -175,7 +175,7 @@ describe("SwimCore declarations", () => {
       assert(it.now - begin <= 900, "still waiting");
     }
     assertEquals(states(sent), Array(4).fill(state("me", 1, 1)));
-    // One of the four may ride on a probe.
+    // One of the four may be piggybacked on a probe.
     assert(it.now - begin >= 400);
   });
 
@@ -188,7 +188,7 @@ describe("SwimCore declarations", () => {
     assertEquals(it.of("done").map(({ operation }) => operation), [1, 2]);
   });
 
-  it("tells of each peer, and of one without a declaration as viewer at 0", () => {
+  it("lists every peer, an undeclared one as a viewer at time 0", () => {
     const it = solo(2);
     it.declare(state("p1", 1, 5));
     it.declare(state("stranger", 1, 6));
@@ -198,7 +198,7 @@ describe("SwimCore declarations", () => {
     assertEquals([local.currentTime, told], [7n, [state("me", 0, 0), state("p1", 1, 5)]]);
   });
 
-  it("refuses times that would wrap a clock, in gossip and in whole states", () => {
+  it("refuses times that would overflow the clock, in gossip and push/pulls", () => {
     const it = solo();
     const end = 2n ** 64n - 1n;
     it.declare(state("p1", 1, end));
@@ -211,7 +211,7 @@ describe("SwimCore declarations", () => {
     assertEquals(states(it.drain()), []);
   });
 
-  it("catches up with a clock that a liar moved, message by message", () => {
+  it("catches up with an inflated clock over several messages", () => {
     const it = solo();
     const moved = 3n * 2n ** 40n;
     for (let i = 0; i < 3; i++) {
@@ -222,14 +222,14 @@ describe("SwimCore declarations", () => {
     assertEquals(it.refusals, ["lamport", "lamport"]);
   });
 
-  it("wins about itself against a whole state whose clock is behind its own times", () => {
+  it("corrects its state even if a push/pull's clock is behind its entries", () => {
     const it = solo();
     it.pushPull([], { currentTime: 1n, nodeStates: [state("me", 2, 500)] });
     assertEquals(piggyback(it), [state("me", 0, 502)]);
     assertEquals(it.core.state, "viewer");
   });
 
-  it("ends a change at once when the last other one leaves or dies meanwhile", () => {
+  it("completes a pending change when the last peer leaves or dies", () => {
     for (const from of ["p1", "p9"]) {
       const it = solo();
       it.input({ type: "changeState", operation: 3, state: "participant" });
@@ -241,13 +241,13 @@ describe("SwimCore declarations", () => {
     }
   });
 
-  it("keeps no more declarations of strangers waiting than it knows of", () => {
+  it("bounds the queued broadcasts about non-members", () => {
     const it = solo();
     for (let i = 0; i < 6000; i++) it.declare(state(`s${i}`, 1, i + 1));
     assertEquals(it.core.stats.queuedBroadcasts, 4096);
   });
 
-  it("drops what is no declaration", () => {
+  it("drops user messages that are not state messages", () => {
     const it = solo();
     const payloads = [[0x12], [0x12, 1], [0xdd, 0xff, 1, 0x80], [0x12, 1, 0], [0x12, 1, 150, 0x80]];
     for (const payload of payloads) {
@@ -256,7 +256,7 @@ describe("SwimCore declarations", () => {
     assertEquals([it.refusals.length, it.counted("eventStateMessage")], [payloads.length, 0]);
   });
 
-  it("keeps the declarations of at most 4096 strangers", () => {
+  it("keeps the states of at most 4096 non-members", () => {
     const it = solo();
     for (let i = 0; i < 4100; i++) it.declare(state(`s${i}`, 1, i + 1));
     it.pushPull([entry("s0", "10.0.3.1:1"), entry("s4099", "10.0.3.2:1")]);

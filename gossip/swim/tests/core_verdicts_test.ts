@@ -4,7 +4,7 @@ import { ack, dead, messages, nextPing, solo, suspect } from "./_harness_played.
 import { alive, entry, Solo } from "./_harness_solo.ts";
 
 describe("SwimCore suspicions", () => {
-  it("become a death 20 s later in a cluster of 3", () => {
+  it("mark the member dead after 20 s in a cluster of 3", () => {
     const it = solo(2);
     it.receive(suspect("p1", 1));
     it.run(19_999);
@@ -18,7 +18,7 @@ describe("SwimCore suspicions", () => {
 
   const timelines = [[0, 120_000], [1, 56_907], [2, 20_000]] as const;
   for (const [accusers, expected] of timelines) {
-    it(`last ${expected} ms of 4 nodes with ${accusers} further accusers`, () => {
+    it(`last ${expected} ms among 4 nodes with ${accusers} confirmations`, () => {
       const it = solo(3);
       it.answering = true;
       const begin = it.now;
@@ -44,7 +44,7 @@ describe("SwimCore suspicions", () => {
     assertEquals(told.length, 4);
   });
 
-  it("are not lifted by alive with the same incarnation, but by a higher one", () => {
+  it("are cleared only by an alive message with a higher incarnation", () => {
     const it = solo(3);
     it.receive(suspect("p1", 1));
     it.receive(alive("p1", "10.0.1.1:8080"));
@@ -53,12 +53,12 @@ describe("SwimCore suspicions", () => {
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 2 }));
     assertEquals([it.core.stats.suspect, it.of("peers").length], [0, events]);
     assertEquals(it.counted("eventNodeJoin"), 4);
-    // The timer is gone: the probes are answered, so nobody dies.
+    // The timer is cancelled and probes are acknowledged, so no member dies.
     for (let i = 0; i < 60; i++) it.receive(ack(nextPing(it).message.seqNo));
     assertEquals(it.names.length, 4);
   });
 
-  it("of unknown nodes, or of an older incarnation, are nothing", () => {
+  it("are ignored for unknown nodes and older incarnations", () => {
     const it = solo(1);
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 3 }));
     it.drain();
@@ -72,7 +72,7 @@ describe("SwimCore suspicions", () => {
 
 describe("SwimCore refutations", () => {
   for (const [what, accuse] of [["suspect", suspect], ["dead", dead]] as const) {
-    it(`answer ${what} about self at or above the own incarnation`, () => {
+    it(`refute ${what} about self at or above the local incarnation`, () => {
       const it = solo(2);
       it.receive(accuse("me", 1));
       assertEquals(it.record("me")?.incarnation, 2);
@@ -84,7 +84,7 @@ describe("SwimCore refutations", () => {
       assertEquals(told[0]?.node, "me");
     });
 
-    it(`ignore ${what} about self below the own incarnation`, () => {
+    it(`ignore ${what} about self below the local incarnation`, () => {
       const it = solo(2);
       it.receive(accuse("me", 1));
       it.drain();
@@ -93,7 +93,7 @@ describe("SwimCore refutations", () => {
     });
   }
 
-  it("replace what is still queued of self: nobody is told an incarnation after a higher one", () => {
+  it("replace queued broadcasts about self, so sent incarnations never decrease", () => {
     const it = new Solo();
     it.receive(alive("p1", "10.0.1.1:8080"), suspect("me", 4));
     it.drain();
@@ -101,7 +101,7 @@ describe("SwimCore refutations", () => {
     assertEquals(told.map(({ incarnation }) => incarnation), [5, 5, 5, 5]);
   });
 
-  it("give way to the own departure, which tells the same incarnation", () => {
+  it("are superseded by a leave message at the same incarnation", () => {
     const it = solo(1);
     it.receive(suspect("me", 1));
     it.input({ type: "leave", operation: 1 });
@@ -111,7 +111,7 @@ describe("SwimCore refutations", () => {
     assertEquals(it.of("done").length, 1);
   });
 
-  it("answer alive about self with a higher incarnation or other data, not the same", () => {
+  it("refute alive about self only with a higher incarnation or different data", () => {
     const it = solo(2);
     const own = (fields = {}) => alive("me", "10.0.0.1:8080", fields);
     it.receive(own());
@@ -125,7 +125,7 @@ describe("SwimCore refutations", () => {
     assertEquals(it.record("me")?.incarnation, 8);
   });
 
-  it("do not answer alive about self at another address: that is a conflict", () => {
+  it("report a conflict instead for alive about self at another address", () => {
     const it = solo(2);
     it.receive(alive("me", "10.0.0.2:8080", { incarnation: 9 }));
     assertEquals(it.of("conflict"), [
@@ -135,7 +135,7 @@ describe("SwimCore refutations", () => {
   });
 
   for (const incarnation of [0xfff0_0000, 0xfff0_0001, 0xfff8_0000, 0xfffe_ffff]) {
-    it(`are believed by whoever believed a lie at incarnation ${incarnation}`, () => {
+    it(`are accepted by peers that accepted a forged incarnation ${incarnation}`, () => {
       const witness = solo(2);
       witness.receive(alive("x", "10.0.2.1:80"), alive("x", "10.0.2.1:80", { incarnation }));
       witness.receive(suspect("x", incarnation));
@@ -152,7 +152,7 @@ describe("SwimCore refutations", () => {
     });
   }
 
-  it("never come near the end of the incarnations", () => {
+  it("never approach incarnation overflow", () => {
     const it = solo(2);
     it.receive(suspect("me", 0xffff_ffff), dead("me", 0xffff_0000), suspect("p1", 0xfff0_0001));
     it.receive(alive("me", "10.0.0.1:8080", { incarnation: 0xffff_ffff }));
@@ -161,20 +161,20 @@ describe("SwimCore refutations", () => {
     assertEquals([it.record("me")?.incarnation, it.record("p1")?.incarnation], [1, 1]);
   });
 
-  it("are not needed at the highest incarnation, where hearsay counts for nothing", () => {
+  it("are unnecessary at the maximum incarnation, where peers' accusations are ignored", () => {
     const it = solo(2);
     it.answering = true;
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 0xffff_0000 }));
     it.receive(suspect("p1", 0xffff_0000), dead("p1", 0xffff_0000), suspect("p1", 0xffff_0001));
     it.run(200_000);
     assertEquals([it.names, it.core.stats.suspect], [["me", "p1", "p2"], 0]);
-    // Nobody is immortal: the own probes count.
+    // Local probes can still mark the member dead.
     it.answering = false;
     it.run(60_000);
     assertEquals(it.names, ["me"]);
   });
 
-  it("are not owed to accusers without a sane name, which nobody gossips on", () => {
+  it("ignore an accusation with an invalid accuser name, which is not rebroadcast", () => {
     const it = solo(2);
     it.receive(suspect("p1", 1, "x".repeat(2000)), dead("p1", 1, "x".repeat(2000)));
     assertEquals([it.refusals, it.names], [["limit", "limit"], ["me", "p1", "p2"]]);
@@ -183,7 +183,7 @@ describe("SwimCore refutations", () => {
 });
 
 describe("SwimCore push/pull entries", () => {
-  it("that are dead or suspect are suspected in its own name, left ones left", () => {
+  it("raise a local suspicion if dead or suspect, and apply directly if left", () => {
     const it = solo(4);
     it.pushPull([
       entry("p1", "10.0.1.1:8080", { state: 2 }),
@@ -201,7 +201,7 @@ describe("SwimCore push/pull entries", () => {
     assertEquals(told.find((message) => message.type === "dead"), dead("p3", 1, "p3"));
   });
 
-  it("about itself as suspect, dead or left are refuted (5.15)", () => {
+  it("are refuted if they list the local node as suspect, dead or left", () => {
     for (const state of [1, 2, 3]) {
       const it = solo(1);
       it.pushPull([entry("me", "10.0.0.1:8080", { state, incarnation: 4 })]);
@@ -209,7 +209,7 @@ describe("SwimCore push/pull entries", () => {
     }
   });
 
-  it("about itself as alive in a higher incarnation are refuted, in the same not", () => {
+  it("are refuted if they list the local node as alive, but only at a higher incarnation", () => {
     const it = solo(1);
     it.pushPull([entry("me", "10.0.0.1:8080")]);
     assertEquals(it.record("me")?.incarnation, 1);

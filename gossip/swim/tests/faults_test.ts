@@ -2,9 +2,9 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { counted, lost, names, SEEDS, world } from "./_harness_scenario.ts";
 
-describe("swim() in a bad world", () => {
+describe("swim() under faults", () => {
   for (const seed of SEEDS) {
-    it(`two halves that were parted for ten minutes heal by a join (seed ${seed})`, () => {
+    it(`a join heals a ten-minute partition (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = w.form(12);
       const [left, right] = [nodes.slice(0, 5), nodes.slice(5)];
@@ -24,11 +24,11 @@ describe("swim() in a bad world", () => {
       assertEquals(lost(nodes, healed), []);
     });
 
-    it(`a partition shorter than the collection heals by itself (seed ${seed})`, () => {
+    it(`a partition that ends before reaping heals without a join (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = w.form(6);
       w.partition(nodes.slice(0, 3), nodes.slice(3));
-      w.until(() => nodes.some(({ peers }) => peers.length < 6), 200_000, "somebody is dead");
+      w.until(() => nodes.some(({ peers }) => peers.length < 6), 200_000, "a node is dead");
       w.heal();
       w.until(() => w.agree(nodes, names(nodes)), 240_000, "healed");
     });
@@ -50,7 +50,7 @@ describe("swim() in a bad world", () => {
       assert((recycled.refusals.get("label") ?? 0) > 0);
     });
 
-    it(`40 % loss: forms, agrees, and finds a crash (seed ${seed})`, () => {
+    it(`forms, converges and detects a crash at 40% loss (seed ${seed})`, () => {
       const w = world(seed);
       w.loss = 0.4;
       const nodes = Array.from({ length: 10 }, (_, i) => w.add(`n${i}`));
@@ -79,7 +79,7 @@ describe("swim() in a bad world", () => {
       w.until(() => w.agree(rest, names(rest)), 200_000, "all agree once the loss ends");
     });
 
-    it(`two nodes with one name: one wins for good, the other says so (seed ${seed})`, () => {
+    it(`one of two same-named nodes keeps the name; the other reports it (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = w.form(6);
       w.run(1000);
@@ -97,15 +97,15 @@ describe("swim() in a bad world", () => {
       assertEquals(lost(others, settled), []);
       const loser = twin.address === winner ? nodes[3]! : twin;
       const { length } = loser.conflicts;
-      assert(length >= 10 && length <= 45, `${length} conflicts told in 20 minutes`);
-      // The winner goes: the name is the other one's.
+      assert(length >= 10 && length <= 45, `${length} conflicts reported in 20 minutes`);
+      // When the winner stops, the duplicate takes the name.
       w.crash(twin.address === winner ? twin : nodes[3]!);
       const back = () =>
         others.every(({ peers }) => peers.some(({ addr }) => addr === loser.address));
-      w.until(back, 400_000, "the other twin is known");
+      w.until(back, 400_000, "the duplicate is known");
     });
 
-    it(`two nodes with one name and no generations: a conflict, no flapping (seed ${seed})`, () => {
+    it(`same-named nodes without generations conflict but do not flap (seed ${seed})`, () => {
       const w = world(seed, { announceGeneration: false });
       const nodes = w.form(5);
       w.run(1000);
@@ -121,7 +121,7 @@ describe("swim() in a bad world", () => {
 
 describe("swim() with a node that stalls", () => {
   for (const seed of [1, 2, 3, 4, 5]) {
-    it(`2 to 30 s, again and again: nobody else is declared dead, it recovers (seed ${seed})`, () => {
+    it(`recovers from repeated 2 to 30 s pauses without false deaths (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = w.form(5);
       const stalled = nodes[2]!;
@@ -134,14 +134,14 @@ describe("swim() with a node that stalls", () => {
       const blamed = new Set(lost(nodes));
       blamed.delete(stalled.name);
       assertEquals([...blamed], []);
-      // A short stall may fall between two timers; then there is nothing to judge wrongly.
+      // A short pause between two timers goes unnoticed.
       assert(counted([stalled], "lateTimer") >= 20);
       w.until(() => w.agree(nodes, names(nodes)), 90_000, "it recovers");
       assert(counted([stalled], "refutation") > 0);
     });
   }
 
-  it("for minutes, after it was collected, returns by itself (seed 6)", () => {
+  it("rejoins after pausing long enough to be reaped (seed 6)", () => {
     const w = world(6);
     const nodes = w.form(5);
     const rest = nodes.filter((_, i) => i !== 2);
@@ -154,7 +154,7 @@ describe("swim() with a node that stalls", () => {
     assertEquals(lost(nodes, back), []);
   });
 
-  it("fast: stalls of up to 1 s in a cluster of 12 cost nobody's life (seed 7)", () => {
+  it("the fast preset tolerates 1 s pauses in a cluster of 12 (seed 7)", () => {
     const w = world(7, "fast");
     const nodes = w.form(12);
     for (let i = 0; i < 60; i++) {

@@ -20,7 +20,7 @@ import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
 const endpoint = parseAddress("10.0.0.1:8080")!;
 
-describe("A node whose incarnations are nearly used up", () => {
+describe("A node near the maximum incarnation", () => {
   const random = seeded(1);
   const settings = swimSettings();
   const ignore = () => {};
@@ -30,7 +30,7 @@ describe("A node whose incarnations are nearly used up", () => {
   let failures: FailureTransitions;
   let refuter: Refuter;
 
-  // A liar needs a million messages to bring a node there.
+  // Reaching this incarnation would take a million forged messages.
   beforeEach(() => {
     const turn = new Turn(0, random);
     self = new Self({ name: "me", endpoint, generation: 1, announce: false });

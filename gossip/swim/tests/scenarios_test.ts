@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import type { WorldNode } from "./_harness.ts";
 import { counted, LONG, lost, names, SEEDS, spreads, world } from "./_harness_scenario.ts";
 
-describe("swim() in a quiet world", () => {
+describe("swim() on a reliable network", () => {
   for (const [count, seed] of [[2, 1], [3, 2], [30, 3]] as const) {
-    it(`forms ${count} nodes, spreads a state, and stays at peace (seed ${seed})`, () => {
+    it(`forms ${count} nodes, spreads a state, and stays stable (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = w.form(count);
       assert(w.now < 3000, `formed after ${w.now} ms`);
@@ -25,7 +25,7 @@ describe("swim() in a quiet world", () => {
   }
 
   it(
-    "forms 150 nodes, is idle at little cost, and finds a crash within 75 s (seed 4)",
+    "forms 150 nodes, idles cheaply, and detects a crash within 75 s (seed 4)",
     LONG,
     () => {
       const w = world(4, { compression: false });
@@ -38,9 +38,9 @@ describe("swim() in a quiet world", () => {
       const bytes = nodes.reduce((sum, { bytesSent }) => sum + bytesSent, 0);
       w.run(60_000);
       const steps = nodes.reduce((sum, { steps }) => sum + steps, 0) - before;
-      assert(steps / 150 / 60 < 1, `${steps / 150 / 60} steps a node and second`);
+      assert(steps / 150 / 60 < 1, `${steps / 150 / 60} steps per node per second`);
       const rate = (nodes.reduce((sum, { bytesSent }) => sum + bytesSent, 0) - bytes) / 150 / 60;
-      assert(rate < 60, `${rate} packet bytes a node and second`);
+      assert(rate < 60, `${rate} packet bytes per node per second`);
       w.crash(nodes[50]!);
       const rest = nodes.filter(({ up }) => up);
       const took = w.until(() => w.agree(rest, names(rest)), 75_000, "the crash is known");
@@ -49,7 +49,7 @@ describe("swim() in a quiet world", () => {
     },
   );
 
-  it("fast: finds crashes at 150 nodes within 5 s (seed 5)", LONG, () => {
+  it("the fast preset detects crashes at 150 nodes within 5 s (seed 5)", LONG, () => {
     const w = world(5, { preset: "fast", compression: false });
     const nodes = [...w.form(150)];
     for (let i = 0; i < 4; i++) {
@@ -62,7 +62,7 @@ describe("swim() in a quiet world", () => {
     }
   });
 
-  it("finds several crashes at once (seed 6)", () => {
+  it("detects simultaneous crashes (seed 6)", () => {
     const w = world(6);
     const nodes = w.form(30);
     nodes.slice(3, 13).forEach((node) => w.crash(node));
@@ -74,7 +74,7 @@ describe("swim() in a quiet world", () => {
   });
 });
 
-describe("swim() in any world", () => {
+describe("swim() on any network", () => {
   it("is deterministic: the same seed gives the same packets", () => {
     const trace = (seed: number) => {
       const w = world(seed);
@@ -107,9 +107,9 @@ describe("swim() in any world", () => {
   });
 });
 
-describe("swim() as nodes come and go", () => {
+describe("swim() under churn", () => {
   for (const seed of SEEDS) {
-    it(`a node that leaves is gone within a second, and nobody suspects it (seed ${seed})`, () => {
+    it(`removes a leaving node within a second, without suspicion (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = w.form(10);
       w.run(5000);
@@ -143,7 +143,7 @@ describe("swim() as nodes come and go", () => {
       assert(w.see(nodes, old!.name, "viewer"));
     });
 
-    it(`a node that restarts at its address is back at once, as itself (seed ${seed})`, () => {
+    it(`a node that restarts at the same address rejoins immediately (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = [...w.form(8)];
       const [old] = nodes.splice(3, 1);
@@ -155,7 +155,7 @@ describe("swim() as nodes come and go", () => {
       nodes.push(returned);
       w.join(returned, [nodes[0]!.address]);
       spreads(w, nodes, {
-        what: "the new life",
+        what: "the new generation",
         known: (node) => w.agree([node], names(nodes)) && node.core.stats.suspect === 0,
       });
       w.changeState(returned, "participant");
@@ -166,7 +166,7 @@ describe("swim() as nodes come and go", () => {
       assert(w.see(nodes, old!.name, "participant"));
     });
 
-    it(`without generations a restart is memberlist's: same address (seed ${seed})`, () => {
+    it(`a same-address restart without generations follows memberlist (seed ${seed})`, () => {
       const w = world(seed, { announceGeneration: false });
       const nodes = [...w.form(4)];
       const [old] = nodes.splice(2, 1);
@@ -188,7 +188,7 @@ describe("swim() as nodes come and go", () => {
       assertEquals(lost(nodes, settled), []);
     });
 
-    it(`a node whose clock went back wins its name back (seed ${seed})`, () => {
+    it(`a node reclaims its name after a clock rollback (seed ${seed})`, () => {
       const w = world(seed);
       const nodes = [...w.form(5)];
       const [old] = nodes.splice(2, 1);
@@ -197,7 +197,7 @@ describe("swim() as nodes come and go", () => {
       nodes.push(returned);
       w.join(returned, [nodes[0]!.address]);
       spreads(w, nodes, {
-        what: "the new life",
+        what: "the new generation",
         known: ({ peers }) => peers.some(({ addr }) => addr === returned.address),
       });
       w.run(200_000);
@@ -206,7 +206,7 @@ describe("swim() as nodes come and go", () => {
     });
   }
 
-  it("a whole fleet restarts, one after the other, at new addresses (seed 7)", () => {
+  it("survives a rolling restart with new addresses (seed 7)", () => {
     const w = world(7);
     const nodes = [...w.form(12)];
     for (let i = 0; i < 12; i++) {
@@ -229,7 +229,7 @@ describe("swim() as nodes come and go", () => {
     }
   });
 
-  it("clocks that are ten years apart change nothing (seed 8)", () => {
+  it("tolerates ten years of clock skew (seed 8)", () => {
     const w = world(8);
     const decade = 10 * 365 * 86_400_000;
     const nodes = Array.from(

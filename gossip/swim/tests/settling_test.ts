@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { entry, Solo } from "./_harness_solo.ts";
 
-/** Instants of the exchanges that a core begins within ten minutes of joining `nodes` others. */
+/** Returns the times of a core's push/pulls in the ten minutes after joining `nodes` peers. */
 function exchangesAfterJoin(seed: number, nodes: number): number[] {
   const it = new Solo({ seed, probeIntervalMs: 600_000, probeTimeoutMs: 500_000 });
   it.run(1);
@@ -34,7 +34,7 @@ function exchangesAfterJoin(seed: number, nodes: number): number[] {
 }
 
 describe("a join", () => {
-  it("is followed by exchanges that make up for the news it missed, soon and then ever more rarely", () => {
+  it("is followed by catch-up push/pulls with exponential backoff", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const [first, second, third, fourth] = exchangesAfterJoin(seed, 150);
       assert(first! <= 6_200, `the first comes after ${first} ms`);
@@ -44,7 +44,7 @@ describe("a join", () => {
       assert(Math.abs(between[2]! - 120_000) <= 200, `then ${between[2]} ms pass`);
     }
   });
-  it("keeps to the interval in a small cluster", () => {
+  it("uses the regular interval in a small cluster", () => {
     const instants = exchangesAfterJoin(1, 3);
     assertEquals(instants.slice(3).map((at, i) => Math.round((at - instants[i + 2]!) / 1_000)), [
       ...instants.slice(3).map(() => 30),

@@ -1,5 +1,6 @@
 /**
- * Fuzzing of every decoder: what a decoder may do with any bytes, and bytes made to hurt. Shared by the suite's small corpus and the long run.
+ * Fuzz targets for every decoder, and a generator of malformed input. Shared by the test suite and
+ * `tasks/fuzz.ts`.
  *
  * @module
  */
@@ -27,12 +28,12 @@ import { decodePushPull, encodePushPull } from "./push_pull.ts";
 import { StreamCodec } from "./stream.ts";
 import { decodeStreamMessage, encodeStreamMessage } from "./stream_messages.ts";
 
-/** One decoder under fuzz. */
+/** A decoder under test. */
 export interface FuzzTarget {
   readonly name: string;
   /** Valid inputs to start from. */
   readonly seeds: readonly Uint8Array[];
-  /** Returns whether the bytes were accepted; throws what must never happen. */
+  /** Returns whether the bytes were accepted. Throws on an invariant violation. */
   run(bytes: Uint8Array, random: () => number): boolean;
 }
 
@@ -64,7 +65,7 @@ function accepted(decode: () => void): boolean {
   }
 }
 
-/** What was decoded must encode, decode to the same again, and encode to the same bytes. */
+/** Checks that a decoded value round-trips to stable bytes. */
 function stable<T>(
   bytes: Uint8Array,
   { decode, encode }: { decode(bytes: Uint8Array): T; encode(value: T): Uint8Array },
@@ -102,7 +103,7 @@ function frame(bytes: Uint8Array, random: () => number): boolean {
     return `${reader.end()} ${reader.failure?.message} ${seen.join(";")}`;
   };
   const whole = read(false);
-  if (whole !== read(true)) throw new Error("The frames depend on where the bytes were cut");
+  if (whole !== read(true)) throw new Error("The frames depend on chunk boundaries");
   return whole.startsWith("true");
 }
 
@@ -137,9 +138,9 @@ function streamReader(codec: StreamCodec): (bytes: Uint8Array, random: () => num
     const cut = read(true);
     const results = [whole, cut].map((part) => typeof part === "string" ? part : open(part));
     if (results[0] !== results[1]) {
-      throw new Error(`Whole it is "${results[0]}", in pieces "${results[1]}"`);
+      throw new Error(`The result is "${results[0]}" whole, but "${results[1]}" in chunks`);
     }
-    // What open() accepts, the reader must cut out whole.
+    // The reader must return every message that open() accepts.
     if (typeof whole === "string") {
       const opened = open(bytes);
       if (!/ /.test(opened)) throw new Error(`The reader says "${whole}", open() "${opened}"`);
@@ -300,7 +301,9 @@ const INTERESTING = [
   0xff,
 ] as const;
 
-/** Makes one input: random, or a seed that was mutated, cut, spliced, or made to lie about a length. */
+/**
+ * Generates random bytes, or a seed that is mutated, truncated, spliced or given a false length.
+ */
 export function fuzzInput(seeds: readonly Uint8Array[], random: () => number): Uint8Array {
   const below = (limit: number): number => Math.floor(random() * limit);
   if (random() < 0.1) return Uint8Array.from({ length: below(80) }, () => below(256));
@@ -335,7 +338,7 @@ export function fuzzInput(seeds: readonly Uint8Array[], random: () => number): U
         break;
       }
       default:
-        // A length that promises far more than comes.
+        // A length far beyond the end of the input.
         for (let width = 1 << below(3), k = 0; k < width; k++) {
           bytes[at + k] = 0xff - (k & below(2));
         }

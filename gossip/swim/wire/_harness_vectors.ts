@@ -1,5 +1,6 @@
 /**
- * Golden vectors and generators of random messages, for the tests beside.
+ * Golden vectors and random message generators. Ids such as V-24 are keys in
+ * `tests/testdata/memberlist-vectors.json`.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import type {
   StreamMessage,
 } from "../messages.ts";
 
-/** One vector: bytes in hex, or what is known of long ones. */
+/** A vector: its bytes in hex, or a summary if it is long. */
 export interface Vector {
   readonly id: string;
   readonly content: string;

@@ -25,7 +25,7 @@ const LOCAL_STATE_FIELDS = structFields("CurrentTime", "NodeStates");
 /**
  * Encodes a state message: magic, type and body, without memberlist's type byte.
  *
- * @throws {RangeError} When the state is no integer from 0 to 2⁵³−1, or the time no uint64.
+ * @throws {RangeError} When the state is not an integer from 0 to 2⁵³−1, or the time is not a uint64.
  */
 export function encodeStateMessage(message: StateMessage): Uint8Array {
   const writer = new MsgpackWriter(64);
@@ -60,7 +60,7 @@ export function decodeStateMessage(payload: Uint8Array): StateMessage {
 /**
  * Encodes a local state.
  *
- * @throws {RangeError} When a state is no integer from 0 to 2⁵³−1, or a time no uint64.
+ * @throws {RangeError} When a state is not an integer from 0 to 2⁵³−1, or a time is not a uint64.
  */
 export function encodeLocalState(state: LocalState): Uint8Array {
   const writer = new MsgpackWriter(64 + state.nodeStates.length * 64);
@@ -74,7 +74,7 @@ export function encodeLocalState(state: LocalState): Uint8Array {
 }
 
 /**
- * Decodes a local state; what follows it is ignored.
+ * Decodes a local state, ignoring trailing bytes.
  *
  * @throws {DecodeError} When it is empty, truncated or malformed, or has more entries than the limit (reason `limit`).
  */

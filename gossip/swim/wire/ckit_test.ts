@@ -22,7 +22,7 @@ const SEED = 20_260_226;
 
 describe("encodeStateMessage()", () => {
   for (const [id, message] of stateVectors) {
-    it(`encodeStateMessage() equals ${id}, both ways: ${vector(id).content}`, () => {
+    it(`round-trips the state message vector ${id}: ${vector(id).content}`, () => {
       assertEquals(encodeHex(encodeStateMessage(message)), vector(id).hex);
       assertEquals(decodeStateMessage(vectorBytes(id)), message);
     });
@@ -35,7 +35,7 @@ describe("encodeStateMessage()", () => {
     }
   });
 
-  it("decodeStateMessage() keeps unknown states, and refuses what it could not pass on", () => {
+  it("decodeStateMessage() keeps unknown states, unless it could not re-encode them", () => {
     const of = (state: string): string => "12010181a84e65775374617465" + state;
     assertEquals(decodeStateMessage(decodeHex(of("cd0100"))).newState, 256);
     assertThrows(
@@ -62,7 +62,7 @@ describe("encodeStateMessage()", () => {
 
 describe("encodeLocalState()", () => {
   for (const [id, state] of localStateVectors) {
-    it(`encodeLocalState() equals ${id}, both ways: ${vector(id).content}`, () => {
+    it(`round-trips the local state vector ${id}: ${vector(id).content}`, () => {
       assertEquals(encodeHex(encodeLocalState(state)), vector(id).hex);
       assertEquals(decodeLocalState(vectorBytes(id)), state);
     });
@@ -77,7 +77,7 @@ describe("encodeLocalState()", () => {
     );
   });
 
-  it("decodeLocalState() accepts no entries as nil, and refuses too many", () => {
+  it("decodeLocalState() reads nil as empty, and refuses too many entries", () => {
     const empty = { currentTime: 0n, nodeStates: [] };
     assertEquals(decodeLocalState(decodeHex("81aa4e6f6465537461746573c0")), empty);
     assertEquals(decodeLocalState(decodeHex("c0")), empty);
@@ -90,7 +90,7 @@ describe("encodeLocalState()", () => {
     assertEquals(error.reason, "limit");
   });
 
-  it("decodeLocalState() refuses every truncation, and lies about lengths", () => {
+  it("decodeLocalState() refuses truncated input and false lengths", () => {
     const bytes = vectorBytes("V-35");
     for (let end = 0; end < bytes.length; end++) {
       assertThrows(() => decodeLocalState(bytes.subarray(0, end)), DecodeError);

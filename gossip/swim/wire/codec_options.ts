@@ -6,13 +6,23 @@ import type { WireLimits } from "./limits.ts";
 export interface CodecOptions {
   /** The cluster's name, at most 255 bytes of UTF-8; others' traffic is refused. Empty: no label. @default {""} */
   readonly label?: string;
-  /** Whether to compress what is sent. What arrives may always be compressed or not. @default {true} */
+  /** Whether to compress outbound traffic. Inbound traffic may use either form. @default {true} */
   readonly compression?: boolean;
   /** Keys to encrypt and decrypt with; without it nothing is encrypted and encrypted traffic is refused. ckit has none. @default {undefined} */
   readonly keyring?: Keyring | undefined;
-  /** Whether to refuse what is not encrypted. Only with a keyring; `false` while a cluster turns encryption on. @default {true} */
+  /**
+   * Whether to refuse unencrypted traffic. Requires a keyring; set `false` while rolling out
+   * encryption.
+   *
+   * @default {true}
+   */
   readonly verifyIncoming?: boolean;
-  /** Whether to encrypt what is sent. Only with a keyring; `false` while a cluster turns encryption on. @default {true} */
+  /**
+   * Whether to encrypt outbound traffic. Requires a keyring; set `false` while rolling out
+   * encryption.
+   *
+   * @default {true}
+   */
   readonly verifyOutgoing?: boolean;
   /** Draws nonces. With a keyring it must be unpredictable. */
   readonly random: Prng;

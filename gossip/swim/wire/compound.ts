@@ -6,11 +6,11 @@
 import { DecodeError } from "./decode_error.ts";
 import { MessageType } from "./message_type.ts";
 
-/** Bytes that a compound costs by itself. */
+/** Size of a compound message's header. */
 export const COMPOUND_HEADER_BYTES = 2;
-/** Bytes that a part costs in a compound besides itself. */
+/** Overhead of each part. */
 export const COMPOUND_PART_OVERHEAD_BYTES = 2;
-/** Parts of one compound at most: the count is one byte. */
+/** Maximum number of parts; the count is one byte. */
 export const MAX_COMPOUND_PARTS = 255;
 /** Longest part: its length is two bytes. */
 export const MAX_COMPOUND_PART_BYTES = 65_535;
@@ -49,7 +49,7 @@ export function encodeCompound(parts: readonly Uint8Array[]): Uint8Array {
   return compound;
 }
 
-/** A compound taken apart. */
+/** A decoded compound message. */
 export interface Compound {
   /** The whole parts in order, views of the input; empty ones included. */
   readonly parts: readonly Uint8Array[];
@@ -58,7 +58,7 @@ export interface Compound {
 }
 
 /**
- * Takes a compound apart. Parts before a truncated one count; bytes after the last are ignored.
+ * Splits a compound message. Keeps the parts before a truncated one, and ignores trailing bytes.
  *
  * @param bytes The whole message with its type byte.
  * @throws {DecodeError} When the count or a length is missing.

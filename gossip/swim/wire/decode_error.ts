@@ -1,16 +1,16 @@
 import { WireDecodeError, type WireDecodeErrorOptions } from "../../../kit/pure/decode_error.ts";
 
-/** Why bytes were refused: a metric label. */
+/** The reason for a decode failure, used as a metric label. */
 export type DecodeReason =
   /** The label header is malformed, or names another cluster. */
   | "label"
-  /** Encrypted without a key that fits, or plain where encryption is demanded. */
+  /** No key decrypts the message, or it is plaintext and encryption is required. */
   | "decrypt"
   /** The checksum does not match. */
   | "crc"
   /** A message type that does not exist or does not belong here. */
   | "type"
-  /** Larger, deeper or more than the own limits allow. */
+  /** A size, depth or count exceeds the local limits. */
   | "limit"
   /** Anything else: truncated, not msgpack, a value outside its field's range. */
   | "decode";
@@ -23,7 +23,7 @@ export interface DecodeErrorOptions extends WireDecodeErrorOptions<DecodeReason>
 
 /** Bytes from a peer are not a valid SWIM message. No state has changed. */
 export class DecodeError extends WireDecodeError<DecodeReason> {
-  /** Text of the error message that memberlist's acceptor would send; `undefined`: close in silence. */
+  /** The error text that memberlist would send to the peer; `undefined` closes without a reply. */
   readonly answer: string | undefined;
 
   /** Creates the error. */

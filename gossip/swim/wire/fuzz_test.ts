@@ -14,7 +14,7 @@ describe("fuzz", () => {
       for (let i = 0; i < INPUTS; i++) {
         if (target.run(fuzzInput(target.seeds, random), random)) accepted += 1;
       }
-      // All or none would mean that the inputs test nothing.
+      // Useful inputs must include both accepted and rejected ones.
       assert(accepted < INPUTS);
       assert(accepted > 0);
     });

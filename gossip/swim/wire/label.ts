@@ -26,7 +26,7 @@ export function labelBytes(label: string): Uint8Array {
   return bytes;
 }
 
-/** Bytes that the header of a label takes: none without a label. */
+/** Returns the size of the label header; 0 without a label. */
 export function labelHeaderBytes(label: Uint8Array): number {
   return label.length === 0 ? 0 : 2 + label.length;
 }
@@ -42,7 +42,7 @@ export function addLabel(label: Uint8Array, bytes: Uint8Array): Uint8Array {
   return labelled;
 }
 
-/** A label header and what follows it. */
+/** A label and its payload. */
 export interface Labelled {
   /** The label found; empty when there is no header. */
   readonly label: Uint8Array;
@@ -51,7 +51,7 @@ export interface Labelled {
 }
 
 /**
- * Takes the label header off, if there is one.
+ * Strips the label header, if any.
  *
  * @throws {DecodeError} With reason `label` when a header is truncated or names an empty label.
  */
@@ -68,23 +68,23 @@ export function splitLabel(bytes: Uint8Array): Labelled {
 }
 
 /**
- * Takes off the header of exactly this label.
+ * Verifies and strips the label header.
  *
- * @returns What follows, a view of the input.
- * @throws {DecodeError} With reason `label` when the header is malformed, missing, or another one.
+ * @returns The payload, as a view of the input.
+ * @throws {DecodeError} With reason `label` when the header is malformed, missing or different.
  */
 export function removeLabel(label: Uint8Array, bytes: Uint8Array): Uint8Array {
   const { length } = label;
   if (carries(label, bytes)) return length === 0 ? bytes : bytes.subarray(2 + length);
-  // Malformed ones say so.
+  // Throws a more specific error for a malformed header.
   splitLabel(bytes);
-  throw new DecodeError("Cannot accept traffic as its label must be the own one", {
+  throw new DecodeError("Cannot accept traffic as its label does not match the local cluster name", {
     offset: 0,
     reason: "label",
   });
 }
 
-// No views and no callbacks: every packet comes by here.
+// Runs for every packet, so it avoids views and callbacks.
 function carries(label: Uint8Array, bytes: Uint8Array): boolean {
   const { length } = label;
   if (length === 0) return bytes[0] !== MessageType.label;

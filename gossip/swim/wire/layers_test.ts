@@ -18,14 +18,14 @@ const SEED = 20_260_226;
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
 describe("addLabel()", () => {
-  it("addLabel() equals V-28, and removeLabel() undoes it", () => {
+  it("addLabel() matches the golden vector, and removeLabel() inverts it", () => {
     const label = labelBytes("prod");
     assertEquals(encodeHex(addLabel(label, vectorBytes("V-27"))), vector("V-28").hex);
     assertEquals(removeLabel(label, vectorBytes("V-28")), vectorBytes("V-27"));
     assertEquals(encodeHex(addLabel(labelBytes(""), Uint8Array.of(1))), "01");
   });
 
-  it("splitLabel() takes no header for an empty label, and refuses malformed ones", () => {
+  it("splitLabel() treats a missing header as an empty label, and refuses a malformed one", () => {
     for (const hex of ["", "00", "0102"]) {
       const { label, rest } = splitLabel(decodeHex(hex));
       assertEquals([label.length, encodeHex(rest)], [0, hex]);
@@ -43,13 +43,13 @@ describe("addLabel()", () => {
 });
 
 describe("encodeCompound()", () => {
-  it("encodeCompound() equals V-26, and decodeCompound() undoes it", () => {
+  it("encodeCompound() matches the golden vector, and decodeCompound() inverts it", () => {
     const parts = [vectorBytes("V-02"), vectorBytes("V-09")];
     assertEquals(encodeHex(encodeCompound(parts)), vector("V-26").hex);
     assertEquals(decodeCompound(vectorBytes("V-26")), { parts, truncated: 0 });
   });
 
-  it("decodeCompound() keeps what is whole", () => {
+  it("decodeCompound() keeps the complete parts of a truncated message", () => {
     const read = (hex: string): unknown => {
       const { parts, truncated } = decodeCompound(decodeHex(hex));
       return [parts.map(encodeHex), truncated];
@@ -63,7 +63,7 @@ describe("encodeCompound()", () => {
     }
   });
 
-  it("encodeCompound() refuses what its numbers cannot hold", () => {
+  it("encodeCompound() refuses too many or oversized parts", () => {
     const one = Uint8Array.of(1);
     assertEquals(decodeCompound(encodeCompound(Array(255).fill(one))).parts.length, 255);
     assertThrows(() => encodeCompound(Array(256).fill(one)), RangeError, "255");
@@ -78,7 +78,7 @@ describe("encrypt()", () => {
   const associatedData = text("prod");
 
   for (const [id, version] of [["V-43", 0], ["V-44", 1]] as const) {
-    it(`encrypt() equals ${id}, both ways`, () => {
+    it(`encrypt() and decrypt() match the golden vector of version ${version}`, () => {
       const bytes = vectorBytes(id);
       assertEquals(decrypt(bytes, { keys: [key], associatedData }), text("hello"));
       const nonce = [...bytes.subarray(1, 13)];
@@ -138,7 +138,7 @@ describe("Keyring", () => {
     Uint8Array,
   ];
 
-  it("add(), use() and remove() rotate keys without a gap", () => {
+  it("add(), use() and remove() rotate keys without downtime", () => {
     const sender = new Keyring([one]);
     const receiver = new Keyring([one]);
     const passes = (): void => {
@@ -170,7 +170,7 @@ describe("Keyring", () => {
     assertEquals(keyring.primary, three);
   });
 
-  it("Keyring refuses no keys, other sizes, unknown primaries, and losing the primary", () => {
+  it("Keyring refuses an empty list, bad key sizes, unknown primaries and removing the primary", () => {
     assertThrows(() => new Keyring([]), RangeError);
     assertThrows(() => new Keyring([new Uint8Array(15)]), RangeError, "15");
     const keyring = new Keyring([one, two]);

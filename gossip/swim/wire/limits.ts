@@ -39,16 +39,16 @@ export const defaultWireLimits: WireLimits = Object.freeze({
 });
 
 /**
- * Completes limits with the defaults.
+ * Applies the default limits.
  *
- * @throws {RangeError} When a limit is no integer of at least 0.
- * @throws {TypeError} When there is no limit of a name that is given.
+ * @throws {RangeError} When a limit is not an integer of at least 0.
+ * @throws {TypeError} When a limit's name is unknown.
  */
 export function wireLimits(limits: Partial<WireLimits> = {}): WireLimits {
-  assertKnown("limit the wire", limits, Object.keys(defaultWireLimits));
+  assertKnown("configure wire limits", limits, Object.keys(defaultWireLimits));
   const whole = { ...defaultWireLimits, ...limits };
   for (const [name, value] of Object.entries(whole)) {
-    assertRange("limit the wire", name, value, { type: "safe integer", min: 0 });
+    assertRange("configure wire limits", name, value, { type: "safe integer", min: 0 });
   }
   return Object.freeze(whole);
 }

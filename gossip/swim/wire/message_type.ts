@@ -1,4 +1,7 @@
-/** memberlist's first byte of every message. Append-only; 0 and 1 double as encryption versions, told apart by their place. */
+/**
+ * memberlist's message type byte. Append-only. 0 and 1 are also encryption versions, distinguished
+ * by position.
+ */
 export const MessageType = {
   ping: 0,
   indirectPing: 1,

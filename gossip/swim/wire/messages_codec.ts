@@ -106,7 +106,7 @@ function writeMessage(writer: MsgpackWriter, message: Exclude<PacketMessage, Use
 }
 
 /**
- * Decodes one message; what follows its struct is ignored. The result shares no memory with `bytes`.
+ * Decodes one message, ignoring trailing bytes. The result shares no memory with `bytes`.
  *
  * @throws {DecodeError} When it is empty, truncated, malformed, or of a type that packets do not carry (reason `type`).
  */
@@ -138,7 +138,7 @@ export function decodeMessage(bytes: Uint8Array): PacketMessage {
   }
 }
 
-/** Bytes of a message, exact where its texts are ASCII: then it is written into an array of its own size. */
+/** Estimates the encoded size. It is exact for ASCII strings, which avoids a copy. */
 function sizeOf(message: Exclude<PacketMessage, User>): number {
   switch (message.type) {
     case "ping":

@@ -16,7 +16,7 @@ describe("encodeMessage()", () => {
       assertEquals(encodeHex(encodeMessage(message)), vector(id).hex);
     });
 
-    it(`decodeMessage() reads ${id}, and it encodes to the same bytes`, () => {
+    it(`decodeMessage() round-trips the vector ${id}`, () => {
       const decoded = decodeMessage(vectorBytes(id));
       assertEquals(decoded, message);
       assertEquals(encodeHex(encodeMessage(decoded)), vector(id).hex);
@@ -112,14 +112,14 @@ describe("decodeMessage()", () => {
     }
   });
 
-  it("decodeMessage() refuses no type byte, and types that packets do not carry", () => {
+  it("decodeMessage() refuses a missing type byte and non-packet types", () => {
     assertThrows(() => decode(""), DecodeError, "type byte is missing");
     for (const hex of ["06", "0d", "0a", "0c", "f4", "ff"]) {
       assertEquals((assertThrows(() => decode(hex), DecodeError) as DecodeError).reason, "type");
     }
   });
 
-  it("decodeMessage() hands out frozen values that share no memory with the packet", () => {
+  it("decodeMessage() returns frozen values that share no memory with the packet", () => {
     for (const id of ["V-01", "V-03", "V-06", "V-12"]) {
       const bytes = vectorBytes(id);
       const decoded = decodeMessage(bytes);

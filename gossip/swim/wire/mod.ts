@@ -1,5 +1,5 @@
 /**
- * memberlist's and ckit's bytes: pure codecs for packets and streams.
+ * The wire formats of memberlist and ckit: pure codecs for packets and streams.
  *
  * @module
  */

@@ -10,7 +10,7 @@ export function structFields(...names: readonly string[]): StructFields {
   return Object.freeze(names.map(encodeUtf8));
 }
 
-/** A shared array without bytes. */
+/** A shared empty array. */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 const NIL = 0xc0;
@@ -34,7 +34,7 @@ export class MsgpackReader {
     this.#offset = offset;
   }
 
-  /** Where the next value begins. */
+  /** The offset of the next value. */
   get offset(): number {
     return this.#offset;
   }
@@ -94,7 +94,7 @@ export class MsgpackReader {
     return BigInt(this.#unsigned(4)) << 32n | BigInt(this.#unsigned(4));
   }
 
-  /** Reads a signed 64-bit integer; what a double cannot hold exactly saturates at ±(2⁵³−1). */
+  /** Reads a signed 64-bit integer, saturating at ±(2⁵³−1). */
   int(): number {
     const start = this.#offset;
     const value = this.#integer(start);
@@ -118,7 +118,7 @@ export class MsgpackReader {
     }
   }
 
-  /** Reads text. What is not UTF-8 survives: see `utf8.ts`. */
+  /** Reads a string, preserving invalid UTF-8; see `utf8.ts`. */
   string(): string {
     const start = this.#offset;
     const tag = this.#tag();
@@ -130,7 +130,7 @@ export class MsgpackReader {
     return decodeUtf8(this.#bytes, this.#offset - length, this.#offset);
   }
 
-  /** Reads bytes into memory of their own; `undefined` for nil. */
+  /** Reads a copy of a byte string; `undefined` for nil. */
   bytes(): Uint8Array | undefined {
     const start = this.#offset;
     const tag = this.#tag();
@@ -141,11 +141,11 @@ export class MsgpackReader {
     }
     this.#need(length);
     this.#offset += length;
-    // A view of what was read would keep the whole packet alive.
+    // A view would retain the whole packet.
     return this.#bytes.slice(this.#offset - length, this.#offset);
   }
 
-  /** Reads bytes as a view of the input where they lie in one piece; `undefined` for nil. */
+  /** Reads a byte string, as a view of the input if it is contiguous; `undefined` for nil. */
   view(): Uint8Array | undefined {
     const start = this.#offset;
     const tag = this.#tag();
@@ -164,14 +164,14 @@ export class MsgpackReader {
     return bytes;
   }
 
-  /** Passes over one value of any kind. */
+  /** Skips one value of any type. */
   skip(): void {
     const scanner = new ValueScanner();
     this.#offset = scanner.scan(this.#bytes, this.#offset, this.#bytes.length);
     if (!scanner.done) throw this.#truncated();
   }
 
-  /** An error at the next value, for what a caller finds wrong with the last one. */
+  /** Creates an error at the current offset, for the caller's validation of the last value. */
   error(message: string, reason: DecodeReason = "decode"): DecodeError {
     return new DecodeError(message, { offset: this.#offset, reason });
   }

@@ -73,7 +73,7 @@ describe("MsgpackWriter", () => {
     assertEquals(written((writer) => writer.string("n".repeat(65_536))).slice(0, 10), "db00010000");
   });
 
-  it("uint() refuses what is no unsigned integer", () => {
+  it("uint() refuses values that are not unsigned integers", () => {
     for (const value of [-1, 1.5, NaN, Infinity, 2 ** 53]) {
       assertThrows(() => written((writer) => writer.uint(value)), RangeError);
     }
@@ -98,7 +98,7 @@ describe("MsgpackReader", () => {
     assertEquals(reader("d38000000000000000").int(), Number.MIN_SAFE_INTEGER);
   });
 
-  it("uint() refuses too large, negative, float, text, and truncated", () => {
+  it("uint() refuses oversized, negative, float, string and truncated values", () => {
     for (
       const hex of [
         "ce00010000",
@@ -179,7 +179,7 @@ describe("MsgpackReader", () => {
     }
   });
 
-  it("DecodeError tells where", () => {
+  it("DecodeError reports the offset", () => {
     const error = assertThrows(() => {
       const from = reader("81a34f6e65ff");
       from.struct(structFields("One"), () => from.uint(1));
@@ -208,7 +208,7 @@ describe("MsgpackReader", () => {
 });
 
 describe("ValueScanner", () => {
-  it("scan() finds the same end however the bytes are cut", () => {
+  it("scan() finds the same end regardless of chunking", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat({ max: 9 }), (bytes, step) => {
         const run = (size: number): string => {
@@ -235,7 +235,7 @@ describe("ValueScanner", () => {
 describe("decodeUtf8()", () => {
   const decode = (bytes: Uint8Array): string => decodeUtf8(bytes, 0, bytes.length);
 
-  it("decodeUtf8() loses nothing, whatever the bytes", () => {
+  it("decodeUtf8() is lossless for arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         assertEquals(encodeUtf8(decode(bytes)), bytes);
@@ -247,7 +247,7 @@ describe("decodeUtf8()", () => {
     }
   });
 
-  it("decodeUtf8() is the plain decoder for text", () => {
+  it("decodeUtf8() matches the standard decoder for valid UTF-8", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 80 }), (text) => {
         assertEquals(decode(new TextEncoder().encode(text)), text);

@@ -1,7 +1,7 @@
 import { encodeUtf8 } from "./utf8.ts";
 
 /**
- * Writes msgpack as go-msgpack does with its zero settings: the old format, without str8 and bin; texts and bytes share the raw family.
+ * Writes msgpack as go-msgpack does with its zero settings: the old format, without str8 and bin; strings and bytes share the raw family.
  *
  * Appends to one growing array. Fields of Go's `int` go through {@link int}, unsigned ones through {@link uint}: they differ above 127.
  */
@@ -9,7 +9,7 @@ export class MsgpackWriter {
   #bytes: Uint8Array;
   #length = 0;
 
-  /** Creates a writer with room for `capacityBytes`; it grows by itself. */
+  /** Creates a writer with an initial capacity, which grows as needed. */
   constructor(capacityBytes = 128) {
     this.#bytes = new Uint8Array(capacityBytes);
   }
@@ -28,19 +28,19 @@ export class MsgpackWriter {
     return bytes;
   }
 
-  /** One byte as it is. */
+  /** Writes one raw byte. */
   byte(value: number): void {
     if (this.#length === this.#bytes.length) this.#grow(1);
     this.#bytes[this.#length++] = value;
   }
 
-  /** Bytes as they are, without a header. */
+  /** Writes bytes without a header. */
   verbatim(bytes: Uint8Array): void {
     const { length } = bytes;
     if (this.#length + length > this.#bytes.length) this.#grow(length);
     const own = this.#bytes;
     const at = this.#length;
-    // Keys, addresses: the call of the built-in costs more than the loop.
+    // For short keys and addresses, a loop is faster than `set`.
     if (length > 16) own.set(bytes, at);
     else for (let i = 0; i < length; i++) own[at + i] = bytes[i]!;
     this.#length = at + length;
@@ -139,7 +139,7 @@ export class MsgpackWriter {
     this.#length = at + size;
   }
 
-  /** Bytes, or nil when there are none: what Go writes for a slice that was never set. */
+  /** Writes bytes, or nil if empty, as Go does for an unset slice. */
   rawOrNil(bytes: Uint8Array): void {
     if (bytes.length === 0) this.nil();
     else this.raw(bytes);
@@ -180,12 +180,12 @@ export function uintBytes(value: number): number {
   return value <= 0x7f ? 1 : value <= 0xff ? 2 : value <= 0xffff ? 3 : 5;
 }
 
-/** Bytes that {@link MsgpackWriter.raw}, or {@link MsgpackWriter.string} of ASCII, takes for so many. */
+/** Returns the encoded size of `size` raw bytes or ASCII characters. */
 export function rawBytes(size: number): number {
   return size + (size <= 31 ? 1 : size <= 0xffff ? 3 : 5);
 }
 
-/** A map key with its header, made once. */
+/** Pre-encodes a map key. */
 export function msgpackKey(name: string): Uint8Array {
   const writer = new MsgpackWriter(name.length + 1);
   writer.string(name);

@@ -26,7 +26,12 @@ const CRC_BYTES = 5;
 
 /** Options of {@link PacketCodec}. */
 export interface PacketCodecOptions extends CodecOptions {
-  /** Bytes of one packet sent, before compression, at least 64. Several messages are split to stay below; a single larger one goes alone. @default {10_485_760} */
+  /**
+   * Maximum outbound packet size before compression, at least 64. Batches are split to fit; a
+   * larger message is sent alone.
+   *
+   * @default {10_485_760}
+   */
   readonly maxPacketBytes?: number;
 }
 
@@ -45,7 +50,7 @@ export interface OpenedPacket {
 }
 
 /**
- * Packs messages into packets and takes packets apart: compound, compression, checksum, encryption, label, from the inside out.
+ * Encodes and decodes packets. The layers, innermost first, are compound, compression, checksum, encryption and label.
  *
  * Holds no state besides its settings: one codec serves all peers.
  *
@@ -72,7 +77,7 @@ export class PacketCodec {
   readonly overheadBytes: number;
   readonly #options: PacketCodecOptions;
   readonly #label: Uint8Array;
-  /** The label's. */
+  /** The label header. */
   readonly #header: Uint8Array;
   readonly #limits: WireLimits;
   readonly #encrypts: boolean;
@@ -105,7 +110,7 @@ export class PacketCodec {
   /**
    * Packs encoded messages into as few packets as their order allows.
    *
-   * One message goes bare. Several become compounds of at most 255 parts within the packet size; those above 65535 bytes go alone,
+   * A single message is not wrapped. Several become compounds of at most 255 parts within the packet size; those above 65535 bytes are sent alone,
    * after the others. Compresses only where that makes a packet strictly shorter.
    *
    * @param parts Encoded messages, type byte first. The first of them is in the first packet unless it is above 65535 bytes.
@@ -140,15 +145,15 @@ export class PacketCodec {
   }
 
   /**
-   * Packs one message, which is not yet encoded, without a checksum: as {@link PacketCodec.seal} does, in one step where there is
-   * nothing to compress and nothing to encrypt.
+   * Encodes and packs one message without a checksum. Equivalent to {@link PacketCodec.seal}, but
+   * takes one pass if compression and encryption are off.
    */
   sealMessage(message: Exclude<PacketMessage, User>): Uint8Array {
     if (this.#compresses || this.#encrypts) return this.#wrap(encodeMessage(message), false);
     return encodeMessageBehind(this.#header, message);
   }
 
-  /** Takes a packet apart. Never throws: what cannot be read is refused, and the rest counts. */
+  /** Decodes a packet. Never throws: invalid parts become refusals, and valid ones are returned. */
   open(packet: Uint8Array): OpenedPacket {
     const opening: Opening = {
       messages: [],
@@ -239,7 +244,7 @@ export class PacketCodec {
           }
           for (let i = parts.length - 1; i >= 0; i--) pending.push(parts[i]!);
         } else if (part[0] === MessageType.compress) {
-          // A part that fails has cost as much work as one that succeeds: it uses up the whole allowance.
+          // A failed decompression may have done the maximum work, so it consumes the whole budget.
           const maxInflatedBytes = opening.inflatableBytes;
           opening.inflatableBytes = 0;
           const inflated = decodeCompressed(part, { maxInflatedBytes });
@@ -255,7 +260,7 @@ export class PacketCodec {
   }
 }
 
-/** A packet being taken apart. */
+/** The state of decoding one packet. */
 interface Opening {
   readonly messages: PacketMessage[];
   refusals: Refusal[] | undefined;
@@ -282,7 +287,7 @@ function writeCrc(packet: Uint8Array, at: number, checksum: number): void {
 }
 
 function removeCrc(packet: Uint8Array): Uint8Array {
-  // Shorter than its header it is no checksum but a message of an unsupported type.
+  // A packet shorter than the CRC header is treated as an unsupported message type.
   if (packet[0] !== MessageType.crc || packet.length < CRC_BYTES) return packet;
   const expected = (packet[1]! << 24 | packet[2]! << 16 | packet[3]! << 8 | packet[4]!) >>> 0;
   const actual = crc32(packet, { start: CRC_BYTES });

@@ -45,7 +45,7 @@ const message = (id: string): PacketMessage => messageVectors.find(([one]) => on
 const none = { crc: false };
 
 describe("PacketCodec", () => {
-  it("seal() equals V-27, V-28 and, framed, V-29", () => {
+  it("seal() matches the golden packet and frame vectors", () => {
     const alive = [vectorBytes("V-12")];
     const plain = { compression: false };
     const hex = (codec: PacketCodec): string => encodeHex(codec.seal(alive, { crc: true })[0]!);
@@ -55,11 +55,11 @@ describe("PacketCodec", () => {
       encodeHex(encodeFrame(codec({ ...plain, label: "prod" }).seal(alive, { crc: true })[0]!)),
       vector("V-29").hex,
     );
-    // Too short to gain by compression: Go sends the same bytes with it.
+    // Too short to compress, so Go sends the same bytes with compression on.
     assertEquals(hex(codec({ label: "prod" })), vector("V-28").hex);
   });
 
-  it("open() reads V-29 out of its frame", () => {
+  it("open() decodes the golden framed packet", () => {
     const [packet] = new FrameReader({ maxFrameBytes: 100 }).push(vectorBytes("V-29"));
     assertEquals(codec({ label: "prod" }).open(packet!), {
       messages: [message("V-12")],
@@ -67,7 +67,7 @@ describe("PacketCodec", () => {
     });
   });
 
-  it("open() reads the captured packets V-40 and V-41, and seal() gives V-40 back", () => {
+  it("open() decodes packets captured from Go, and seal() reproduces one", () => {
     const prod = codec({ label: "prod" });
     const gossip = prod.open(vectorBytes("V-40"));
     const state = { nodeName: "go1", newState: 1, time: 2n };
@@ -86,7 +86,7 @@ describe("PacketCodec", () => {
       messages.flatMap((one) => one.type === "alive" ? [[one.node, one.port, one.addr[0]]] : []),
       [["ts1", 7202, 127], ["go1", 7201, 127]],
     );
-    // All that Go put in, sealed here: compound and LZW are the same to the byte.
+    // Sealing Go's messages reproduces its compound and LZW bytes exactly.
     assertEquals(encodeHex(prod.seal(messages.map(encodeMessage), none)[0]!), vector("V-41").hex);
   });
 
@@ -114,7 +114,7 @@ describe("PacketCodec", () => {
     assertEquals(codec().open(decodeHex("0c010203")).refusals[0]!.reason, "type");
   });
 
-  it("open() knows checksum and label only outermost", () => {
+  it("open() accepts checksum and label only as outer layers", () => {
     const crc = vectorBytes("V-27");
     const inCompound = codec().open(encodeCompound([crc, nack(1)]));
     assertEquals([inCompound.messages.length, inCompound.refusals[0]!.reason], [1, "type"]);
@@ -123,7 +123,7 @@ describe("PacketCodec", () => {
     assertEquals([inCompress.messages.length, inCompress.refusals[0]!.reason], [0, "type"]);
   });
 
-  it("open() keeps what is whole of a compound", () => {
+  it("open() keeps the complete parts of a truncated compound", () => {
     const opened = (bytes: Uint8Array): unknown => {
       const { messages, refusals } = codec().open(bytes);
       return [messages.length, refusals.map(({ reason }) => reason)];
@@ -189,7 +189,7 @@ describe("PacketCodec", () => {
     assertEquals(packet!.length - nack(1).length, 35);
   });
 
-  it("seal() leaves one message bare, and compresses only what shrinks", () => {
+  it("seal() does not wrap a single message, and compresses only if that saves bytes", () => {
     assertEquals(codec().seal([], none), []);
     assertEquals(codec().seal([nack(1)], none), [nack(1)]);
     const zeros = encodeMessage({ type: "user", payload: new Uint8Array(500) });
@@ -206,7 +206,7 @@ describe("PacketCodec", () => {
     assertEquals(codec().open(packet).refusals, []);
   });
 
-  it("open() bounds what a packet inflates to, all parts together", () => {
+  it("open() bounds the total decompressed size", () => {
     const bomb = encodeCompressed(new Uint8Array(60_000));
     const options = { limits: { maxInflatedBytes: 100_000 } };
     const { messages, refusals } = codec(options).open(encodeCompound([bomb, bomb, nack(1)]));
@@ -217,7 +217,7 @@ describe("PacketCodec", () => {
   });
 
   it("open() bounds the work of many failing parts", () => {
-    // Each part inflates to nearly a megabyte before it turns out to have no end.
+    // Each part inflates to nearly a megabyte before failing on a missing end code.
     const endless = encodeCompressed(new Uint8Array(1_000_000));
     endless.fill(0, endless.length - 40);
     const parts = [...Array(254).fill(endless), nack(1)];
@@ -226,7 +226,7 @@ describe("PacketCodec", () => {
     assertEquals(refusals.map(({ reason }) => reason), ["decode", ...Array(253).fill("limit")]);
   });
 
-  it("open() bounds parts, and nesting costs no stack", () => {
+  it("open() bounds the part count, and handles nesting without recursion", () => {
     let nested: Uint8Array = nack(7);
     while (nested.length < 60_000) nested = encodeCompound([nested]);
     const limits = { maxPacketParts: 100_000 };
@@ -261,7 +261,7 @@ describe("PacketCodec", () => {
     };
     assertEquals(open({ keyring: new Keyring([other, KEY]) }), [[1], []]);
     assertEquals(open({ keyring: new Keyring([other]) }), [[], ["decrypt"]]);
-    // Without keys, version byte 1 is an indirect ping that makes no sense.
+    // Without keys, encryption version 1 parses as a malformed indirect ping.
     assertEquals(open({}), [[], ["decode"]]);
     const plain = codec({ label: "prod" }).seal([nack(2)], none)[0]!;
     const keyring = new Keyring([KEY]);

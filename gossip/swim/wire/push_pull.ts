@@ -1,5 +1,5 @@
 /**
- * memberlist's push/pull: a header struct, a struct a node, then the user state, all concatenated.
+ * memberlist's push/pull format: a header struct, one struct per node, then the user state.
  *
  * @module
  */
@@ -81,7 +81,7 @@ export interface PushPullHeader {
   readonly nodes: number;
   /** Bytes of user state after them. */
   readonly userStateBytes: number;
-  /** Where the header ended. */
+  /** The offset after the header. */
   readonly end: number;
 }
 
@@ -107,7 +107,7 @@ export function readPushPullHeader(
 }
 
 /**
- * Decodes a push/pull; what follows it is ignored. The result shares no memory with `bytes`.
+ * Decodes a push/pull, ignoring trailing bytes. The result shares no memory with `bytes`.
  *
  * @param bytes The message with its type byte.
  * @throws {DecodeError} When it is truncated or malformed, or exceeds the limits (reason `limit`).

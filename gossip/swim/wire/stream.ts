@@ -12,9 +12,9 @@ import { StreamReader } from "./stream_reader.ts";
 
 const ENCRYPT_HEADER_BYTES = 5;
 
-/** Which way a stream message goes. */
+/** The direction of a stream message. */
 export interface StreamDirection {
-  /** Whether a label header comes first: `true` for what the initiator sends, `false` for the answer. */
+  /** Whether a label header comes first: `true` for a request, `false` for a response. */
   readonly label: boolean;
 }
 
@@ -83,9 +83,9 @@ export class StreamCodec {
   }
 
   /**
-   * Decodes one message; what follows it is ignored. The result shares no memory with `bytes`.
+   * Decodes one message, ignoring trailing bytes. The result shares no memory with `bytes`.
    *
-   * @throws {DecodeError} With a `reason` for the refusal and, where memberlist's acceptor answers before it closes, the `answer`.
+   * @throws {DecodeError} With a `reason` and, if memberlist would reply before closing, an `answer`.
    */
   open(bytes: Uint8Array, { label }: StreamDirection): StreamMessage {
     let message = label ? removeLabel(this.#label, bytes) : bytes;
@@ -114,10 +114,10 @@ export class StreamCodec {
   }
 
   /**
-   * Creates a reader that cuts the bytes of one stream into one whole message, in linear time.
+   * Creates a reader that assembles one message from a stream in linear time.
    *
-   * It reports a message as whole as soon as it can tell that {@link open} will refuse it, so that the refusal has a reason; it throws
-   * only for what exceeds the limits.
+   * It reports completion as soon as {@link open} is certain to refuse the message, so that the
+   * refusal has a reason. It throws only if a limit is exceeded.
    */
   reader({ label }: StreamDirection): MessageReader {
     return new StreamReader({
@@ -178,7 +178,10 @@ function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
   return whole;
 }
 
-/** The same error with its message as the answer: memberlist's acceptor tells the peer what went wrong up to decompression. */
+/**
+ * Marks an error to be sent to the peer, as memberlist does for failures up to and including
+ * decompression.
+ */
 function answered(error: unknown): unknown {
   if (!(error instanceof DecodeError)) return error;
   const { message, offset, reason } = error;

@@ -53,7 +53,7 @@ export function encodeStreamMessage(message: StreamMessage): Uint8Array {
 }
 
 /**
- * Decodes one stream message; what follows it is ignored. The result shares no memory with `bytes`.
+ * Decodes one stream message, ignoring trailing bytes. The result shares no memory with `bytes`.
  *
  * @throws {DecodeError} When it is empty, truncated or malformed, exceeds the limits, or is of a type that streams do not carry.
  */
@@ -83,7 +83,7 @@ export function decodeStreamMessage(bytes: Uint8Array, limits: WireLimits): Stre
 export interface UserHeader {
   /** Payload length in bytes. */
   readonly payloadBytes: number;
-  /** Where the header ended. */
+  /** The offset after the header. */
   readonly end: number;
 }
 

@@ -35,14 +35,14 @@ type Stage =
   | "header"
   /** In the node structs of a push/pull. */
   | "nodes"
-  /** In bytes whose number is known. */
+  /** In a payload of known length. */
   | "tail"
-  /** The message is whole, or will be refused as it is. */
+  /** The message is complete, or certain to be refused. */
   | "done";
 
 /**
- * Finds the end of one stream message while its bytes arrive. Every byte is looked at once, however the stream is cut; memory stays
- * within twice what arrived.
+ * Finds the end of a stream message incrementally. Each byte is scanned once regardless of
+ * chunking, and memory stays within twice the bytes received.
  */
 export class StreamReader implements MessageReader {
   readonly #options: StreamReaderOptions;
@@ -50,7 +50,7 @@ export class StreamReader implements MessageReader {
   #buffer = new Uint8Array(0);
   #length = 0;
   #stage: Stage;
-  /** Everything before it was understood. */
+  /** The offset of the first unparsed byte. */
   #at = 0;
   #typeAt = 0;
   #nodesLeft = 0;
@@ -69,7 +69,7 @@ export class StreamReader implements MessageReader {
   }
 
   /**
-   * Takes the next bytes.
+   * Appends a chunk.
    *
    * @returns `true` once the message is whole, or is sure to be refused as it is.
    * @throws {RangeError} When it exceeds a limit; discard the reader.
@@ -95,12 +95,12 @@ export class StreamReader implements MessageReader {
     return false;
   }
 
-  /** Whether the message is whole. A method, as the stage changes behind the type checker's back. */
+  /** A method, so that the type checker does not narrow `#stage` across calls that change it. */
   #isDone(): boolean {
     return this.#stage === "done";
   }
 
-  /** One step; `false` when more bytes are needed, or none. */
+  /** Parses one step. Returns `false` when done or out of input. */
   #advance(): boolean {
     switch (this.#stage) {
       case "label":
@@ -137,7 +137,7 @@ export class StreamReader implements MessageReader {
     if (bytes.length === 0) return false;
     if (bytes[0] === MessageType.label) {
       if (bytes.length < 2) return false;
-      // Any other length is already wrong: nothing more need arrive.
+      // A wrong length can be refused without waiting for the label.
       if (bytes[1] !== label.length || label.length === 0) return this.#refuse();
       if (bytes.length < 2 + label.length) return false;
       if (label.some((byte, i) => byte !== bytes[2 + i])) return this.#refuse();
@@ -209,7 +209,7 @@ export class StreamReader implements MessageReader {
     return true;
   }
 
-  /** Moves over the value under way; whether it is complete. */
+  /** Scans the current value and returns whether it is complete. */
   #scan(): boolean {
     this.#at = this.#scanner.scan(this.#buffer, this.#at, this.#length);
     return this.#scanner.done;
@@ -220,7 +220,7 @@ export class StreamReader implements MessageReader {
     return false;
   }
 
-  /** Ends with all that arrived: enough to tell why it is refused. */
+  /** Ends the stream with all bytes received, from which the decoder derives the error. */
   #refuse(): boolean {
     this.#at = this.#length;
     return this.#finish();

@@ -23,7 +23,7 @@ function codec(options: Partial<CodecOptions> = {}): StreamCodec {
   return new StreamCodec({ random: () => 0.3, ...options });
 }
 
-/** Reads `bytes` in pieces; `undefined` when the message never became whole. */
+/** Reads `bytes` in chunks. Returns `undefined` if the message is incomplete. */
 function cut(
   one: StreamCodec,
   bytes: Uint8Array,
@@ -39,7 +39,7 @@ function cut(
 function refused(one: StreamCodec, hex: string, direction = reply): DecodeError {
   const bytes = decodeHex(hex);
   const error = assertThrows(() => one.open(bytes, direction), DecodeError) as DecodeError;
-  // The reader does not wait for more, and what it cut out is refused for the same reason.
+  // The reader stops early, and its output is refused for the same reason.
   const part = cut(one, bytes, direction);
   if (part !== undefined) {
     const again = assertThrows(() => one.open(part, direction), DecodeError) as DecodeError;
@@ -49,7 +49,7 @@ function refused(one: StreamCodec, hex: string, direction = reply): DecodeError 
 }
 
 describe("encodePushPull()", () => {
-  it("encodePushPull() equals V-37, with V-15's form of header and V-19's of entries", () => {
+  it("encodePushPull() matches the golden message, header and entry vectors", () => {
     assertEquals(encodeHex(encodePushPull(pushPullVector)), vector("V-37").hex);
     assertEquals(codec().open(vectorBytes("V-37"), reply), pushPullVector);
     const left = { ...pushPullVector.nodes[0]!, state: 3 };
@@ -89,7 +89,7 @@ describe("encodePushPull()", () => {
 });
 
 describe("StreamCodec", () => {
-  it("seal() equals V-38, V-42, V-08 and V-18", () => {
+  it("seal() matches the golden stream vectors", () => {
     assertEquals(encodeHex(codec().seal(pushPullVector, reply)), vector("V-38").hex);
     const ack: StreamMessage = { type: "ack", seqNo: 77, payload: undefined };
     assertEquals(encodeHex(codec().seal(ack, reply)), vector("V-42").hex);
@@ -103,7 +103,7 @@ describe("StreamCodec", () => {
     }
   });
 
-  it("seal() gives the stream of V-39, and open() reads it out of its frames", () => {
+  it("seal() and open() match the golden framed stream", () => {
     const prod = codec({ label: "prod" });
     const content = new FrameReader({ maxFrameBytes: 1_000 }).push(vectorBytes("V-39"))
       .map(encodeHex).join("");
@@ -111,12 +111,12 @@ describe("StreamCodec", () => {
     assertEquals(prod.open(decodeHex(content), request), pushPullVector);
   });
 
-  it("open() accepts both compressed and not", () => {
+  it("open() accepts compressed and uncompressed messages", () => {
     assertEquals(codec().open(vectorBytes("V-37"), reply), pushPullVector);
     assertEquals(codec({ compression: false }).open(vectorBytes("V-38"), reply), pushPullVector);
   });
 
-  it("open() refuses other labels in silence, and any in an answer", () => {
+  it("open() refuses foreign labels without a reply, and any label in a response", () => {
     const prod = codec({ label: "prod" });
     const body = vector("V-42").hex!;
     for (const hex of [body, "f40570726f6432" + body, "f400" + body, "f4", "f405ab"]) {
@@ -127,7 +127,7 @@ describe("StreamCodec", () => {
     assertEquals(refused(prod, "f40470726f64" + body, reply).reason, "type");
   });
 
-  it("open() refuses unknown types and broken bodies in silence", () => {
+  it("open() refuses unknown types and malformed bodies without a reply", () => {
     for (
       const [hex, reason] of [["ff", "type"], ["01", "type"], ["07", "type"], ["0605", "decode"]]
     ) {
@@ -139,7 +139,7 @@ describe("StreamCodec", () => {
     }
   });
 
-  it("open() has an answer for what fails up to decompression", () => {
+  it("open() provides an error reply for failures up to decompression", () => {
     const encrypted = refused(codec(), "0a0000000501020304ff");
     assertEquals(encrypted.reason, "decrypt");
     assert(encrypted.answer!.includes("encrypted"));
@@ -189,7 +189,7 @@ describe("StreamCodec", () => {
     assertEquals(cut(codec(), header(1_048_576, 20 * mebibyte), reply), undefined);
   });
 
-  it("open() keeps version arrays of any length for the core to judge", () => {
+  it("open() leaves validation of version arrays to the core", () => {
     for (const size of [0, 3, 7]) {
       const node = { ...pushPullVector.nodes[0]!, vsn: new Uint8Array(size).fill(1) };
       const message = { ...pushPullVector, nodes: [node] };
@@ -197,7 +197,7 @@ describe("StreamCodec", () => {
     }
   });
 
-  it("open() bounds what a message inflates to", () => {
+  it("open() bounds the decompressed size", () => {
     const bomb = encodeCompressed(new Uint8Array(100_001));
     const error = assertThrows(
       () => codec({ limits: { maxInflatedBytes: 100_000 } }).open(bomb, reply),
@@ -206,7 +206,7 @@ describe("StreamCodec", () => {
     assertEquals(error.reason, "limit");
   });
 
-  it("open() decrypts with any key, and answers what it cannot read", () => {
+  it("open() decrypts with any key, and provides an error reply if none matches", () => {
     const keyring = new Keyring([KEY]);
     const sender = codec({ label: "prod", keyring });
     const both = codec({ label: "prod", keyring: new Keyring([new Uint8Array(32), KEY]) });
@@ -230,7 +230,7 @@ describe("StreamCodec", () => {
     assertThrows(() => both.reader(reply).push(decodeHex("0a01400001")), RangeError);
   });
 
-  it("open() is the inverse of seal(), and reader() cuts out exactly the message", () => {
+  it("open() is the inverse of seal(), and reader() returns exactly the message", () => {
     fc.assert(
       fc.property(
         streamMessage,
@@ -274,13 +274,13 @@ describe("StreamReader", () => {
     const nodes = Array.from({ length: 100 }, () => pushPullVector.nodes[0]!);
     const bytes = encodePushPull({ ...pushPullVector, nodes });
     assertThrows(() => cut(small, bytes, reply), RangeError);
-    // A whole message is fine, whatever comes behind it in the same piece.
+    // Trailing bytes in the same chunk do not count.
     const tail = new Uint8Array(2_000);
     tail.set(vectorBytes("V-42"));
     assertEquals(cut(small, tail, { label: false, step: 2_000 }), vectorBytes("V-42"));
   });
 
-  it("push() allocates for what arrived, not for what is announced", () => {
+  it("push() allocates for the bytes received, not the announced length", () => {
     const readers = Array.from({ length: 500 }, () => codec().reader(reply));
     // 500 × 60 MiB would be 30 GB.
     for (const reader of readers) {
@@ -288,7 +288,7 @@ describe("StreamReader", () => {
     }
   });
 
-  it("push() stays true once it was", () => {
+  it("push() keeps returning true after the message is complete", () => {
     const reader = codec().reader(reply);
     assert(reader.push(vectorBytes("V-42")));
     assert(reader.push(Uint8Array.of(1, 2, 3)));

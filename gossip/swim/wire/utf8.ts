@@ -1,6 +1,7 @@
 /**
- * Text as UTF-8 without loss. Go strings are any bytes: what is not UTF-8 becomes lone surrogates U+DC80…U+DCFF, one a byte (as in
- * PEP 383), and is written back as it was. So a name that a peer made up survives being gossiped on unchanged.
+ * Lossless UTF-8. Go strings may hold any bytes, so each invalid byte decodes to a lone surrogate
+ * U+DC80…U+DCFF (as in PEP 383) and encodes back to itself. Any peer's name is therefore gossiped
+ * unchanged.
  *
  * @module
  */
@@ -12,7 +13,7 @@ const encoder = new TextEncoder();
 const ESCAPED = /[\uDC80-\uDCFF]/u;
 const SHORT_CHARS = 48;
 
-/** Decodes `bytes[start, end)`. Every byte sequence decodes, and different ones to different texts. */
+/** Decodes `bytes[start, end)`. Every byte sequence decodes to a distinct string. */
 export function decodeUtf8(bytes: Uint8Array, start: number, end: number): string {
   // Names are short and ASCII: a loop beats the native decoder's call there.
   if (end - start <= SHORT_CHARS) {

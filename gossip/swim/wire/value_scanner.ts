@@ -4,8 +4,8 @@ import { DecodeError } from "./decode_error.ts";
 export const MAX_DEPTH = 1024;
 
 /**
- * Finds the end of one msgpack value, without recursion and without decoding it. Can stop at any byte and go on when more arrived, so
- * a value of n bytes costs O(n) however it is cut.
+ * Finds the end of a msgpack value without recursion or decoding. It can resume at any byte, so a
+ * value of n bytes costs O(n) regardless of chunking.
  */
 export class ValueScanner {
   /** Items still to come in the innermost open container. */
@@ -20,7 +20,7 @@ export class ValueScanner {
     return this.#done;
   }
 
-  /** Bytes that the raw value under way still needs. */
+  /** Bytes remaining in the current raw value. */
   get missingBytes(): number {
     return this.#skipBytes;
   }
@@ -36,8 +36,8 @@ export class ValueScanner {
   /**
    * Scans `bytes[at, end)`.
    *
-   * @returns Where it stopped: after the value when {@link done}; otherwise where to go on, with more bytes behind.
-   * @throws {DecodeError} For the one byte that is no msgpack, and for deeper nesting than {@link MAX_DEPTH}.
+   * @returns The offset after the value when {@link done}; otherwise the offset at which to resume.
+   * @throws {DecodeError} For the reserved byte 0xc1, and for nesting deeper than {@link MAX_DEPTH}.
    */
   scan(bytes: Uint8Array, at: number, end: number): number {
     while (true) {
@@ -68,7 +68,7 @@ export class ValueScanner {
       else if (tag === 0xde || tag === 0xdf) items = length * 2;
       else if (tag === 0xdc || tag === 0xdd) items = length;
       else if (tag === 0xc1) {
-        throw new DecodeError("Cannot decode a value as 0xc1 is no msgpack", { offset: at });
+        throw new DecodeError("Cannot decode a value as 0xc1 is not valid msgpack", { offset: at });
       } else this.#skipBytes = length + FIXED_BYTES[tag]!;
       at += 1 + lengthBytes;
       this.#items -= 1;
@@ -88,7 +88,7 @@ export class ValueScanner {
 
 /** Bytes of the length that follows a tag. */
 const LENGTH_BYTES = new Uint8Array(256);
-/** Bytes that follow a tag and its length whatever they say: numbers, and the type of an extension. */
+/** Fixed bytes after a tag and its length: a number, or an extension's type. */
 const FIXED_BYTES = new Uint8Array(256);
 for (
   const [tag, lengthBytes, fixedBytes] of [

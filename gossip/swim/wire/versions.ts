@@ -7,7 +7,7 @@ import { NO_BYTES } from "./msgpack_reader.ts";
  */
 export const VERSIONS: Uint8Array = Uint8Array.of(1, 5, 2, 0, 0, 0);
 
-/** Reads a node's versions. Nearly all nodes say the same: one array stands for all of those. */
+/** Reads a node's versions, sharing one array for the common value. */
 export function readVersions(reader: MsgpackReader): Uint8Array {
   const found = reader.view() ?? NO_BYTES;
   if (found.length !== VERSIONS.length) return found.slice();

@@ -16,7 +16,10 @@ const LZW = 0;
 
 /** Minimum overhead of a compressed message. */
 const HEADER_BYTES = 13;
-/** Even one byte 25 times makes 7 codes of 9 bits, with clear and end code 11 bytes; acks and nacks are shorter. */
+/**
+ * Even 25 equal bytes compress to 11: seven 9-bit codes plus the clear and end codes. Acks and
+ * nacks are shorter.
+ */
 const MIN_COMPRESSIBLE_BYTES = 25;
 
 /** Wraps a message in a compress message, also when that makes it longer. */
@@ -53,7 +56,7 @@ export interface DecodeCompressedOptions {
 /**
  * Unwraps a compress message.
  *
- * @param bytes The whole message with its type byte; what follows the struct is ignored.
+ * @param bytes The whole message with its type byte; trailing bytes are ignored.
  * @throws {DecodeError} When it is malformed, of another algorithm, or inflates beyond the cap.
  */
 export function decodeCompressed(

@@ -9,7 +9,7 @@ import { open, seal } from "../../../../kit/machine_gcm.ts";
 import type { Prng } from "../../../../kit/pure/prng.ts";
 import { DecodeError } from "../decode_error.ts";
 
-/** 0: padded, for protocol version 1. 1: what current nodes send. */
+/** 0 is padded, for protocol version 1. Current nodes send 1. */
 export type EncryptionVersion = 0 | 1;
 
 const NONCE_BYTES = 12;
@@ -27,7 +27,10 @@ export interface EncryptOptions {
   readonly key: Uint8Array;
   /** Authenticated with the message but not sent. */
   readonly associatedData: Uint8Array;
-  /** Draws the nonce. It must be unpredictable and never repeat under one key: a repeated nonce gives the messages away. */
+  /**
+   * The nonce source. It must be unpredictable and never repeat under one key, because nonce reuse
+   * reveals plaintext.
+   */
   readonly random: Prng;
   /** The format. @default {1} */
   readonly version?: EncryptionVersion;
@@ -62,7 +65,7 @@ export function encrypt(
 export interface DecryptOptions {
   /** Tried in order. */
   readonly keys: readonly Uint8Array[];
-  /** Must be what the sender authenticated. */
+  /** Must equal the sender's associated data. */
   readonly associatedData: Uint8Array;
 }
 
@@ -98,7 +101,7 @@ export function decrypt(
     }
     return version === 0 ? unpadded(plaintext) : plaintext;
   }
-  throw refused(`one of ${keys.length} keys must fit`, 1 + NONCE_BYTES);
+  throw refused(`none of the ${keys.length} keys matches`, 1 + NONCE_BYTES);
 }
 
 function unpadded(plaintext: Uint8Array): Uint8Array {

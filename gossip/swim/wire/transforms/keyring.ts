@@ -1,8 +1,9 @@
 const KEY_BYTES: readonly number[] = [16, 24, 32];
 
 /**
- * The keys of an encrypted cluster. The first, the primary, encrypts; all are tried for what arrives, so keys can be changed without
- * a gap: {@link add} the new one everywhere, then {@link use} it everywhere, then {@link remove} the old one everywhere.
+ * The keys of an encrypted cluster. The first (primary) key encrypts, and all are tried for
+ * decryption. To rotate keys without downtime, {@link add} the new one everywhere, then {@link use}
+ * it everywhere, then {@link remove} the old one everywhere.
  *
  * @example Usage
  * ```ts
@@ -25,7 +26,7 @@ export class Keyring {
    * Creates a keyring.
    *
    * @param keys The primary first. Copied; repeated ones count once.
-   * @throws {RangeError} Without a key, or when a key has not 16, 24 or 32 bytes (AES-128, -192, -256).
+   * @throws {RangeError} Without a key, or when a key does not have 16, 24 or 32 bytes (AES-128, -192, -256).
    */
   constructor(keys: Iterable<Uint8Array>) {
     for (const key of keys) this.add(key);
@@ -45,9 +46,9 @@ export class Keyring {
   }
 
   /**
-   * Appends a key, which from now on decrypts. A known one changes nothing.
+   * Adds a decryption key, unless it is already present.
    *
-   * @throws {RangeError} When it has not 16, 24 or 32 bytes; nothing changed.
+   * @throws {RangeError} When it does not have 16, 24 or 32 bytes; nothing changed.
    */
   add(key: Uint8Array): void {
     if (!KEY_BYTES.includes(key.length)) {
@@ -75,7 +76,7 @@ export class Keyring {
   }
 
   /**
-   * Removes a key. An unknown one changes nothing.
+   * Removes a key, if present.
    *
    * @throws {RangeError} When it is the primary; nothing changed.
    */
@@ -83,7 +84,7 @@ export class Keyring {
     const index = this.#indexOf(key);
     if (index === 0) {
       throw new RangeError(
-        `Cannot remove a key as the primary must stay: current value is key 1 of ${this.#keys.length}`,
+        `Cannot remove a key as it must not be the primary: current value is key 1 of ${this.#keys.length}`,
       );
     }
     if (index > 0) this.#keys = Object.freeze(this.#keys.filter((_, i) => i !== index));

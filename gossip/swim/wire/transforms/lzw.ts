@@ -14,13 +14,13 @@ const MAX_CODE = 4095;
 
 /** Twice the codes a dictionary can hold: chains stay short. */
 const MAX_SLOTS = 8192;
-/** From here on a second table pays. */
+/** Input size from which a second table is faster. */
 const LONG_BYTES = 2048;
-/** An entry that is nobody's: no prefix has the highest code. */
+/** A sentinel that matches no entry, because no prefix has the highest code. */
 const TAKEN = 0xffff_ffff;
 
 /**
- * Compresses. Byte for byte what Go's `compress/lzw` writes.
+ * Compresses to the same bytes as Go's `compress/lzw`.
  *
  * O(n) time. The table grows with the input, up to 48 KiB, so small messages stay cheap.
  */
@@ -28,9 +28,10 @@ export function lzwEncode(input: Uint8Array): Uint8Array {
   return lzwEncodeWithin(input, Infinity)!;
 }
 
-/** Compresses to at most `maxBytes`; gives up, `undefined`, as soon as more are needed. */
+/** Compresses, or returns `undefined` as soon as the output exceeds `maxBytes`. */
 export function lzwEncodeWithin(input: Uint8Array, maxBytes: number): Uint8Array | undefined {
-  // 12 bits a byte at most, the first and last codes, and what one round below may add beyond `maxBytes`.
+  // At most 12 bits per byte, plus the first and last codes and one iteration's overshoot of
+  // `maxBytes`.
   const output = new Uint8Array(Math.min(maxBytes, input.length * 1.5) + 16);
   let length = 1;
   // The clear code of 9 bits: 256, a zero byte and a one bit.
@@ -43,7 +44,8 @@ export function lzwEncodeWithin(input: Uint8Array, maxBytes: number): Uint8Array
   let slots = 64;
   while (slots < MAX_SLOTS && slots < input.length * 2) slots *= 2;
   const mask = slots - 1;
-  // Before them, for long inputs: the byte that first followed each code, and the code of both. In a push/pull most bytes are found there.
+  // For long inputs, a direct-mapped table precedes the slots: code → (first successor byte,
+  // combined code). Most push/pull lookups hit it.
   const firsts = input.length < LONG_BYTES ? 0 : MAX_CODE;
   const table = new Uint32Array(firsts + slots);
   let current = input[0] ?? 0;
@@ -83,7 +85,7 @@ export function lzwEncodeWithin(input: Uint8Array, maxBytes: number): Uint8Array
       limit *= 2;
     }
     if (high === MAX_CODE) {
-      // The entry that would come now is never made: the decoder has no room for it either.
+      // Skip the next entry, because the decoder's dictionary is full too.
       while (bitCount >= 8) {
         output[length++] = bits;
         bits >>>= 8;
@@ -116,18 +118,18 @@ export function lzwEncodeWithin(input: Uint8Array, maxBytes: number): Uint8Array
 
 /** Options of {@link lzwDecode}. */
 export interface LzwDecodeOptions {
-  /** Bytes the result may have, at most. Memory never exceeds twice that, and the result may keep as much alive. */
+  /** Maximum output size. Memory use, which the result may retain, is at most twice this. */
   readonly maxBytes: number;
 }
 
 /**
- * Decompresses up to the end code; what follows is ignored.
+ * Decompresses up to the end code, ignoring trailing bytes.
  *
  * @throws {DecodeError} When the input is cut short, has an impossible code, or inflates to more than the cap (reason `limit`).
  */
 export function lzwDecode(input: Uint8Array, { maxBytes }: LzwDecodeOptions): Uint8Array {
-  // An entry's expansion is what the code before it expanded to and one byte more: a stretch of the output itself.
-  // A short input never gets to the high codes.
+  // An entry expands to the previous code's expansion plus one byte, so it is stored as a range of
+  // the output. Short inputs never reach the high codes.
   const codes = Math.min(MAX_CODE + 1, FIRST_FREE + Math.ceil(input.length * 8 / FIRST_WIDTH));
   const starts = new Uint32Array(codes);
   const lengths = new Uint16Array(codes);
@@ -198,7 +200,7 @@ export function lzwDecode(input: Uint8Array, { maxBytes }: LzwDecodeOptions): Ui
     high += 1;
     if (high >= limit) {
       if (width === MAX_WIDTH) {
-        // Full: nothing is learned until the next clear code.
+        // The dictionary is full, and stays fixed until the next clear code.
         lastStart = -1;
         high -= 1;
       } else {

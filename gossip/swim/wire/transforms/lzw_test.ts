@@ -29,21 +29,21 @@ describe("encodeCompressed()", () => {
       ["V-23", "hello hello hello hello"],
     ] as const
   ) {
-    it(`encodeCompressed() equals ${id}, both ways`, () => {
+    it(`encodeCompressed() round-trips the vector ${id}`, () => {
       assertEquals(encodeHex(encodeCompressed(text(input))), vector(id).hex);
       const inflated = decodeCompressed(decodeHex(vector(id).hex!), { maxInflatedBytes });
       assertEquals(inflated, text(input));
     });
   }
 
-  it("lcgBytes() is the input of V-24", () => {
+  it("lcgBytes() reproduces the input of the pseudo-random vector", () => {
     assertEquals(crc32(lcgBytes()).toString(16), "43f6ec66");
   });
 
   for (
     const [id, input] of [["V-24", lcgBytes()], ["V-25", new Uint8Array(1_000_000)]] as const
   ) {
-    it(`encodeCompressed() equals ${id}, both ways`, () => {
+    it(`encodeCompressed() round-trips the large vector ${id}`, () => {
       const { bytes, crc32: sum, starts } = vector(id);
       const compressed = encodeCompressed(input);
       assertEquals(compressed.length, bytes);
@@ -53,7 +53,7 @@ describe("encodeCompressed()", () => {
     });
   }
 
-  it("decodeCompressed() refuses what is no LZW message", () => {
+  it("decodeCompressed() refuses invalid LZW messages", () => {
     const whole = vector("V-23").hex!;
     for (
       const hex of [
@@ -65,7 +65,7 @@ describe("encodeCompressed()", () => {
         "0982a4416c676fcd0100a3427566a3000302",
         "0982a4416c676f00a3427566a0",
         "0980",
-        // Code 300 before anything was learned.
+        // Code 300 with an empty dictionary.
         "0982a4416c676f00a3427566a4005a0204",
       ]
     ) {
@@ -83,7 +83,7 @@ describe("encodeCompressed()", () => {
     assertEquals(decodeCompressed(bomb, { maxInflatedBytes: 1_000_000 }).length, 1_000_000);
   });
 
-  it("compressIfShorter() keeps what would not shrink", () => {
+  it("compressIfShorter() leaves incompressible messages unchanged", () => {
     const short = text("abc");
     assertEquals(compressIfShorter(short), short);
     assertEquals(compressIfShorter(new Uint8Array(200))[0], 9);
@@ -124,8 +124,9 @@ describe("lzwEncode()", () => {
     }
   });
 
-  it("lzwDecode() goes on without a clear once the dictionary is full", () => {
-    // A lazy encoder: literals only, and no clear. Only the widths follow what the decoder learns.
+  it("lzwDecode() continues without a clear code when the dictionary is full", () => {
+    // A minimal encoder: only literals and no clear code, with widths tracking the decoder's
+    // dictionary.
     const input = lcgBytes().subarray(0, 6_000);
     const bits: number[] = [];
     const put = (code: number, width: number): void => {
