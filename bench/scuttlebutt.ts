@@ -114,8 +114,8 @@ const spreads: Section = {
     [1000, 65_507, 30, 6.3],
     [1000, 1400, 30, 6.3],
   ] as const).map(([nodes, maxPacketBytes, writes, model]) => () => {
-    const { mean, most } = spreadRounds({ nodes, writes, seed: SEED, maxPacketBytes });
-    return [[nodes, maxPacketBytes, writes, mean.toFixed(2), most.toFixed(2), model]];
+    const { mean, max } = spreadRounds({ nodes, writes, seed: SEED, maxPacketBytes });
+    return [[nodes, maxPacketBytes, writes, mean.toFixed(2), max.toFixed(2), model]];
   }),
 };
 
@@ -150,8 +150,8 @@ const churns: Section = {
   title: "Ids that came and went through 50 nodes",
   head: ["ids", "records", "digest bytes", "most on the way", "graves"],
   jobs: [100, 1000, 10_000].map((ids) => () => {
-    const { digestBytes, records, graves, most } = churn({ nodes: 50, ids, seed: SEED });
-    return [[ids, records, digestBytes, most, graves]];
+    const { digestBytes, records, graves, max } = churn({ nodes: 50, ids, seed: SEED });
+    return [[ids, records, digestBytes, max, graves]];
   }),
 };
 

@@ -24,7 +24,7 @@ export interface ConformanceOptions {
   /** Time limit for eight nodes to detect a crash, in milliseconds. */
   readonly crashMs: number;
   /** Time limit for a join, state change or leave to reach eight nodes. */
-  readonly newsMs: number;
+  readonly spreadMs: number;
   /** The reason for each deviation. */
   readonly deviations: Readonly<Partial<Record<Deviation, string>>>;
   /** Packets and requests of nodes of this protocol, of any cluster. */
@@ -40,7 +40,7 @@ function names(nodes: readonly WorldNode[]): readonly string[] {
 
 /** Runs the suite. */
 export function conformance(options: ConformanceOptions): void {
-  const { strategy, crashMs, newsMs, deviations } = options;
+  const { strategy, crashMs, spreadMs, deviations } = options;
   const world = (seed: number): World => new World({ seed, strategy });
   const create = (seed = 1): GossipCore =>
     strategy.create({
@@ -110,7 +110,9 @@ export function conformance(options: ConformanceOptions): void {
         }
         const before = nodes.map(({ peers }) => peers);
         w.run(crashMs);
-        for (const [i, { peers }] of nodes.entries()) assert(peers === before[i], "the view is unchanged");
+        for (const [i, { peers }] of nodes.entries()) {
+          assert(peers === before[i], "the view is unchanged");
+        }
         assert(nodes.every(({ lost }) => lost.length === 0), "no peer was dropped");
       },
     );
@@ -140,8 +142,8 @@ export function conformance(options: ConformanceOptions): void {
       for (const state of ["participant", "terminating"] as const) {
         const operation = w.changeState(one, state);
         assertEquals(one.core.state, state);
-        w.until(() => w.see(nodes, one.name, state), newsMs, state);
-        w.until(() => one.outcomes.has(operation), newsMs, "the operation ends");
+        w.until(() => w.see(nodes, one.name, state), spreadMs, state);
+        w.until(() => one.outcomes.has(operation), spreadMs, "the operation ends");
         assertEquals(one.outcomes.get(operation)?.type, "done");
       }
       for (const state of ["viewer", "participant", "terminating"] as const) {
@@ -149,7 +151,7 @@ export function conformance(options: ConformanceOptions): void {
       }
       const late = w.add("late");
       w.join(late, [nodes[0]!.address]);
-      w.until(() => w.see([late], one.name, "terminating"), newsMs, "a newcomer sees it, too");
+      w.until(() => w.see([late], one.name, "terminating"), spreadMs, "a newcomer sees it, too");
       const alone = w.add("alone");
       assertEquals(alone.outcomes.get(w.changeState(alone, "participant"))?.type, "done");
     });
@@ -162,7 +164,7 @@ export function conformance(options: ConformanceOptions): void {
       w.until(() => leaver.outcomes.has(operation), 10_000, "the leave ends");
       assertEquals(leaver.outcomes.get(operation)?.type, "done");
       const rest = nodes.filter((node) => node !== leaver);
-      w.until(() => w.agree(rest, names(rest)), newsMs, "views converge");
+      w.until(() => w.agree(rest, names(rest)), spreadMs, "views converge");
       w.run(1000);
       w.crash(leaver);
       w.run(crashMs);
@@ -189,7 +191,7 @@ export function conformance(options: ConformanceOptions): void {
         const nodes = w.form(8);
         const old = nodes[4]!;
         w.changeState(old, "participant");
-        w.until(() => w.see(nodes, old.name, "participant"), newsMs, "participant");
+        w.until(() => w.see(nodes, old.name, "participant"), spreadMs, "participant");
         w.crash(old);
         const young = w.add(old.name);
         w.join(young, [nodes[0]!.address]);
@@ -198,7 +200,7 @@ export function conformance(options: ConformanceOptions): void {
           peers.some((peer) =>
             peer.name === old.name && peer.addr === young.address && peer.state === "viewer"
           );
-        w.until(() => all.every(known), newsMs, "the new address is known");
+        w.until(() => all.every(known), spreadMs, "the new address is known");
         w.run(crashMs);
         assert(all.every(known));
         assertEquals(all.flatMap(({ conflicts }) => conflicts), []);
@@ -235,7 +237,7 @@ export function conformance(options: ConformanceOptions): void {
         );
         w.run(600_000);
         w.heal();
-        w.until(() => w.agree(nodes, names(nodes)), 2 * newsMs, "healed");
+        w.until(() => w.agree(nodes, names(nodes)), 2 * spreadMs, "healed");
       });
     }
 
@@ -244,7 +246,7 @@ export function conformance(options: ConformanceOptions): void {
       const ours = w.form(3);
       const theirs = w.add("x", { clusterName: "other" });
       const operation = w.join(theirs, [ours[0]!.address]);
-      w.run(newsMs);
+      w.run(spreadMs);
       assertEquals(theirs.outcomes.get(operation)?.type, "failed");
       assert(w.agree(ours, names(ours)));
       assertEquals(theirs.core.peers.map(({ name }) => name), ["x"]);

@@ -162,9 +162,9 @@ export abstract class CoreNetwork<Node extends NetworkNode> {
         break;
       case "reply":
       case "hangUp": {
-        const answer = this.#exchanges.get(effect.exchange);
+        const respond = this.#exchanges.get(effect.exchange);
         this.#exchanges.delete(effect.exchange);
-        answer?.(effect.type === "reply" ? effect.bytes : undefined);
+        respond?.(effect.type === "reply" ? effect.bytes : undefined);
         break;
       }
       case "done":

@@ -5,10 +5,10 @@ import { swim } from "./swim/swim.ts";
 conformance({
   strategy: swim("lan"),
   crashMs: 60_000,
-  newsMs: 60_000,
+  spreadMs: 60_000,
   deviations: {
     "partitions heal without a join":
       "memberlist reaps dead nodes after 30 s and keeps no addresses; the node's rejoin loop heals the partition",
   },
 });
-conformance({ strategy: scuttlebutt(), crashMs: 30_000, newsMs: 10_000, deviations: {} });
+conformance({ strategy: scuttlebutt(), crashMs: 30_000, spreadMs: 10_000, deviations: {} });

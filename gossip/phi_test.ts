@@ -112,10 +112,10 @@ describe("PhiEstimator", () => {
   it("assume() adds weighted samples until the next call replaces them", () => {
     const peer = new PhiEstimator(DEFAULTS, 0);
     for (let i = 1; i <= 45; i++) peer.heard(i * 500);
-    const own = (45 * 500 + 5 * 1000) / 50;
+    const local = (45 * 500 + 5 * 1000) / 50;
     peer.assume(4000, 7);
     peer.assume(850, 50);
-    assertEquals([peer.ownMeanMs, peer.meanMs], [own, (own + 850) / 2]);
+    assertEquals([peer.ownMeanMs, peer.meanMs], [local, (local + 850) / 2]);
     assert(!peer.exceeds(20, 45 * 500 + 14_000) && peer.exceeds(20, 45 * 500 + 14_001));
     peer.restart();
     assertEquals([peer.ownMeanMs, peer.meanMs], [1000, (5 * 1000 + 50 * 850) / 55]);

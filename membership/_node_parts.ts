@@ -21,7 +21,7 @@ import { View } from "./view/view.ts";
 /** Callbacks from a node's components to the node. */
 export interface NodeSelf {
   /** Whether the node is stopping, in which case observers are not notified. */
-  readonly silent: () => boolean;
+  readonly isStopping: () => boolean;
   readonly dispatch: (event: CustomEvent) => void;
 }
 
@@ -84,9 +84,9 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     },
     sharderWarns: (detail) => reports.sharderWarning(detail),
   });
-  const { silent, dispatch } = self;
+  const { isStopping, dispatch } = self;
   const keyValues = new KeyValues({ core, protocol: options.gossip.name, clock, reports });
-  const reachability = new Reachability({ advertiseAddr, transport, clock, reports, silent });
+  const reachability = new Reachability({ advertiseAddr, transport, clock, reports, isStopping });
   const host = driverHost({
     view,
     keyValues,
@@ -97,7 +97,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     isolation: () => parts.isolation,
     counted,
     refused,
-    silent,
+    isStopping,
     dispatch,
     allPeersLeft: () => parts.leaveBroadcast.allPeersLeft(),
   });
@@ -105,7 +105,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   const metrics = metricsOf(options, {
     peers: () => view.peers,
     gossip: () => core.stats,
-    observers: () => view.followers + keyValues.watchers,
+    observers: () => view.subscribers + keyValues.watchers,
     core,
     driver: () => driver.stats,
     reports,

@@ -81,7 +81,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     super();
     this.#options = resolveNodeOptions(options);
     this.#parts = nodeParts(this.#options, {
-      silent: () => this.#phase === "stopping" || this.#phase === "stopped",
+      isStopping: () => this.#phase === "stopping" || this.#phase === "stopped",
       dispatch: (event) => void this.dispatchEvent(event),
     });
     guardListeners(
@@ -158,7 +158,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
       phase: this.#phase,
       state: this.#parts.core.state,
       admitted: this.admitted,
-      isolated: this.#parts.isolation.lasts,
+      isolated: this.#parts.isolation.isIsolated,
       members: this.peers,
       healthScore: this.#parts.core.stats.healthScore,
       discovery: this.#parts.joining.health,
@@ -181,7 +181,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
 
   /** `GET /metrics` with the node's metrics, for `app.route("/", node.metricsRoutes())` or a port of its own. */
   metricsRoutes(): Hono {
-    return metricsRoutes(this.registry, { readFailed: this.#parts.reports.unread });
+    return metricsRoutes(this.registry, { readFailed: this.#parts.reports.metricFailed });
   }
 
   /**

@@ -10,7 +10,7 @@ import { scuttlebutt } from "../gossip/scuttlebutt/mod.ts";
 import { swim } from "../gossip/swim/mod.ts";
 import { faulty } from "../transport/faulty.ts";
 import { keptLog } from "./tests/_harness.ts";
-import { cluster, keyed, NEWS_MS, SILENCE_MS, watched } from "./tests/_harness_keys.ts";
+import { cluster, DETECTION_MS, keyed, SPREAD_MS, watched } from "./tests/_harness_keys.ts";
 import { addressOf, names, world } from "./tests/_harness_world.ts";
 import { JoinError } from "./errors.ts";
 import { Node } from "./node.ts";
@@ -32,7 +32,7 @@ describe("Node with scuttlebutt()", () => {
       { key: "build", value: "", version: 3, internal: false, deleted: true },
     ]);
     const held = () => nodes.every((node) => node.node("a")!.version === 3);
-    assert(await w.clock.until(held, NEWS_MS));
+    assert(await w.clock.until(held, SPREAD_MS));
     for (const node of nodes) assertEquals(node.node("a")!.entries, a.localNode.entries);
     assertEquals(
       b.nodes().map(({ id, left, down }) => [id, left, down]),
@@ -53,18 +53,18 @@ describe("Node with scuttlebutt()", () => {
     const b = w.create("b", keyed());
     a.upsertLocal("x", "1");
     b.upsertLocal("y", "2");
-    const told = watched(a);
+    const reported = watched(a);
     assertEquals(await w.during(a.join([])), []);
     assertEquals(await w.during(b.join([addressOf("a")])), ["a"]);
     assertEquals(b.node("a")!.entries.map(({ key }) => key), ["x"]);
-    assertEquals(told, ["join b", "upsertKey b y=2"]);
+    assertEquals(reported, ["join b", "upsertKey b y=2"]);
     await w.end();
   });
 
   it("notifies a watcher of each change after applying it", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
-    const told = watched(a);
+    const reported = watched(a);
     const seen: unknown[] = [];
     a.addEventListener("upsertKey", ({ detail: { id, key, value } }) => {
       seen.push(a.node(id)!.entries.find((entry) => entry.key === key)!.value === value);
@@ -72,24 +72,24 @@ describe("Node with scuttlebutt()", () => {
     a.addEventListener("join", ({ detail: { id } }) => {
       seen.push(a.peers.some(({ name }) => name === id));
     });
-    const heard = async (count: number) => {
-      assert(await w.clock.until(() => told.length >= count, NEWS_MS), told.join());
+    const waitForEvents = async (count: number) => {
+      assert(await w.clock.until(() => reported.length >= count, SPREAD_MS), reported.join());
     };
     b.upsertLocal("k", "1");
-    await heard(1);
+    await waitForEvents(1);
     b.upsertLocal("k", "2");
     b.upsertLocal("j", "3");
-    await heard(3);
+    await waitForEvents(3);
     b.deleteLocal("k");
-    await heard(4);
+    await waitForEvents(4);
     await w.during(b.changeState("participant")); // internal entries are not user keys
     const c = w.create("c", keyed());
     await w.during(c.join([addressOf("a")]));
-    await heard(5);
+    await waitForEvents(5);
     await w.during(b.leave());
-    await heard(6);
+    await waitForEvents(6);
     await w.clock.advance(70_000);
-    assertEquals(told, [
+    assertEquals(reported, [
       "upsertKey b k=1",
       "upsertKey b k=2",
       "upsertKey b j=3",
@@ -114,16 +114,16 @@ describe("Node with scuttlebutt()", () => {
     const c = w.create("c", { ...keyed(), transport });
     c.upsertLocal("k", "1");
     await w.during(c.join([addressOf("a")]));
-    assert(await w.clock.until(() => names(b.peers) === "abc", NEWS_MS));
-    const told = watched(a);
+    assert(await w.clock.until(() => names(b.peers) === "abc", SPREAD_MS));
+    const reported = watched(a);
     cut = true;
     const gone = () => names(a.peers) === "ab" && names(b.peers) === "ab";
-    assert(await w.clock.until(gone, SILENCE_MS));
+    assert(await w.clock.until(gone, DETECTION_MS));
     assertEquals([a.node("c")!.down, a.node("c")!.version], [true, 1]);
     cut = false;
     const back = () => names(a.peers) === "abc" && names(b.peers) === "abc";
-    assert(await w.clock.until(back, SILENCE_MS));
-    assertEquals(told, ["down c", "up c"]);
+    assert(await w.clock.until(back, DETECTION_MS));
+    assertEquals(reported, ["down c", "up c"]);
     await w.end();
   });
 
@@ -131,14 +131,14 @@ describe("Node with scuttlebutt()", () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
     b.upsertLocal("old", "1");
-    assert(await w.clock.until(() => a.node("b")!.version === 1, NEWS_MS));
-    const told = watched(a);
+    assert(await w.clock.until(() => a.node("b")!.version === 1, SPREAD_MS));
+    const reported = watched(a);
     await w.during(b.close());
     const again = w.create("b", { ...keyed(), advertiseAddr: "10.0.0.99:80", generation: 2 });
     again.upsertLocal("new", "2");
     await w.during(again.join([addressOf("a")]));
-    assert(await w.clock.until(() => told.length === 3, NEWS_MS));
-    assertEquals(told, ["expired b", "join b", "upsertKey b new=2"]);
+    assert(await w.clock.until(() => reported.length === 3, SPREAD_MS));
+    assertEquals(reported, ["expired b", "join b", "upsertKey b new=2"]);
     assertEquals(a.node("b")!.entries.map(({ key }) => key), ["new"]);
     await w.end();
   });
@@ -151,14 +151,14 @@ describe("Node with scuttlebutt()", () => {
     a.observe((peers) => void lists.push(peers.map((p) => `${p.name}:${p.state}`).join(" ")));
     for (const node of nodes) await w.during(node.changeState("participant"));
     const agreed = () => new Set(nodes.map((node) => node.health.viewHash)).size === 1;
-    assert(await w.clock.until(agreed, NEWS_MS));
+    assert(await w.clock.until(agreed, SPREAD_MS));
     assertEquals(lists.at(-1), "a:participant b:participant c:participant");
     for (let i = 0; i < 100; i++) {
       const owners = nodes.map((node) => node.sharder.lookup(`key ${i}`, 2).map((p) => p.name));
       assertEquals(owners, [owners[0]!, owners[0]!, owners[0]!]);
     }
     await w.during(c.changeState("terminating"));
-    assert(await w.clock.until(() => lists.at(-1)!.endsWith("c:terminating"), NEWS_MS));
+    assert(await w.clock.until(() => lists.at(-1)!.endsWith("c:terminating"), SPREAD_MS));
     assertEquals(a.node("c")!.state, "terminating");
     await w.end();
   });
@@ -190,7 +190,7 @@ describe("Node with scuttlebutt()", () => {
       a.upsertLocal("small", "y".repeat(16));
       a.upsertLocal("large", value);
       assertThrows(() => a.upsertLocal("larger", `${value}x`), RangeError, "1000000");
-      assert(await w.clock.until(() => b.node("a")!.version === 2, NEWS_MS));
+      assert(await w.clock.until(() => b.node("a")!.version === 2, SPREAD_MS));
       assertEquals(b.node("a")!.entries.map((entry) => entry.value.length), [16, 1_000_000]);
       await w.end();
     });
@@ -259,7 +259,7 @@ describe("Node with scuttlebutt()", () => {
     a.addEventListener("conflict", ({ detail }) => void claims.push(detail.name));
     const twin = w.create("a", { ...keyed(), advertiseAddr: "10.0.0.99:80", generation: 5 });
     await w.during(twin.join([addressOf("b")]));
-    assert(await w.clock.until(() => raises.length > 0, NEWS_MS));
+    assert(await w.clock.until(() => raises.length > 0, SPREAD_MS));
     assert(raises[0]! > 5 && a.localNode.generation >= raises[0]!);
     assertEquals(a.health.generation, a.localNode.generation);
     assertEquals(new Set(claims), new Set(["a"]));
@@ -302,7 +302,7 @@ describe("Node with scuttlebutt()", () => {
     a.upsertLocal("k", "v");
     a.deleteLocal("k");
     b.upsertLocal("j", "v");
-    assert(await w.clock.until(() => a.node("b")!.version === 1, NEWS_MS));
+    assert(await w.clock.until(() => a.node("b")!.version === 1, SPREAD_MS));
     await settle();
     const text = await a.registry.metrics();
     const value = (line: string) => {
@@ -351,7 +351,7 @@ describe("node.keys", () => {
       a.node("b"),
       a.nodes(),
     ]);
-    assert(await w.clock.until(() => b.keys.of("a")!.version === 1, NEWS_MS));
+    assert(await w.clock.until(() => b.keys.of("a")!.version === 1, SPREAD_MS));
     assertEquals((await b.keys.watch().next()).value[0], b.keys.of("a"));
     assertEquals(b.keys.of("a")!.entries[0]!.value, "api");
     assertEquals(a.keys.delete("role").version, 2);

@@ -186,14 +186,14 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   assertSupportedRuntime("create a node");
 
   assertOptions("create a node", options, Object.keys(known));
-  const advertiseAddr = ownAddress(options.advertiseAddr);
+  const advertiseAddr = checkAdvertiseAddr(options.advertiseAddr);
   const clusterName = text("clusterName", options.clusterName, 0);
 
   if (options.random !== undefined) assertFunction("create a node", "random", options.random);
   const gossip = methods("gossip", options.gossip, ["create"]) ?? swim();
   const random = options.random ?? cryptoRandom();
-  const made = options.name === undefined ? gossip.newName?.(random) : undefined;
-  const name = text("name", made ?? options.name, 1);
+  const generated = options.name === undefined ? gossip.newName?.(random) : undefined;
+  const name = text("name", generated ?? options.name, 1);
   const sharder = methods("sharder", options.sharder, ["place"]) ?? ring({ tokens: 512 });
   const discovery = methods("discovery", options.discovery, ["discover"]);
   const resolver = methods("resolver", options.resolver, ["resolve4", "resolve6"]);
@@ -222,16 +222,16 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   if (options.waitTimeoutMs !== undefined) {
     integer("waitTimeoutMs", options.waitTimeoutMs, 0, 2_592_000_000);
   }
-  const { generation = made === undefined ? Date.now() : 1 } = options;
+  const { generation = generated === undefined ? Date.now() : 1 } = options;
   integer("generation", generation, 0, Number.MAX_SAFE_INTEGER - 1);
 
-  const own = methods("transport", options.transport, ["serve", "send", "dial", "close"]);
-  if (own !== undefined && options.tls !== undefined) {
+  const custom = methods("transport", options.transport, ["serve", "send", "dial", "close"]);
+  if (custom !== undefined && options.tls !== undefined) {
     throw new TypeError(
       "Cannot create a node as 'tls' belongs to the default transport: give it to the one in 'transport'",
     );
   }
-  const transport = own ?? defaultTransport(options.tls);
+  const transport = custom ?? defaultTransport(options.tls);
 
   return Object.freeze({
     name,
@@ -286,7 +286,7 @@ function defaultTransport(tls: ClientTlsOptions | undefined): NodeTransport {
   return http2({ tls });
 }
 
-function ownAddress(value: unknown): Address {
+function checkAdvertiseAddr(value: unknown): Address {
   const split = typeof value === "string" ? splitHostPort(value) : undefined;
   if (split === undefined) {
     fail(TypeError, "advertiseAddr", "must be an IP address with a port from 1 to 65535", value);

@@ -48,11 +48,11 @@ export class ScuttlebuttCore implements GossipCore {
   readonly #announcer: StateAnnouncer;
   readonly #rotation: Rotation;
   readonly #warnings: Warnings;
-  #begun = false;
+  #started = false;
   #shownGeneration = -1;
   #nextRound = Infinity;
   #nextSync = Infinity;
-  #turnOfDown = true;
+  #preferDown = true;
   #backlogBytes = 0;
   #stalledMs = 0;
 
@@ -94,12 +94,12 @@ export class ScuttlebuttCore implements GossipCore {
     });
     const streams = this.#streams = new Streams({
       ...parts,
-      ask: (to, wants) => packets.syn(to, wants),
+      requestEntries: (to, wants) => packets.syn(to, wants),
     });
     this.#joins = new Joins({
       turn,
       streams,
-      own: context.address,
+      localAddress: context.address,
       syn: (to) => packets.syn(to),
     });
     this.#leaving = new Leaving({ turn, streams, streamTimeoutMs });
@@ -110,7 +110,7 @@ export class ScuttlebuttCore implements GossipCore {
   /** See {@link GossipCore.deadline}. */
   get deadline(): number {
     // The first step is due immediately, to emit the initial effects.
-    return this.#begun ? this.#nextRound : this.#turn.now;
+    return this.#started ? this.#nextRound : this.#turn.now;
   }
 
   /** See {@link GossipCore.peers}. */
@@ -163,15 +163,15 @@ export class ScuttlebuttCore implements GossipCore {
       ...populationOf(this.#table.records),
       exchanges: Object.freeze({ ...this.#streams.results }),
       events: Object.freeze({ ...this.#turn.events }),
-      heartbeatGaps: this.#table.hearing.gaps.stats,
+      heartbeatGaps: this.#table.coverage.gaps.stats,
       rounds: this.#turn.round,
       digestBytes: this.#pager.bytes,
-      digestCoverage: this.#table.hearing.part,
+      digestCoverage: this.#table.coverage.part,
       stateBytes,
       liveEntries,
       tombstones,
       internalEntries,
-      graves: this.#table.graves,
+      graves: this.#table.tombstoneCount,
       compactions: this.#self.compactions,
       backlogBytes: this.#backlogBytes,
       worstSuspicion,
@@ -203,12 +203,12 @@ export class ScuttlebuttCore implements GossipCore {
    * the peer is up or down.
    */
   suspicion(id: string, now: number): number | undefined {
-    return this.#judged(id)?.suspicion(this.#turn.clockAt(now));
+    return this.#detectorOf(id)?.suspicion(this.#turn.clockAt(now));
   }
 
   /** Returns a peer's true φ, `t / (μ · ln 10)`; `undefined` unless it is up or down. */
   phi(id: string, now: number): number | undefined {
-    return this.#judged(id)?.phi(this.#turn.clockAt(now));
+    return this.#detectorOf(id)?.phi(this.#turn.clockAt(now));
   }
 
   /**
@@ -243,8 +243,8 @@ export class ScuttlebuttCore implements GossipCore {
   /** See {@link GossipCore.step}. */
   step(input: GossipInput, now: number): readonly GossipEffect[] {
     const turn = this.#turn;
-    if (!this.#begun) {
-      this.#begun = true;
+    if (!this.#started) {
+      this.#started = true;
       this.#advance(now);
       // A random phase desynchronizes nodes that start together.
       const { gossipIntervalMs, syncIntervalMs } = this.#settings;
@@ -316,7 +316,7 @@ export class ScuttlebuttCore implements GossipCore {
     );
     turn.round++;
     this.#backlogBytes = this.#packets.takeBacklogBytes();
-    this.#table.judge();
+    this.#table.detectFailures();
     if (turn.round % sweepEvery === 0) {
       this.#table.expire();
       this.#self.compact();
@@ -332,17 +332,17 @@ export class ScuttlebuttCore implements GossipCore {
   #gossip(): void {
     const turn = this.#turn;
     const { fanout, syncIntervalMs } = this.#settings;
-    const met = new Set<string>();
+    const contacted = new Set<string>();
     for (let i = 0; i < fanout; i++) {
       const id = this.#rotation.next(
         () => this.#live().map((record) => record.id),
-        (one) => !met.has(one) && this.#isLive(one),
+        (one) => !contacted.has(one) && this.#isLive(one),
       );
       if (id === undefined) break;
-      met.add(id);
+      contacted.add(id);
       this.#packets.syn(this.#table.get(id)!.addr);
     }
-    const other = this.#outsider(met.size === 0);
+    const other = this.#nonLiveTarget(contacted.size === 0);
     if (other !== undefined) this.#packets.syn(other);
     if (turn.now < this.#nextSync) return;
     this.#nextSync = turn.now + syncIntervalMs * (1 + JITTER * (turn.random() - 0.5));
@@ -351,18 +351,18 @@ export class ScuttlebuttCore implements GossipCore {
   }
 
   /** Alternately picks a down peer or a seed, so that network partitions heal. */
-  #outsider(alone: boolean): string | undefined {
+  #nonLiveTarget(alone: boolean): string | undefined {
     const turn = this.#turn;
     const down = [...this.#table.records].filter((record) => record.down && !record.left)
       .map(({ addr }) => addr);
     const seeks = alone || turn.round % SEED_ROUNDS === 0;
-    const seeds = seeks ? this.#strangers() : [];
-    this.#turnOfDown = !this.#turnOfDown;
-    const pool = (this.#turnOfDown && down.length > 0) || seeds.length === 0 ? down : seeds;
+    const seeds = seeks ? this.#missingSeeds() : [];
+    this.#preferDown = !this.#preferDown;
+    const pool = (this.#preferDown && down.length > 0) || seeds.length === 0 ? down : seeds;
     return pool.length === 0 ? undefined : pool[turn.below(pool.length)];
   }
 
-  #strangers(): readonly string[] {
+  #missingSeeds(): readonly string[] {
     const up = new Set(this.#live().map(({ addr }) => addr));
     return this.#joins.seeds.filter((seed) => !up.has(seed));
   }
@@ -394,7 +394,7 @@ export class ScuttlebuttCore implements GossipCore {
     return record !== undefined && this.#table.isLive(record);
   }
 
-  #judged(id: string): PhiEstimator | undefined {
+  #detectorOf(id: string): PhiEstimator | undefined {
     const record = this.#table.get(id);
     return record?.left === false ? record.detector : undefined;
   }

@@ -82,7 +82,7 @@ export function maxTombstones(
   return compactThreshold + Math.ceil(Math.max(1, compactRatio) * maxKeys);
 }
 
-type Range = readonly [least: number, most: number, kind: "integer" | "number"];
+type Range = readonly [min: number, max: number, kind: "integer" | "number"];
 
 const ranges: Readonly<Record<keyof ScuttlebuttSettings, Range>> = Object.freeze({
   gossipIntervalMs: [50, 60_000, "number"],

@@ -1,6 +1,6 @@
 import type { Address } from "../strategy.ts";
 import type { DigestPager } from "./exchange/digest.ts";
-import type { Lack } from "./exchange/delta.ts";
+import type { MissingRange } from "./exchange/delta.ts";
 import type { Block, DigestEntry, Packet, Prefix, Source, StreamMessage } from "./messages.ts";
 import type { ScuttlebuttSettings } from "./options.ts";
 import type { Self } from "./state/self.ts";
@@ -25,7 +25,7 @@ export interface Parts {
 /** The result of comparing a peer's digest or digest page with the local state. */
 export interface Comparison {
   /** State that the peer is missing. */
-  readonly lacks: readonly Lack[];
+  readonly missingRanges: readonly MissingRange[];
   /** Requests for nodes of which the peer has newer state. */
   readonly wants: readonly DigestEntry[];
   /** Whether the peer probably knows more than a page of nodes that are unknown locally. */
@@ -71,7 +71,7 @@ export function compare(
   known: number,
   from: Source,
 ): Comparison {
-  const lacks: Lack[] = [];
+  const missingRanges: MissingRange[] = [];
   const wants: DigestEntry[] = [];
   let held = 0;
   let unknown = 0;
@@ -108,21 +108,21 @@ export function compare(
       case "same":
       case "ignored":
     }
-    if (entry.id === from.id) object(entry);
+    if (entry.id === from.id) notifySuperseded(entry);
   }
   // A node omitted from a full digest is unknown to the sender.
   if (held === known) {
     const listed = new Set(digest.map(({ id }) => id));
     for (const record of table.records) {
-      if (!listed.has(record.id) && table.isTaught(record)) {
-        lacks.push({ record, from: 0, unknown: true });
+      if (!listed.has(record.id) && table.isAdvertised(record)) {
+        missingRanges.push({ record, from: 0, unknown: true });
       }
     }
   }
   // Take the lower estimate: the reported count may be false, and the page is biased towards new
   // nodes.
   const missing = Math.min(known - pager.known, unknown / held * known);
-  return { lacks, wants, more: missing > held };
+  return { missingRanges, wants, more: missing > held };
 
   /**
    * Notifies a sender that another record has its name. That record may be unlisted or removed, so
@@ -131,14 +131,14 @@ export function compare(
    * address is sent with that address, to the same effect; otherwise the sender's heartbeats would
    * keep the wrong address alive.
    */
-  function object(entry: DigestEntry): void {
+  function notifySuperseded(entry: DigestEntry): void {
     const generation = table.latestOf(entry.id);
     if (generation === undefined || generation < entry.generation) return;
     if (generation === entry.generation) {
       const record = table.get(entry.id);
       if (record === undefined || record.addr === from.addr) return;
-      if (record === self.record || lacks.some((lack) => lack.record === record)) return;
-      lacks.push({ record, from: record.version, unknown: true });
+      if (record === self.record || missingRanges.some((range) => range.record === record)) return;
+      missingRanges.push({ record, from: record.version, unknown: true });
       return;
     }
     const none = { heartbeat: 0, version: 0, left: false, down: false };
@@ -149,9 +149,9 @@ export function compare(
     const record = table.get(id);
     if (record === undefined || record.generation < generation) return;
     // Even after leaving, send the local record to peers that hold an older generation.
-    const taught = unknown ? table.isTaught(record) : table.isListed(record);
-    if (!taught && record !== self.record) return;
-    lacks.push({ record, from: unknown ? 0 : version, unknown });
+    const advertised = unknown ? table.isAdvertised(record) : table.isListed(record);
+    if (!advertised && record !== self.record) return;
+    missingRanges.push({ record, from: unknown ? 0 : version, unknown });
   }
 }
 

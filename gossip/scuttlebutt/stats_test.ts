@@ -32,8 +32,8 @@ describe("Scuttlebutt statistics", () => {
     solo.respond(begin(), { type: "reject", code: REJECT_OVERLOADED, a: 1000, b: 0 });
     solo.respond(begin(), replyFrom("b", "other"));
     solo.respond(begin(), replyFrom("a"));
-    const own = { ...replyFrom("a"), source: source("a") } as StreamMessage;
-    solo.respond(begin(), own);
+    const local = { ...replyFrom("a"), source: source("a") } as StreamMessage;
+    solo.respond(begin(), local);
     assertEquals(results(), {
       answered: 1,
       self: 1,
@@ -51,8 +51,8 @@ describe("Scuttlebutt statistics", () => {
     solo.delta(block("b", [entry("k", undefined, 3)], { from: 2 })); // no change
     solo.run(21_000);
     const { events } = solo.core.scuttlebuttStats;
-    const told = { join: 1, upsertKey: 2, deleteKey: 1, down: 1 };
-    assertEquals(events, { up: 0, leave: 0, expired: 0, conflict: 0, ...told });
+    const reported = { join: 1, upsertKey: 2, deleteKey: 1, down: 1 };
+    assertEquals(events, { up: 0, leave: 0, expired: 0, conflict: 0, ...reported });
   });
 
   it("records heartbeat intervals, excluding stale heartbeats and downtime", () => {

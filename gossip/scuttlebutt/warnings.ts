@@ -9,7 +9,7 @@ const MAX_MISSING_ROUNDS = 30;
  */
 export class Warnings {
   readonly #parts: Pick<Parts, "settings" | "turn" | "self" | "table" | "pager">;
-  readonly #told = new Set<string>();
+  readonly #active = new Set<string>();
 
   constructor(parts: Pick<Parts, "settings" | "turn" | "self" | "table" | "pager">) {
     this.#parts = parts;
@@ -20,21 +20,22 @@ export class Warnings {
     const { settings: { maxPacketBytes, maxKeys, maxNodeBytes }, self, pager } = this.#parts;
     const { liveKeys } = self.record;
     const half = maxPacketBytes / 2;
-    this.#tell(
+    this.#warnIf(
       "digest",
       pager.bytesUpTo(half) > half,
       () =>
         `A digest of all ${pager.known} nodes takes ${pager.bytes} bytes, and maxPacketBytes is ${maxPacketBytes}: digests that do not fit are paged, which slows failure detection`,
     );
-    this.#tell(
+    this.#warnIf(
       "keys",
       liveKeys > maxKeys / 2,
       () => `The node has ${liveKeys} keys, and maxKeys is ${maxKeys}`,
     );
-    this.#tell(
+    this.#warnIf(
       "bytes",
       self.liveBytes > maxNodeBytes / 2,
-      () => `The node's keys and values have ${self.liveBytes} bytes, and maxNodeBytes is ${maxNodeBytes}`,
+      () =>
+        `The node's keys and values have ${self.liveBytes} bytes, and maxNodeBytes is ${maxNodeBytes}`,
     );
     this.#missing();
   }
@@ -56,7 +57,7 @@ export class Warnings {
       rounds = missing;
       worst = record.id;
     }
-    this.#tell(
+    this.#warnIf(
       "age",
       rounds > MAX_MISSING_ROUNDS,
       () =>
@@ -64,10 +65,10 @@ export class Warnings {
     );
   }
 
-  #tell(subject: string, holds: boolean, detail: () => string): void {
-    if (!holds) this.#told.delete(subject);
-    else if (!this.#told.has(subject)) {
-      this.#told.add(subject);
+  #warnIf(subject: string, holds: boolean, detail: () => string): void {
+    if (!holds) this.#active.delete(subject);
+    else if (!this.#active.has(subject)) {
+      this.#active.add(subject);
       this.#parts.turn.emit({ type: "warning", subject, detail: detail() });
     }
   }

@@ -45,7 +45,7 @@ describe("warnings", () => {
 
   it("warns when replication lags by more than 30 rounds", () => {
     /** In round `i`, peers advertise version `i` of `b`, and version `got(i)` arrives. */
-    const hear = (got: (i: number) => number): readonly string[] => {
+    const warningsFor = (got: (i: number) => number): readonly string[] => {
       const solo = new Solo();
       solo.delta(block("b", [entry("k", "0", 1)]));
       const all: GossipEffect[] = [];
@@ -57,10 +57,10 @@ describe("warnings", () => {
       }
       return subjects(all);
     };
-    assertEquals(hear((i) => i), []);
-    assertEquals(hear((i) => i - 20), [], "constant lag below the limit");
-    assertEquals(hear(() => 1), ["age"], "no progress");
-    assertEquals(hear((i) => Math.floor(i / 8)), ["age"], "growing lag");
+    assertEquals(warningsFor((i) => i), []);
+    assertEquals(warningsFor((i) => i - 20), [], "constant lag below the limit");
+    assertEquals(warningsFor(() => 1), ["age"], "no progress");
+    assertEquals(warningsFor((i) => Math.floor(i / 8)), ["age"], "growing lag");
   });
 
   it("does not warn about a write that was lost with its owner", () => {

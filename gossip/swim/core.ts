@@ -45,7 +45,7 @@ export class SwimCore implements GossipCore {
   readonly #streams: StreamCodec;
   readonly #dissemination: Dissemination;
   readonly #states: PeerStates;
-  readonly #lives: MemberEventTracker;
+  readonly #memberEvents: MemberEventTracker;
   readonly #alive: AliveTransitions;
   readonly #failures: FailureTransitions;
   readonly #acks = new Acks();
@@ -58,7 +58,7 @@ export class SwimCore implements GossipCore {
   #leaveTimer: Timer | undefined;
   #left = false;
   #shownGeneration = -1;
-  #begun = false;
+  #started = false;
 
   /** @throws {RangeError} When the context is outside its ranges. */
   constructor(settings: SwimSettings, context: GossipContext) {
@@ -99,19 +99,19 @@ export class SwimCore implements GossipCore {
     this.#streams = new StreamCodec(coding);
     const table = this.#table = new MemberTable(context.random);
     const awareness = this.#awareness = new Awareness(settings.awarenessMaxMultiplier);
-    const collected = new Tombstones(settings.collectedMemoryMs, settings.maxCollectedNames);
+    const tombstones = new Tombstones(settings.collectedMemoryMs, settings.maxCollectedNames);
     const acks = this.#acks;
     const shared = { turn, settings, self, table };
     const dissemination = this.#dissemination = new Dissemination({
       ...shared,
       codec: this.#packets,
     });
-    const lives = this.#lives = new MemberEventTracker(self.name);
-    const states = this.#states = new PeerStates({ turn, self, dissemination, lives });
+    const memberEvents = this.#memberEvents = new MemberEventTracker(self.name);
+    const states = this.#states = new PeerStates({ turn, self, dissemination, memberEvents });
     const responder = this.#responder = new ProbeResponder({
       ...shared,
       dissemination,
-      collected,
+      tombstones,
       acks,
     });
     const accept = (update: Alive): void => this.#alive.apply(update);
@@ -119,9 +119,9 @@ export class SwimCore implements GossipCore {
     const refuter = new Refuter({ ...shared, dissemination, awareness, conflicts });
     const admission = new Admission({
       ...shared,
-      collected,
+      tombstones,
       conflicts,
-      ask: (update) => responder.ask(update, accept),
+      verify: (update) => responder.verify(update, accept),
     });
     const parts = { ...shared, dissemination, refuter, events: states };
     const alive = this.#alive = new AliveTransitions({ ...parts, admission });
@@ -130,10 +130,10 @@ export class SwimCore implements GossipCore {
       ...shared,
       dissemination,
       awareness,
-      collected,
+      tombstones,
       failures,
       acks,
-      lives,
+      memberEvents,
     });
     this.#exchanges = new Exchanges({
       ...shared,
@@ -149,7 +149,7 @@ export class SwimCore implements GossipCore {
   /** See {@link GossipCore.deadline}. */
   get deadline(): number {
     // The first step is due immediately, to emit the initial effects.
-    return this.#begun ? this.#turn.timers.deadline : this.#turn.now;
+    return this.#started ? this.#turn.timers.deadline : this.#turn.now;
   }
 
   /** See {@link GossipCore.peers}. */
@@ -159,7 +159,7 @@ export class SwimCore implements GossipCore {
 
   /** See {@link GossipCore.state}. */
   get state(): PeerState {
-    return this.#states.own;
+    return this.#states.localState;
   }
 
   /** See {@link GossipCore.generation}. */
@@ -188,13 +188,13 @@ export class SwimCore implements GossipCore {
   /** See {@link GossipCore.step}. */
   step(input: GossipInput, now: number): readonly GossipEffect[] {
     const turn = this.#turn;
-    if (this.#begun) {
+    if (this.#started) {
       const late = now - turn.timers.deadline;
       if (input.type === "timeout" && late < 0) return NOTHING;
       turn.now = now;
       if (late > this.#settings.lagThresholdMs) this.#stalled(late);
     } else {
-      this.#begun = true;
+      this.#started = true;
       turn.now = now;
     }
     this.#take(input);
@@ -307,8 +307,8 @@ export class SwimCore implements GossipCore {
     this.#self.leaving = true;
     this.#prober.stop();
     this.#exchanges.stop();
-    const own = this.#table.named(this.#self.name)!;
-    const { name: node, incarnation } = own;
+    const local = this.#table.named(this.#self.name)!;
+    const { name: node, incarnation } = local;
     this.#leaveTimer = turn.timers.set(turn.now + this.#settings.leaveTimeoutMs, () => {
       this.#endLeave("timeout");
     });
@@ -327,8 +327,7 @@ export class SwimCore implements GossipCore {
           type: "failed",
           operation,
           cause: "timeout",
-          error:
-            `The leave broadcast timed out after ${this.#settings.leaveTimeoutMs} ms`,
+          error: `The leave broadcast timed out after ${this.#settings.leaveTimeoutMs} ms`,
         });
       }
     }
@@ -341,7 +340,7 @@ export class SwimCore implements GossipCore {
     const graceMs = Math.min(lateMs, this.#settings.probeIntervalMs);
     this.#prober.postpone(graceMs);
     this.#failures.postpone(lateMs, graceMs);
-    if (lateMs >= this.#settings.probeIntervalMs) this.#exchanges.hurry();
+    if (lateMs >= this.#settings.probeIntervalMs) this.#exchanges.expeditePushPull();
   }
 
   // Emit the view before the events, so that a listener finds a new node among the peers.
@@ -352,7 +351,7 @@ export class SwimCore implements GossipCore {
     }
     const peers = this.#states.view.take();
     if (peers !== undefined) this.#turn.emit({ type: "peers", peers });
-    for (const event of this.#lives.take()) this.#turn.emit({ type: "event", event });
+    for (const event of this.#memberEvents.take()) this.#turn.emit({ type: "event", event });
   }
 }
 

@@ -276,7 +276,7 @@ export class Driver {
       effects = this.#core.step(input, this.#clock.now());
     } catch (error) {
       this.#host.faulted(error);
-      if ("operation" in input) this.#settle(input.operation)?.reject(error);
+      if ("operation" in input) this.#takeOperation(input.operation)?.reject(error);
       if (input.type === "request") this.#accepted.hangUp(input.exchange);
       return;
     }
@@ -315,10 +315,10 @@ export class Driver {
         this.#host.conflict(effect);
         break;
       case "done":
-        this.#settle(effect.operation)?.resolve(effect);
+        this.#takeOperation(effect.operation)?.resolve(effect);
         break;
       case "failed":
-        this.#settle(effect.operation)?.reject(new OperationError(effect));
+        this.#takeOperation(effect.operation)?.reject(new OperationError(effect));
         break;
       case "refused":
         this.#host.refused(effect.refusal);
@@ -337,7 +337,7 @@ export class Driver {
     }
   }
 
-  #settle(operation: number): Operation | undefined {
+  #takeOperation(operation: number): Operation | undefined {
     const pending = this.#operations.get(operation);
     this.#operations.delete(operation);
     return pending;

@@ -71,7 +71,7 @@ export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
 /** Streams that are closing after a completed exchange. Their errors are ignored. */
 export class Lingering {
   readonly #clock: Clock;
-  readonly #cuts = new Set<() => void>();
+  readonly #resets = new Set<() => void>();
   #aborted = false;
 
   /** Creates an empty set. */
@@ -88,22 +88,22 @@ export class Lingering {
     return new Promise((resolve) => {
       const end = () => {
         cancel();
-        this.#cuts.delete(cut);
+        this.#resets.delete(reset);
         resolve();
       };
-      const cut = () => {
+      const reset = () => {
         conn.abort();
         end();
       };
-      const cancel = this.#clock.setTimer(closeLimitMs, cut);
-      this.#cuts.add(cut);
-      conn.close().then(end, cut);
+      const cancel = this.#clock.setTimer(closeLimitMs, reset);
+      this.#resets.add(reset);
+      conn.close().then(end, reset);
     });
   }
 
   /** Resets all current and future streams. */
   abort(): void {
     this.#aborted = true;
-    for (const cut of [...this.#cuts]) cut();
+    for (const reset of [...this.#resets]) reset();
   }
 }

@@ -23,7 +23,7 @@ export interface DriverHostParts {
   readonly counted: Tally;
   readonly refused: Tally;
   /** Whether the node is stopping, in which case observers are not notified. */
-  readonly silent: () => boolean;
+  readonly isStopping: () => boolean;
   /** Called when no peers remain during shutdown. */
   readonly allPeersLeft: () => void;
   readonly dispatch: (event: CustomEvent) => void;
@@ -31,14 +31,14 @@ export interface DriverHostParts {
 
 /** Routes driver callbacks to the node's components. The view is updated before listeners run. */
 export function driverHost(parts: DriverHostParts): DriverHost {
-  const { view, keyValues, reports, metrics, admission, counted, refused, silent } = parts;
+  const { view, keyValues, reports, metrics, admission, counted, refused, isStopping } = parts;
   const dispatch = <Type extends keyof NodeEventMap>(type: Type, detail: NodeEventMap[Type]) =>
     parts.dispatch(new CustomEvent(type, { detail }));
   return {
     peers(peers) {
       const before = view.peers;
       if (!view.take(peers)) return;
-      if (silent()) {
+      if (isStopping()) {
         // Two nodes that leave together would otherwise wait for each other until the timeout.
         if (!peers.some((peer) => !peer.self)) parts.allPeersLeft();
         return;
@@ -65,7 +65,7 @@ export function driverHost(parts: DriverHostParts): DriverHost {
     },
     warned: (subject, detail) => reports.warning(subject, detail),
     event(event) {
-      if (silent()) return;
+      if (isStopping()) return;
       keyValues.changed();
       dispatchStrategyEvent(event, { reports, dispatch: parts.dispatch });
     },

@@ -14,8 +14,8 @@ import { shown } from "../../kit/pure/words.ts";
  * @throws {TypeError} When one is invalid; the message names it.
  */
 export function checkJoinAddresses(addresses: readonly string[]): readonly string[] {
-  const whole = read(addresses, "start the node", false);
-  return [...new Set(whole.map(({ host, port }) => hostPort(host, port!)))];
+  const parsed = read(addresses, "start the node", false);
+  return [...new Set(parsed.map(({ host, port }) => hostPort(host, port!)))];
 }
 
 /**
@@ -23,10 +23,13 @@ export function checkJoinAddresses(addresses: readonly string[]): readonly strin
  *
  * @throws {TypeError} When one is invalid; the message names it.
  */
-export function joinAddresses(addresses: readonly string[], own: string): readonly string[] {
-  const ownPort = splitHostPort(own)!.port!;
-  const whole = read(addresses, "join", true);
-  return [...new Set(whole.map(({ host, port = ownPort }) => hostPort(host, port)))];
+export function joinAddresses(
+  addresses: readonly string[],
+  localAddress: string,
+): readonly string[] {
+  const localPort = splitHostPort(localAddress)!.port!;
+  const parsed = read(addresses, "join", true);
+  return [...new Set(parsed.map(({ host, port = localPort }) => hostPort(host, port)))];
 }
 
 function read(addresses: unknown, action: string, hasDefaultPort: boolean): readonly HostPort[] {

@@ -28,7 +28,7 @@ export class Isolation {
   }
 
   /** Whether the node has seeds or discovery but has never seen a peer. */
-  get lasts(): boolean {
+  get isIsolated(): boolean {
     return this.#state === "looking" && this.#options.sought().length > 0;
   }
 
@@ -38,7 +38,7 @@ export class Isolation {
     this.#state = "looking";
     const { clock, reports, sought } = this.#options;
     this.#cancel = clock.setTimer(warnAfterMs, () => {
-      if (this.lasts && reports.lastError === undefined) reports.unreached(sought());
+      if (this.isIsolated && reports.lastError === undefined) reports.unreached(sought());
     });
   }
 

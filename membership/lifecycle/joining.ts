@@ -45,7 +45,7 @@ export interface JoiningHost {
   readonly known: () => ReadonlySet<Address>;
 }
 
-const nowhere: Search = Object.freeze({
+const emptySearch: Search = Object.freeze({
   addresses: [],
   self: false,
   failures: [],
@@ -107,7 +107,7 @@ export class Joining {
     { discovery }: { readonly discovery: Discovery | undefined } = this.#options,
   ): Promise<Search> {
     const { resolver, advertiseAddr, clock } = this.#options;
-    if (given.length === 0 && discovery === undefined) return nowhere;
+    if (given.length === 0 && discovery === undefined) return emptySearch;
     const failures: string[] = [];
     const unresolved: JoinFailure[] = [];
     // Partial failures are reported individually; an overall failure would only repeat them.
@@ -117,12 +117,12 @@ export class Joining {
       if (error instanceof NoRecordsError) return;
       unresolved.push(Object.freeze({ address: source, cause: "lookup", reason }));
     };
-    const ask = async (source: string, question: () => Promise<readonly string[]>) => {
+    const lookUp = async (source: string, query: () => Promise<readonly string[]>) => {
       const before = failures.length;
       try {
-        const answer = question();
-        answer.catch(() => {}); // the provider may stop the node, leaving this unawaited
-        return await abortable(answer, signal);
+        const response = query();
+        response.catch(() => {}); // the provider may stop the node, leaving this unawaited
+        return await abortable(response, signal);
       } catch (error) {
         signal.throwIfAborted();
         if (failures.length === before) onFailure({ source, error });
@@ -130,9 +130,9 @@ export class Joining {
       }
     };
     const settings = { signal, onFailure, ...(resolver === undefined ? {} : { resolver }) };
-    const answers = await Promise.all([
-      given.length === 0 ? [] : ask("start", () => resolveAll(given, settings)),
-      discovery === undefined ? [] : ask(discovery.source, async () => {
+    const responses = await Promise.all([
+      given.length === 0 ? [] : lookUp("start", () => resolveAll(given, settings)),
+      discovery === undefined ? [] : lookUp(discovery.source, async () => {
         const found: unknown = await withGuardedSignal(
           signal,
           (error) => logCallbackError("an abort listener", error),
@@ -144,7 +144,7 @@ export class Joining {
         );
       }),
     ]);
-    const found = [...new Set(answers.flat())];
+    const found = [...new Set(responses.flat())];
     const addresses = found.filter((address) => address !== advertiseAddr);
     const reasons = listed(failures, "; ");
     // Warn even if other seeds work, to expose typos, but only when the failures change.

@@ -13,7 +13,7 @@ import { wordOf } from "../../kit/pure/words.ts";
 const dialTimeoutMs = 2_000;
 
 /** Long enough for peers to have sent many packets to this node. */
-const silenceMs = 10_000;
+const inboundTimeoutMs = 10_000;
 
 /** Dependencies of {@link Reachability}. */
 export interface ReachabilityOptions {
@@ -22,7 +22,7 @@ export interface ReachabilityOptions {
   readonly clock: Clock;
   readonly reports: Reports;
   /** Whether the node is being stopped. */
-  readonly silent: () => boolean;
+  readonly isStopping: () => boolean;
 }
 
 /** Logs a warning when a node has peers but has never received inbound traffic. */
@@ -42,7 +42,7 @@ export class Reachability {
     this.#members = members;
     if (lost) this.#check();
     else if (members > 1) {
-      this.#cancel ??= this.#options.clock.setTimer(silenceMs, () => this.#check());
+      this.#cancel ??= this.#options.clock.setTimer(inboundTimeoutMs, () => this.#check());
     }
   }
 
@@ -60,7 +60,7 @@ export class Reachability {
 
   /** Dials the node's own address, which usually reproduces the error that peers get. */
   async #report(): Promise<void> {
-    const { advertiseAddr, transport, reports, silent } = this.#options;
+    const { advertiseAddr, transport, reports, isStopping } = this.#options;
     let reason =
       "it can dial itself at that address, so its peers are down or the network blocks inbound traffic";
     try {
@@ -68,7 +68,7 @@ export class Reachability {
     } catch (error) {
       reason = wordOf(error);
     }
-    if (silent()) return;
+    if (isStopping()) return;
     reports.error("warn", `no other node ever reached this one at ${advertiseAddr}`, reason);
   }
 }

@@ -34,8 +34,8 @@ describe("Reachability", () => {
       assertEquals(names(b.peers), "ab");
       assert(await clock.until(() => names(b.peers) === "b", 30_000));
       await settle();
-      const told = log.lines.filter((line) => line.includes("ever reached"));
-      assertEquals(told, ["warn no other node ever reached this one at 10.0.0.2:80"]);
+      const reported = log.lines.filter((line) => line.includes("ever reached"));
+      assertEquals(reported, ["warn no other node ever reached this one at 10.0.0.2:80"]);
       assertStringIncludes(b.health.lastError!.message, "UnreachableError");
       await end();
     });
@@ -61,8 +61,8 @@ describe("Reachability", () => {
     await during(x.start([addressOf("a")]));
     await clock.advance(10_000);
     assertEquals(x.peers.length, 9);
-    const told = log.lines.filter((line) => line.includes("ever reached"));
-    assertEquals(told, ["warn no other node ever reached this one at 10.0.0.24:80"]);
+    const reported = log.lines.filter((line) => line.includes("ever reached"));
+    assertEquals(reported, ["warn no other node ever reached this one at 10.0.0.24:80"]);
     await clock.advance(300_000);
     assertEquals(log.lines.filter((line) => line.includes("ever reached")).length, 1);
     await end();

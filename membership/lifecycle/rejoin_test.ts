@@ -85,7 +85,7 @@ describe("Rejoin", () => {
   it("repeats discovery every round without caching failures", async () => {
     let fail = true;
     const { clock, rejoin, joins, failures } = setUp({
-      discover: () => fail ? Promise.reject(new Error("no answer")) : Promise.resolve(["c"]),
+      discover: () => fail ? Promise.reject(new Error("no response")) : Promise.resolve(["c"]),
     });
     rejoin.start();
     await clock.advance(66_000);

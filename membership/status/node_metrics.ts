@@ -37,7 +37,7 @@ export function metricsOf(
           },
         }
         : {}),
-      readFailed: reports.unread,
+      readFailed: reports.metricFailed,
       now: () => clock.now(),
       ...readings,
     });

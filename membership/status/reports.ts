@@ -35,7 +35,7 @@ export class Reports {
   }
 
   /** Logs a metric that could not be read. The other metrics are still served. */
-  readonly unread = (metric: string, error: unknown): void => {
+  readonly metricFailed = (metric: string, error: unknown): void => {
     this.log("warn", "a metric could not be read", { metric, error: wordOf(error) });
   };
 
@@ -115,12 +115,12 @@ export class Reports {
     level: keyof Logger,
     message: string,
     fields: LogFields,
-    isTrouble = false,
+    isProblem = false,
   ): void {
     const held = this.#throttle.pass(subject, this.#options.clock.now());
     if (held === undefined) return;
     this.log(level, message, { ...fields, held });
-    if (!isTrouble || !this.#options.usesConsole || level !== "warn" && level !== "error") return;
+    if (!isProblem || !this.#options.usesConsole || level !== "warn" && level !== "error") return;
     lastResort(level, message, { node: this.#options.name, ...fields });
   }
 }

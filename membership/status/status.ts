@@ -27,7 +27,7 @@ export function dashboardOf(journal: NodeJournal, options: NodePageOptions): Das
   const survey = new Survey(clock, false);
   const shares = new WeakMap<Sharder, ReadonlyMap<string, number>>();
   return new Dashboard(async (): Promise<Status> => {
-    const own = reportOf(journal);
+    const local = reportOf(journal);
     const at = node.peers.findIndex(({ self }) => self);
     const others = [
       ...journal.down.values(),
@@ -36,8 +36,8 @@ export function dashboardOf(journal: NodeJournal, options: NodePageOptions): Das
     ]
       .map((peer) => ({ name: peer.name, url: urlOf?.(peer) }))
       .filter(({ url }) => url !== undefined).slice(0, MAX_QUERIED_PEERS);
-    const { contacts } = await survey.round(own, others, async ({ url }) => {
-      const report = `${url!.replace(/\/$/, "")}/report?view=${own.says.viewHash}`;
+    const { contacts } = await survey.round(local, others, async ({ url }) => {
+      const report = `${url!.replace(/\/$/, "")}/report?view=${local.says.viewHash}`;
       const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
       return await (await fetch(report, { signal, redirect: "error" })).json();
     });

@@ -12,9 +12,9 @@ import type { Node } from "../node.ts";
 import type { NodeOptions } from "../options.ts";
 
 /** A few gossip rounds, in virtual time. */
-export const NEWS_MS = 10_000;
+export const SPREAD_MS = 10_000;
 /** Twenty heartbeat intervals plus a failure detection round. */
-export const SILENCE_MS = 30_000;
+export const DETECTION_MS = 30_000;
 
 /** Options of a node with keys. */
 export const keyed = (options: ScuttlebuttOptions = {}): Partial<NodeOptions> => ({
@@ -33,16 +33,16 @@ const types = [
 
 /** Records a node's events as `type id [key[=value]]`. */
 export function watched(node: Node): string[] {
-  const told: string[] = [];
+  const reported: string[] = [];
   for (const type of types) {
     node.addEventListener(type, ({ detail }) => {
       const { id } = detail;
       assert(Object.isFrozen(detail) && detail.type === type);
       const key = "key" in detail ? ` ${detail.key}` : "";
-      told.push(`${type} ${id}${key}${"value" in detail ? `=${detail.value}` : ""}`);
+      reported.push(`${type} ${id}${key}${"value" in detail ? `=${detail.value}` : ""}`);
     });
   }
-  return told;
+  return reported;
 }
 
 /** Creates, starts and joins nodes with keys. */

@@ -22,7 +22,7 @@ describe("Node discovery", () => {
 
   it("merges two halves started with disjoint seeds", async () => {
     const { create, clock, during, end } = world(7);
-    const everybody = ["a", "b", "c", "d"].map(addressOf);
+    const allAddresses = ["a", "b", "c", "d"].map(addressOf);
     let found: readonly string[] = [];
     const discovery = fixed(() => found);
     const [a, b, c, d] = ["a", "b", "c", "d"].map((name) => create(name, { discovery })) as [
@@ -37,7 +37,7 @@ describe("Node discovery", () => {
     await during(d.start([addressOf("c")]));
     await clock.advance(5_000);
     assertEquals([a, b, c, d].map((node) => names(node.peers)), ["ab", "ab", "cd", "cd"]);
-    found = everybody;
+    found = allAddresses;
     const healed = () => [a, b, c, d].every((node) => names(node.peers) === "abcd");
     assert(await clock.until(healed, 70_000));
     await end();
@@ -50,13 +50,13 @@ describe("Node discovery", () => {
     const discovery: Discovery = {
       source: "test",
       discover: () =>
-        fail ? Promise.reject(new Error("no answer")) : Promise.resolve([addressOf("b")]),
+        fail ? Promise.reject(new Error("no response")) : Promise.resolve([addressOf("b")]),
     };
     const a = create("a", { discovery, logger: log });
     await during(a.start([]));
     assertEquals(log.lines.filter((line) => line === "warn the node starts alone").length, 1);
-    assertStringIncludes(a.health.lastError!.message, "no answer");
-    assertEquals(a.health.discovery?.failures, ["test: no answer"]);
+    assertStringIncludes(a.health.lastError!.message, "no response");
+    assertEquals(a.health.discovery?.failures, ["test: no response"]);
     const b = create("b");
     await during(b.start([]));
     fail = false;
@@ -79,8 +79,8 @@ describe("Node discovery", () => {
 
   it("runs every rejoin interval ±10%, and skips live members", async () => {
     const { cluster, clock, end } = world();
-    const everybody = ["a", "b", "c"].map(addressOf);
-    const discovery = fixed(() => everybody);
+    const allAddresses = ["a", "b", "c"].map(addressOf);
+    const discovery = fixed(() => allAddresses);
     const [a] = await cluster(3, { discovery }) as [Node, Node, Node];
     const opened = a.stats.counted;
     const before = discovery.calls;
@@ -105,10 +105,10 @@ describe("Node discovery", () => {
   it("retries a name until it resolves", async () => {
     const { create, clock, during, end } = world();
     let found: readonly string[] | undefined = undefined;
-    const answer = () =>
+    const lookUp = () =>
       found === undefined ? Promise.reject(new Error("ENOTFOUND")) : Promise.resolve(found);
     const none = () => Promise.reject(new Error("ENODATA"));
-    const resolver = { resolve4: answer, resolve6: none, resolveSrv: none };
+    const resolver = { resolve4: lookUp, resolve6: none, resolveSrv: none };
     const a = create("a", { resolver });
     const b = create("b");
     await during(b.start([]));
@@ -251,13 +251,13 @@ describe("Node discovery", () => {
 
   it("start() succeeds for the first node of a shared seed list", async () => {
     const { create, clock, during, end } = world();
-    const everybody = ["a", "b", "c"].map(addressOf);
+    const allAddresses = ["a", "b", "c"].map(addressOf);
     const log = keptLog();
     const a = create("a", { logger: log });
-    await during(a.start(everybody));
+    await during(a.start(allAddresses));
     assertEquals(log.lines.filter((line) => line === "warn the node starts alone").length, 1);
     const b = create("b");
-    await during(b.start(everybody));
+    await during(b.start(allAddresses));
     assert(await clock.until(() => names(a.peers) === "ab" && names(b.peers) === "ab", 5_000));
     await end();
   });

@@ -9,17 +9,17 @@ for (const [protocol, create] of worlds) {
     it("emits join and leave once each", async () => {
       const w = create();
       const a = w.create("a");
-      const told = watched(a);
+      const reported = watched(a);
       await a.start();
       const b = w.create("b");
       await w.during(b.start([addressOf("a")]));
       assert(await w.clock.until(() => a.peers.length === 2, 10_000));
-      assertEquals(told, ["join b"]);
+      assertEquals(reported, ["join b"]);
       await w.during(b.stop());
       assert(await w.clock.until(() => a.peers.length === 1, 10_000));
-      assertEquals(told, ["join b", "leave b"]);
-      assert(await w.clock.until(() => told.length === 3, 200_000, 500));
-      assertEquals(told[2], "expired b");
+      assertEquals(reported, ["join b", "leave b"]);
+      assert(await w.clock.until(() => reported.length === 3, 200_000, 500));
+      assertEquals(reported[2], "expired b");
       await w.end();
     });
 
@@ -30,7 +30,7 @@ for (const [protocol, create] of worlds) {
       await a.start();
       await w.during(w.create("b", { transport }).start([addressOf("a")]));
       assert(await w.clock.until(() => a.peers.length === 2, 10_000));
-      const told = watched(a);
+      const reported = watched(a);
       const seen: (number | undefined)[] = [];
       a.observe((peers) => void seen.push(peers[1]?.generation));
       const generations = () => a.peers.map(({ generation }) => generation);
@@ -38,7 +38,7 @@ for (const [protocol, create] of worlds) {
       await transport.close(); // as if the process had been killed
       await w.during(w.create("b", { generation: 2 }).start([addressOf("a")]));
       assert(await w.clock.until(() => generations()[1] === 2, 10_000));
-      assertEquals([names(a.peers), told, seen], ["ab", ["expired b", "join b"], [2]]);
+      assertEquals([names(a.peers), reported, seen], ["ab", ["expired b", "join b"], [2]]);
       await w.end();
     });
   });
@@ -48,12 +48,12 @@ describe("swim: Node peer lifecycle events", () => {
   it("emits down and up for a peer that becomes unreachable and recovers", async () => {
     const w = world();
     const [a] = await w.cluster(3) as [Node];
-    const told = watched(a);
+    const reported = watched(a);
     w.network.hold(addressOf("c"));
-    assert(await w.clock.until(() => told.length > 0, 60_000));
+    assert(await w.clock.until(() => reported.length > 0, 60_000));
     w.network.release(addressOf("c"));
-    assert(await w.clock.until(() => told.length > 1, 70_000));
-    assertEquals(told, ["down c", "up c"]);
+    assert(await w.clock.until(() => reported.length > 1, 70_000));
+    assertEquals(reported, ["down c", "up c"]);
     await w.end();
   });
 });

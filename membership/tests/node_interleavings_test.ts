@@ -13,7 +13,7 @@ interface Move {
   /** Virtual delay before the call. */
   readonly afterMs: number;
   /** The caller's timeout. */
-  readonly patienceMs: number | undefined;
+  readonly timeoutMs: number | undefined;
 }
 
 const moves = fc.array(
@@ -28,7 +28,7 @@ const moves = fc.array(
       "stop",
     ),
     afterMs: fc.constantFrom(0, 0, 1, 50, 900),
-    patienceMs: fc.constantFrom(undefined, undefined, 0, 1, 200),
+    timeoutMs: fc.constantFrom(undefined, undefined, 0, 1, 200),
   }),
   { minLength: 1, maxLength: 10 },
 );
@@ -72,14 +72,14 @@ for (const [protocol, world] of worlds) {
           const node = create("a");
           node.observe(() => void node.sharder.lookup("key", 1));
           const calls: Promise<unknown>[] = [];
-          for (const { act, afterMs, patienceMs } of script) {
+          for (const { act, afterMs, timeoutMs } of script) {
             if (afterMs > 0) await clock.advance(afterMs);
-            const patience = new AbortController();
-            const call = begin(node, act, patience.signal).catch((error: unknown) => {
+            const timeout = new AbortController();
+            const call = begin(node, act, timeout.signal).catch((error: unknown) => {
               assert(expected.some((Class) => error instanceof Class), String(error));
             });
             calls.push(call);
-            if (patienceMs !== undefined) clock.setTimer(patienceMs, () => patience.abort());
+            if (timeoutMs !== undefined) clock.setTimer(timeoutMs, () => timeout.abort());
           }
           await clock.advance(200); // all caller timeouts have expired
           await during(node.stop());

@@ -116,15 +116,15 @@ describe("two Nodes of one name in a process", () => {
     await b.start();
     const old = w.create("a", { transport: served(addressOf("a")), logger });
     await w.during(old.start([addressOf("b")]));
-    const told: string[] = [];
+    const reported: string[] = [];
     old.addEventListener("replaced", ({ detail }) => {
-      told.push(detail.advertiseAddr);
+      reported.push(detail.advertiseAddr);
       void old.stop();
     });
     const advertiseAddr = "10.0.0.9:80";
     const next = w.create("a", { transport: served(advertiseAddr), advertiseAddr, generation: 2 });
     await w.during(next.start([addressOf("b")]));
-    assertEquals([told, next.health.phase], [[advertiseAddr], "started"]);
+    assertEquals([reported, next.health.phase], [[advertiseAddr], "started"]);
     assert(logger.lines.includes("warn another node of this name was started in this process"));
     const changes: number[] = [];
     assert(await w.clock.until(() => b.peers[0]?.addr === advertiseAddr, 10_000));
@@ -134,7 +134,7 @@ describe("two Nodes of one name in a process", () => {
     await w.end();
     const after = w.create("a", { transport: served(addressOf("c")) });
     await after.start(); // the name is free, so no node is notified
-    assertEquals([told.length, next.health.phase], [1, "stopped"]);
+    assertEquals([reported.length, next.health.phase], [1, "stopped"]);
     await w.end();
   });
 });

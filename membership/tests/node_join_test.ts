@@ -9,7 +9,7 @@ import type { Node } from "../node.ts";
 import type { NodeOptions } from "../options.ts";
 import { settle } from "../../tests/support/virtual_clock.ts";
 
-const NEWS_MS = 10_000;
+const SPREAD_MS = 10_000;
 
 /** A resolver backed by a table, which yields addresses, no records or an unknown name. */
 function dns(table: Readonly<Record<string, readonly string[] | undefined>>) {
@@ -109,7 +109,9 @@ describe("Node.join()", () => {
     await w.during(b.join([]));
     await assertRejects(() => w.during(a.join(["peers.test"])), JoinError, "ENOTFOUND");
     table["peers.test"] = ["10.0.0.2"];
-    assert(await w.clock.until(() => names(a.peers) === "ab" && names(b.peers) === "ab", NEWS_MS));
+    assert(
+      await w.clock.until(() => names(a.peers) === "ab" && names(b.peers) === "ab", SPREAD_MS),
+    );
     await w.end();
   });
 
@@ -143,7 +145,10 @@ describe("Node.join()", () => {
     assertEquals(joined.length, 3);
     assert(i.stats.driver.exchangesOpened <= 6);
     assert(
-      await w.clock.until(() => nodes.every(({ peers }) => names(peers) === "abcdefghi"), NEWS_MS),
+      await w.clock.until(
+        () => nodes.every(({ peers }) => names(peers) === "abcdefghi"),
+        SPREAD_MS,
+      ),
     );
     await w.end();
   });
@@ -196,7 +201,7 @@ describe("Node.join()", () => {
     const w = world();
     const nodes = await w.cluster(3, keyed); // by start()
     const ids = (node: Node) => node.nodes().map(({ id }) => id).join("");
-    assert(await w.clock.until(() => nodes.every((node) => ids(node) === "abc"), NEWS_MS));
+    assert(await w.clock.until(() => nodes.every((node) => ids(node) === "abc"), SPREAD_MS));
     await w.end();
   });
 });

@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { cluster, keyed, NEWS_MS, SILENCE_MS, watched } from "./_harness_keys.ts";
+import { cluster, DETECTION_MS, keyed, SPREAD_MS, watched } from "./_harness_keys.ts";
 import { addressOf, names, world } from "./_harness_world.ts";
 import { LeaveError } from "../errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -11,13 +11,13 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     const w = world();
     const nodes = await cluster(w, 6);
     const [a, , f] = [nodes[0]!, nodes[1]!, nodes[5]!];
-    const told = nodes.slice(0, 5).map(watched);
+    const reported = nodes.slice(0, 5).map(watched);
     const before = f.stats.driver.exchangesOpened;
     await w.during(f.leave());
     assertEquals(f.stats.driver.exchangesOpened - before, 3);
     assertEquals([f.health.phase, f.localNode.left, names(f.peers)], ["left", true, "abcde"]);
-    assert(await w.clock.until(() => told.every((one) => one.length > 0), NEWS_MS));
-    assertEquals(told, told.map(() => ["leave f"]));
+    assert(await w.clock.until(() => reported.every((one) => one.length > 0), SPREAD_MS));
+    assertEquals(reported, reported.map(() => ["leave f"]));
     assertEquals(names(a.peers), "abcde");
     assertThrows(() => f.upsertLocal("k", "v"), DOMException, "has left");
     assertThrows(() => f.deleteLocal("k"), DOMException, "has left");
@@ -27,8 +27,8 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.during(f.leave()); // a repeated call notifies peers again
     await w.during(f.close());
     assertThrows(() => f.upsertLocal("k", "v"), StoppedError);
-    await w.clock.advance(SILENCE_MS);
-    assertEquals(told, told.map(() => ["leave f"]));
+    await w.clock.advance(DETECTION_MS);
+    assertEquals(reported, reported.map(() => ["leave f"]));
     await w.end();
   });
 
@@ -41,7 +41,7 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     assertEquals([a.localNode.left, a.health.phase], [true, "left"]);
     w.network.release(addressOf("b"));
     await w.during(a.leave());
-    assert(await w.clock.until(() => b.node("a")!.left, NEWS_MS));
+    assert(await w.clock.until(() => b.node("a")!.left, SPREAD_MS));
     await w.end();
   });
 
@@ -59,32 +59,32 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
   it("close() sends no leave message, so peers mark the node down", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
-    const told = watched(a);
+    const reported = watched(a);
     await w.during(b.close());
     await w.during(b.stop());
-    assert(await w.clock.until(() => told.length > 0, SILENCE_MS));
-    assertEquals(told, ["down b"]);
+    assert(await w.clock.until(() => reported.length > 0, DETECTION_MS));
+    assertEquals(reported, ["down b"]);
     await w.end();
   });
 
   it("stop() and await using send a leave message first", async () => {
     const w = world();
     const [a, b, c] = await cluster(w, 3) as [Node, Node, Node];
-    const told = watched(a);
+    const reported = watched(a);
     await w.during(b.stop());
     await w.during(c[Symbol.asyncDispose]());
-    assert(await w.clock.until(() => told.length > 1, NEWS_MS));
-    assertEquals(told.sort(), ["leave b", "leave c"]);
+    assert(await w.clock.until(() => reported.length > 1, SPREAD_MS));
+    assertEquals(reported.sort(), ["leave b", "leave c"]);
     await w.end();
   });
 
   it("a stopping node emits no events", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];
-    const told = watched(a);
+    const reported = watched(a);
     const [stopped] = [a.stop(), b.stop()];
     await w.during(stopped);
-    assertEquals(told, []);
+    assertEquals(reported, []);
     await assertRejects(() => a.join([]), StoppedError);
     await assertRejects(() => a.leave(), StoppedError);
     assertThrows(() => a.deleteLocal("k"), StoppedError);

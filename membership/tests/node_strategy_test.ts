@@ -16,8 +16,8 @@ import { addressOf, names, world } from "./_harness_world.ts";
 import type { Node } from "../mod.ts";
 
 /** The events of a custom protocol. */
-interface Heard extends StrategyEvent {
-  readonly type: "heard" | "peers";
+interface Greeted extends StrategyEvent {
+  readonly type: "greeted" | "peers";
   readonly from: string;
 }
 
@@ -25,12 +25,12 @@ interface Heard extends StrategyEvent {
 class Greetings implements GossipCore {
   readonly #context: GossipContext;
   readonly #peers = new Map<string, Peer>();
-  readonly #word: Heard["type"];
+  readonly #word: Greeted["type"];
   readonly state: PeerState = "viewer";
   deadline: number;
   peers: readonly Peer[] = [];
 
-  constructor(context: GossipContext, word: Heard["type"]) {
+  constructor(context: GossipContext, word: Greeted["type"]) {
     const { name, address: addr, now } = this.#context = context;
     this.#word = word;
     this.#peers.set(name, { name, addr, self: true, state: "viewer" });
@@ -61,8 +61,8 @@ class Greetings implements GossipCore {
         const [from, addr] = JSON.parse(new TextDecoder().decode(input.bytes)) as [string, string];
         if (this.#peers.has(from)) return [];
         this.#peers.set(from, { name: from, addr, self: false, state: "viewer" });
-        const heard: Heard = Object.freeze({ type: this.#word, from });
-        return [this.#view(), { type: "event", event: heard }, greet(addr)];
+        const greeted: Greeted = Object.freeze({ type: this.#word, from });
+        return [this.#view(), { type: "event", event: greeted }, greet(addr)];
       }
       default:
         return [this.#view()];
@@ -79,7 +79,7 @@ class Greetings implements GossipCore {
   }
 }
 
-const greetings = (word: Heard["type"] = "heard"): GossipStrategy => ({
+const greetings = (word: Greeted["type"] = "greeted"): GossipStrategy => ({
   name: "greetings",
   create: (context) => new Greetings(context, word),
 });
@@ -88,16 +88,16 @@ describe("a Node with a custom strategy", () => {
   it("dispatches protocol events, after the view has changed", async () => {
     const w = world(1, greetings());
     const a = w.create("a");
-    const heard: string[] = [];
-    a.addEventListener("heard", (event) => {
-      const { from } = (event as CustomEvent<Heard>).detail;
-      heard.push(`${from} of ${names(a.peers)}`);
+    const greeted: string[] = [];
+    a.addEventListener("greeted", (event) => {
+      const { from } = (event as CustomEvent<Greeted>).detail;
+      greeted.push(`${from} of ${names(a.peers)}`);
     });
     await a.start();
     await w.during(w.create("b").start([addressOf("a")]));
     await w.during(w.create("c").start([addressOf("a")]));
     assert(await w.clock.until(() => a.peers.length === 3, 1_000));
-    assertEquals(heard, ["b of ab", "c of abc"]);
+    assertEquals(greeted, ["b of ab", "c of abc"]);
     assert(!(await a.registry.metrics()).includes("cluster_gossip_phi"));
     assertThrows(() => a.keys.nodes(), TypeError, "current value is greetings");
     await w.end();

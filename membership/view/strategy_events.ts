@@ -14,7 +14,7 @@ export interface StrategyEventHost {
 }
 
 /** Event types reserved for the node, since listeners rely on their `detail`. */
-const OWN: ReadonlySet<string> = new Set(
+const RESERVED_TYPES: ReadonlySet<string> = new Set(
   ["peers", "conflict", "refused", "admitted", "replaced"] satisfies (keyof NodeEventMap)[],
 );
 
@@ -36,10 +36,10 @@ export function dispatchStrategyEvent(
     const detail = Object.freeze({ generation, persistent });
     return dispatch(new CustomEvent("generation", { detail }));
   }
-  if (OWN.has(event.type)) {
+  if (RESERVED_TYPES.has(event.type)) {
     throw new TypeError(
       `Cannot dispatch an event as its type must be none of ${
-        [...OWN].join(", ")
+        [...RESERVED_TYPES].join(", ")
       }: current value is ${event.type}`,
     );
   }

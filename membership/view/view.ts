@@ -54,7 +54,7 @@ export class View {
   }
 
   /** The number of observers and watchers. */
-  get followers(): number {
+  get subscribers(): number {
     return this.#observers.size + this.#watchers.size;
   }
 

@@ -52,9 +52,9 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["prefix"],
     patches: [{
       file: "scuttlebutt/exchange/delta.ts",
-      search: "      if (bytes > (this.#entries.length === 0 ? most : share)) break;\n",
+      search: "      if (bytes > (this.#entries.length === 0 ? max : share)) break;\n",
       replace:
-        "      if (bytes > (this.#entries.length === 0 ? most : share)) {\n        const after = record.next(next.entry.version);\n        if (after === undefined) break;\n        next = after;\n        continue;\n      }\n",
+        "      if (bytes > (this.#entries.length === 0 ? max : share)) {\n        const after = record.next(next.entry.version);\n        if (after === undefined) break;\n        next = after;\n        continue;\n      }\n",
     }],
   },
   {
@@ -73,8 +73,8 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["no-ghosts", "falls-silent", "maps-agree", "converges"],
     patches: [{
       file: "scuttlebutt/state/tombstones.ts",
-      search: "return sign.heartbeat <= grave.heartbeat;",
-      replace: "return sign.heartbeat < 0;",
+      search: "return evidence.heartbeat <= tombstone.heartbeat;",
+      replace: "return evidence.heartbeat < 0;",
     }, {
       file: "scuttlebutt/state/table.ts",
       search:
@@ -112,7 +112,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["no-blameless-death", "converges"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
-      search: "    this.#heard(record, heartbeat);\n    if (entry.left)",
+      search: "    this.#recordHeartbeat(record, heartbeat);\n    if (entry.left)",
       replace: "    if (entry.left)",
     }],
   },
@@ -122,12 +122,12 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["converges"],
     patches: [{
       file: "scuttlebutt/state/table.ts",
-      search: "if (record.down ? !record.heard :",
-      replace: "if (record.down ? record.heard || !record.heard :",
+      search: "if (record.down ? !record.heartbeatSinceDown :",
+      replace: "if (record.down ? record.heartbeatSinceDown || !record.heartbeatSinceDown :",
     }],
   },
   {
-    name: "recompaction-told-to-watchers",
+    name: "compaction-emits-upserts",
     what: "A new version of an unchanged value emits an upsert event.",
     caughtBy: ["events-replay"],
     patches: [{
@@ -137,7 +137,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "tombstone-told-twice",
+    name: "deletion-emitted-twice",
     what: "A tombstone for an absent key emits a delete event.",
     caughtBy: ["events-replay"],
     patches: [{
@@ -157,7 +157,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "goodbye-not-remembered",
+    name: "leave-not-recorded",
     what: "A leave is emitted but not recorded.",
     caughtBy: ["events-replay", "converges"],
     patches: [{
@@ -167,7 +167,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "old-life-kept",
+    name: "old-generation-kept",
     what: "A new generation inherits the keys of the old one.",
     caughtBy: ["events-replay", "prefix", "versions-grow"],
     patches: [{
@@ -194,8 +194,8 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["canonical"],
     patches: [{
       file: "scuttlebutt/exchange/packets.ts",
-      search: "const digest = this.#digest(room - delta.bytes, wants);",
-      replace: "const digest = this.#digest(room, wants);",
+      search: "const digest = this.#digest(freeBytes - delta.bytes, wants);",
+      replace: "const digest = this.#digest(freeBytes, wants);",
     }],
   },
   {

@@ -14,9 +14,9 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
       file: "swim/members/refuter.ts",
-      search: "    own.incarnation = self.raiseIncarnation(accused);",
+      search: "    local.incarnation = self.raiseIncarnation(accused);",
       replace:
-        "    if (accused >= 0) return;\n    own.incarnation = self.raiseIncarnation(accused);",
+        "    if (accused >= 0) return;\n    local.incarnation = self.raiseIncarnation(accused);",
     }],
   },
   {
@@ -45,8 +45,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   },
   {
     name: "incarnation-not-raised-on-rejoin",
-    what:
-      "A node refutes a dead message without raising its incarnation.",
+    what: "A node refutes a dead message without raising its incarnation.",
     caughtBy: ["converges", "no-blameless-death"],
     patches: [{
       file: "swim/members/self.ts",
@@ -65,7 +64,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "dead-news-accepted-for-self",
+    name: "dead-message-accepted-for-self",
     what: "A node accepts a dead message about itself.",
     caughtBy: ["view-well-formed"],
     patches: [{
@@ -91,8 +90,8 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["no-return"],
     patches: [{
       file: "swim/members/tombstones.ts",
-      search: "if (tombstone === undefined || news.generation === undefined)",
-      replace: "if (tombstone === undefined || news.generation !== undefined)",
+      search: "if (tombstone === undefined || update.generation === undefined)",
+      replace: "if (tombstone === undefined || update.generation !== undefined)",
     }],
   },
   {
@@ -226,13 +225,14 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "join-forgets-who-failed",
+    name: "join-ignores-failure",
     what: "A join never completes if an address does not respond.",
     caughtBy: ["operations-end", "converges"],
     patches: [{
       file: "swim/dissemination/exchanges.ts",
-      search: "    own.join.ended(own.to, reason);",
-      replace: "    if (reason !== undefined) return;\n    own.join.ended(own.to, reason);",
+      search: "    outbound.join.ended(outbound.to, reason);",
+      replace:
+        "    if (reason !== undefined) return;\n    outbound.join.ended(outbound.to, reason);",
     }],
   },
   {

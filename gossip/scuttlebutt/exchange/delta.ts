@@ -12,7 +12,7 @@ const MIN_BLOCK_BYTES = 9;
 const MAX_BACKLOG_PACKETS = 8;
 
 /** The part of one node's state that the requester is missing. */
-export interface Lack {
+export interface MissingRange {
   readonly record: NodeRecord;
   /** The requester's version. */
   readonly from: number;
@@ -48,13 +48,13 @@ export interface Delta {
  * backlog and a random one, so no node starves. The second pass gives the remaining space to the
  * same nodes in the same order. A node's versions always ascend, and only a suffix is omitted.
  */
-export function packDelta(lacks: readonly Lack[], options: PackOptions): Delta {
+export function packDelta(missingRanges: readonly MissingRange[], options: PackOptions): Delta {
   const { budget, maxPacketBytes } = options;
   const enough = budget + MAX_BACKLOG_PACKETS * maxPacketBytes + 1;
-  const drafts = lacks.map((lack) => new Draft(lack, enough));
+  const drafts = missingRanges.map((range) => new Draft(range, enough));
   let total = 0;
   for (const draft of drafts) total += draft.backlog;
-  const ordered = total <= budget ? drafts : byTurns(drafts, options);
+  const ordered = total <= budget ? drafts : fairOrder(drafts, options);
   let left = budget;
   let nodes = ordered.length;
   const taken: Draft[] = [];
@@ -88,11 +88,13 @@ export interface StreamDeltaOptions {
  * reaching `totalBytes`.
  */
 export function streamDeltas(
-  lacks: readonly Lack[],
+  missingRanges: readonly MissingRange[],
   options: StreamDeltaOptions,
 ): readonly (readonly Block[])[] {
   const { self, chunkBytes, totalBytes } = options;
-  const ordered = [...lacks].sort((a, b) => Number(b.record === self) - Number(a.record === self));
+  const ordered = [...missingRanges].sort((a, b) =>
+    Number(b.record === self) - Number(a.record === self)
+  );
   const chunks: Block[][] = [];
   let chunk: Draft[] = [];
   let chunkLeft = chunkBytes;
@@ -102,10 +104,10 @@ export function streamDeltas(
     chunk = [];
     chunkLeft = chunkBytes;
   };
-  for (const lack of ordered) {
-    let { from, unknown } = lack;
-    while (unknown || lack.record.next(from) !== undefined) {
-      const draft = new Draft({ ...lack, from, unknown }, 0);
+  for (const range of ordered) {
+    let { from, unknown } = range;
+    while (unknown || range.record.next(from) !== undefined) {
+      const draft = new Draft({ ...range, from, unknown }, 0);
       let used = draft.fill(chunkLeft, chunkLeft);
       if (used === 0 && chunk.length > 0) {
         flush();
@@ -132,7 +134,7 @@ export function streamDeltas(
 
 /** A block under construction. */
 class Draft {
-  readonly lack: Lack;
+  readonly range: MissingRange;
   readonly backlog: number;
   /** The encoded size; 0 if the block is omitted. */
   bytes = 0;
@@ -142,24 +144,24 @@ class Draft {
   readonly #entries: Entry[] = [];
   #bodyBytes = 0;
 
-  constructor(lack: Lack, enough: number) {
-    this.lack = lack;
-    this.version = lack.from;
-    const entries = lack.record.backlogBytes(lack.from, enough);
-    this.backlog = entries === 0 && !lack.unknown ? 0 : entries + lack.record.identityBytes + 16;
+  constructor(range: MissingRange, enough: number) {
+    this.range = range;
+    this.version = range.from;
+    const entries = range.record.backlogBytes(range.from, enough);
+    this.backlog = entries === 0 && !range.unknown ? 0 : entries + range.record.identityBytes + 16;
   }
 
   /**
    * Adds entries until the block has `share` bytes; the first entry may take it up to `max`.
    * Returns the bytes added.
    */
-  fill(share: number, most: number): number {
+  fill(share: number, max: number): number {
     const before = this.bytes;
-    const { record, unknown } = this.lack;
-    if (this.bytes === 0 && unknown && this.#length(0) <= most) this.bytes = this.#length(0);
+    const { record, unknown } = this.range;
+    if (this.bytes === 0 && unknown && this.#length(0) <= max) this.bytes = this.#length(0);
     for (let next = record.next(this.version); next !== undefined;) {
       const bytes = this.#withEntry(next);
-      if (bytes > (this.#entries.length === 0 ? most : share)) break;
+      if (bytes > (this.#entries.length === 0 ? max : share)) break;
       this.#take(next, bytes);
       next = record.next(this.version);
     }
@@ -168,7 +170,7 @@ class Draft {
 
   /** Adds the next entry regardless of size. Returns the bytes added. */
   takeOne(): number {
-    const next = this.lack.record.next(this.version);
+    const next = this.range.record.next(this.version);
     if (next === undefined) return 0;
     const before = this.bytes;
     this.#take(next, this.#withEntry(next));
@@ -177,7 +179,7 @@ class Draft {
 
   /** Notes whether the next entry is too large for any message of `budget` bytes. */
   checkSize(budget: number): void {
-    const next = this.lack.record.next(this.version);
+    const next = this.range.record.next(this.version);
     if (next === undefined) return;
     const alone = this.#header(1, this.version) +
       varintLength(next.entry.version - this.version) + next.bytes;
@@ -185,9 +187,9 @@ class Draft {
   }
 
   /** Reserves an empty block to carry the `more` flag. Returns the bytes added. */
-  announce(most: number): number {
+  announce(max: number): number {
     const bytes = this.#length(0);
-    if (bytes > most) return 0;
+    if (bytes > max) return 0;
     this.bytes = bytes;
     return bytes;
   }
@@ -195,11 +197,11 @@ class Draft {
   /** Estimates the bytes omitted from the block. */
   leftBytes(enough: number): number {
     if (this.bytes === 0) return this.backlog;
-    return this.lack.record.backlogBytes(this.version, enough);
+    return this.range.record.backlogBytes(this.version, enough);
   }
 
   block(): Block {
-    const { record, from } = this.lack;
+    const { record, from } = this.range;
     const { id, generation, addr, heartbeat, left, down } = record;
     const entries = this.#entries;
     return { id, generation, addr, heartbeat, left, down, more: this.oversize, from, entries };
@@ -217,26 +219,26 @@ class Draft {
   }
 
   #length(added: number): number {
-    return this.#header(this.#entries.length + added, this.lack.from) + this.#bodyBytes;
+    return this.#header(this.#entries.length + added, this.range.from) + this.#bodyBytes;
   }
 
   #header(count: number, from: number): number {
-    const { record } = this.lack;
+    const { record } = this.range;
     return record.identityBytes + 1 + varintLength(record.heartbeat) + varintLength(from) +
       varintLength(count);
   }
 }
 
-function byTurns(drafts: readonly Draft[], options: PackOptions): readonly Draft[] {
+function fairOrder(drafts: readonly Draft[], options: PackOptions): readonly Draft[] {
   const { self, turn, budget } = options;
   const rest = drafts.filter(({ backlog }) => backlog > 0).sort((a, b) =>
-    Number(b.lack.unknown) - Number(a.lack.unknown) || a.backlog - b.backlog
+    Number(b.range.unknown) - Number(a.range.unknown) || a.backlog - b.backlog
   );
   const ordered: Draft[] = [];
-  const own = rest.findIndex(({ lack }) => lack.record === self);
-  if (own >= 0) ordered.push(...rest.splice(own, 1));
-  const most = Math.ceil(budget / MIN_BLOCK_BYTES);
-  for (let smallest = true; rest.length > 0 && ordered.length < most; smallest = !smallest) {
+  const local = rest.findIndex(({ range }) => range.record === self);
+  if (local >= 0) ordered.push(...rest.splice(local, 1));
+  const max = Math.ceil(budget / MIN_BLOCK_BYTES);
+  for (let smallest = true; rest.length > 0 && ordered.length < max; smallest = !smallest) {
     ordered.push(...rest.splice(smallest ? 0 : turn.below(rest.length), 1));
   }
   return ordered;

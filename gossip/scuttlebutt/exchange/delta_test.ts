@@ -252,8 +252,8 @@ describe("deltas", () => {
       const [owner, replica] = [new Solo({ id: "b", ...settings }), new Solo(settings)];
       const follow = (): void => {
         const from = replica.core.node("b")?.version ?? 0;
-        const news = owner.core.localNode.entries.filter(({ version }) => version > from);
-        replica.delta(block("b", news, { from }));
+        const updates = owner.core.localNode.entries.filter(({ version }) => version > from);
+        replica.delta(block("b", updates, { from }));
         assertEquals(replica.refusals, []);
       };
       for (const key of "abcdefghi") owner.upsert(key, key);
@@ -284,8 +284,8 @@ describe("deltas", () => {
     assertEquals(solo.refusals, ["limit"]);
     assertEquals(solo.core.nodes().map(({ id }) => id), ["a", "b", "c"]);
     // Nodes above the limit are not requested.
-    const [answer] = solo.syn([listed("e", 3)], { known: 9 });
-    assertEquals(answer?.type === "synAck" && answer.digest.some(({ want }) => want), false);
+    const [response] = solo.syn([listed("e", 3)], { known: 9 });
+    assertEquals(response?.type === "synAck" && response.digest.some(({ want }) => want), false);
   });
 
   it("refuses a node with an invalid address", () => {

@@ -53,13 +53,13 @@ export class DigestPager {
   }
 
   /** Returns the size of a full digest, stopping once it exceeds `max`. */
-  bytesUpTo(most: number): number {
+  bytesUpTo(max: number): number {
     const { table } = this.#parts;
     let bytes = 0;
     for (const record of table.records) {
       if (!table.isListed(record)) continue;
       bytes += lengthOf(record);
-      if (bytes > most) break;
+      if (bytes > max) break;
     }
     return bytes;
   }
@@ -162,7 +162,8 @@ class PageDraft {
 
 /** Bytes of the digest entry of a record. */
 export function lengthOf(record: NodeRecord): number {
-  return record.lifeBytes + varintLength(record.heartbeat) + varintLength(record.version) + 1;
+  return record.idAndGenerationBytes + varintLength(record.heartbeat) +
+    varintLength(record.version) + 1;
 }
 
 /** The digest entry of a record. */

@@ -1,6 +1,6 @@
 import { parseAddress } from "../../swim/members/address.ts";
 import type { Address } from "../../strategy.ts";
-import { type Lack, packDelta } from "./delta.ts";
+import { type MissingRange, packDelta } from "./delta.ts";
 import type { Block, DigestEntry, Packet, Source } from "../messages.ts";
 import { REJECT_CLUSTER, REJECT_VERSION } from "../messages.ts";
 import {
@@ -55,7 +55,7 @@ export class Packets {
   syn(to: Address, wants: readonly DigestEntry[] = []): void {
     this.#exchange = (this.#exchange + 1) % 2 ** 31;
     const empty = { type: "syn" as const, ...prefixOf(this.#parts, this.#exchange), digest: [] };
-    const digest = this.#digest(this.#room(empty), wants);
+    const digest = this.#digest(this.#freeBytes(empty), wants);
     send(this.#parts, to, { ...empty, digest: digest.entries });
   }
 
@@ -70,13 +70,13 @@ export class Packets {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       turn.refuse(error.reason, error.message);
-      return this.#answerForeign(bytes, error);
+      return this.#rejectForeign(bytes, error);
     }
     if (packet.type === "reject") {
       return turn.refuse("rejected", `A peer rejected a packet with code ${packet.code}`);
     }
     countEntries(this.#parts, packet, "Inbound");
-    if (!this.#speaksForItself(packet.source)) return;
+    if (!this.#isValidPeer(packet.source)) return;
     switch (packet.type) {
       case "syn":
         return this.#syn(packet);
@@ -93,45 +93,45 @@ export class Packets {
 
   #syn(packet: Packet & { type: "syn" }): void {
     const parts = this.#parts;
-    const { lacks, wants } = this.#compare(packet);
+    const { missingRanges, wants } = this.#compare(packet);
     const empty = {
       type: "synAck" as const,
       ...prefixOf(parts, packet.exchange),
       digest: [],
       delta: [],
     };
-    const room = this.#room(empty) - SECTION_BYTES;
+    const freeBytes = this.#freeBytes(empty) - SECTION_BYTES;
     const wantBytes = wants.reduce((sum, want) => sum + lengthOf(want), 0);
-    const half = Math.floor(room / 2);
+    const half = Math.floor(freeBytes / 2);
     const pageBytes = Math.min(half, parts.pager.bytesUpTo(half) + wantBytes);
-    const delta = this.#pack(lacks, room - pageBytes);
-    const digest = this.#digest(room - delta.bytes, wants);
+    const delta = this.#pack(missingRanges, freeBytes - pageBytes);
+    const digest = this.#digest(freeBytes - delta.bytes, wants);
     send(parts, packet.source.addr, { ...empty, digest: digest.entries, delta: delta.blocks });
   }
 
   #synAck(packet: Packet & { type: "synAck" }): void {
     const parts = this.#parts;
     this.#apply(packet);
-    const { lacks, wants } = this.#compare(packet);
+    const { missingRanges, wants } = this.#compare(packet);
     const empty = {
       type: "ack" as const,
       ...prefixOf(parts, packet.exchange),
       wants: [],
       delta: [],
     };
-    const room = this.#room(empty) - SECTION_BYTES;
-    const asked = upTo(Math.floor(parts.settings.maxPacketBytes / 4), wants);
-    const delta = this.#pack(lacks, room - asked.bytes);
-    send(parts, packet.source.addr, { ...empty, wants: asked.entries, delta: delta.blocks });
+    const freeBytes = this.#freeBytes(empty) - SECTION_BYTES;
+    const requested = upTo(Math.floor(parts.settings.maxPacketBytes / 4), wants);
+    const delta = this.#pack(missingRanges, freeBytes - requested.bytes);
+    send(parts, packet.source.addr, { ...empty, wants: requested.entries, delta: delta.blocks });
   }
 
   #ack(packet: Packet & { type: "ack" }): void {
     const parts = this.#parts;
     this.#apply(packet);
     if (packet.wants.length === 0) return;
-    const { lacks } = compare(parts, packet.wants, -1, packet.source);
+    const { missingRanges } = compare(parts, packet.wants, -1, packet.source);
     const empty = { type: "fin" as const, ...prefixOf(parts, packet.exchange), delta: [] };
-    const delta = this.#pack(lacks, this.#room(empty));
+    const delta = this.#pack(missingRanges, this.#freeBytes(empty));
     if (delta.blocks.length === 0) return;
     send(parts, packet.source.addr, { ...empty, delta: delta.blocks });
   }
@@ -139,7 +139,7 @@ export class Packets {
   #compare(packet: Packet & { type: "syn" | "synAck" }): Comparison {
     const { digest, known, source } = packet;
     const { table, more } = this.#parts;
-    table.hearing.page(digest, known, table.size - 1);
+    table.coverage.page(digest, known, table.size - 1);
     const comparison = compare(this.#parts, digest, known, source);
     // Packets carry only nodes that a page lists, so discovering a thousand nodes that way would
     // take a minute.
@@ -151,33 +151,33 @@ export class Packets {
     if (applyDelta(this.#parts, delta)) this.#parts.more(source.addr);
   }
 
-  #pack(lacks: readonly Lack[], budget: number): ReturnType<typeof packDelta> {
+  #pack(missingRanges: readonly MissingRange[], budget: number): ReturnType<typeof packDelta> {
     const { turn, self, settings: { maxPacketBytes } } = this.#parts;
-    const delta = packDelta(lacks, { turn, self: self.record, budget, maxPacketBytes });
+    const delta = packDelta(missingRanges, { turn, self: self.record, budget, maxPacketBytes });
     this.#backlogBytes = Math.max(this.#backlogBytes, delta.leftBytes);
     return delta;
   }
 
   /** Builds a digest from the requests (up to half the space) and a page. */
   #digest(
-    room: number,
+    freeBytes: number,
     wants: readonly DigestEntry[],
   ): { readonly entries: readonly DigestEntry[] } {
-    const unknown = upTo(Math.floor(room / 2), wants.filter(({ want }) => want));
+    const unknown = upTo(Math.floor(freeBytes / 2), wants.filter(({ want }) => want));
     // The page gives the version of a partly known node. For a different generation, the request
     // takes precedence.
-    const page = this.#parts.pager.page(room - unknown.bytes, wants.map(({ id }) => id));
-    const asked = new Set(unknown.entries.map(({ id }) => id));
-    const held = page.entries.filter(({ id }) => !asked.has(id));
+    const page = this.#parts.pager.page(freeBytes - unknown.bytes, wants.map(({ id }) => id));
+    const requested = new Set(unknown.entries.map(({ id }) => id));
+    const held = page.entries.filter(({ id }) => !requested.has(id));
     return { entries: [...held, ...unknown.entries] };
   }
 
-  #room(empty: Packet): number {
+  #freeBytes(empty: Packet): number {
     return this.#parts.settings.maxPacketBytes - encodedLength(empty);
   }
 
   /** Whether the sender is another node with a valid address. */
-  #speaksForItself({ id, generation, addr }: Source): boolean {
+  #isValidPeer({ id, generation, addr }: Source): boolean {
     const { self, table, turn } = this.#parts;
     // A record's address was validated when the record was created.
     if (table.get(id)?.addr !== addr && parseAddress(addr) === undefined) {
@@ -189,7 +189,7 @@ export class Packets {
     return false;
   }
 
-  #answerForeign(bytes: Uint8Array, error: DecodeError): void {
+  #rejectForeign(bytes: Uint8Array, error: DecodeError): void {
     if (error.reason !== "label" && error.reason !== "version") return;
     const to = refusableSource(bytes);
     if (to === undefined || parseAddress(to) === undefined) return;

@@ -1,4 +1,4 @@
-import type { Lack } from "./delta.ts";
+import type { MissingRange } from "./delta.ts";
 import { streamDeltas } from "./delta.ts";
 import type { Block, DigestEntry, StreamMessage } from "../messages.ts";
 import { type Parts, prefixOf } from "../parts.ts";
@@ -24,32 +24,32 @@ export function requestOf(
   const digests = chunked(pager.whole());
   // A sync only pulls. The peer can find its own missing entries from the digest.
   const deltas = type === "join" ? deltasOf(parts, [{ record, from: 0, unknown: true }]) : [];
-  const parcels: { digest: readonly DigestEntry[]; delta: readonly Block[] }[] = digests.map(
+  const chunks: { digest: readonly DigestEntry[]; delta: readonly Block[] }[] = digests.map(
     (digest) => ({ digest, delta: [] }),
   );
   for (const delta of deltas) {
-    const before = parcels.at(-1);
+    const before = chunks.at(-1);
     const fits = before !== undefined && before.delta.length === 0 &&
       digestLength(before.digest) + deltaLength(delta) <= CHUNK_BYTES;
     if (fits) before.delta = delta;
-    else parcels.push({ digest: [], delta });
+    else chunks.push({ digest: [], delta });
   }
-  return parcels.map((parcel, i) => ({
+  return chunks.map((chunk, i) => ({
     type,
     ...prefix,
     label,
-    last: i === parcels.length - 1,
-    ...parcel,
+    last: i === chunks.length - 1,
+    ...chunk,
   }));
 }
 
 /** Builds the reply to a join or sync from the entries that the peer is missing. */
 export function replyOf(
   parts: Parts,
-  lacks: readonly Lack[],
+  missingRanges: readonly MissingRange[],
   exchange: number,
 ): readonly StreamMessage[] {
-  return sequence(parts, deltasOf(parts, lacks), { type: "joinReply", exchange });
+  return sequence(parts, deltasOf(parts, missingRanges), { type: "joinReply", exchange });
 }
 
 /**
@@ -74,10 +74,10 @@ function sequence(
   return all.map((delta, i) => ({ type, ...prefix, label, last: i === all.length - 1, delta }));
 }
 
-function deltasOf({ self, settings }: Parts, lacks: readonly Lack[]): ReturnType<
+function deltasOf({ self, settings }: Parts, missingRanges: readonly MissingRange[]): ReturnType<
   typeof streamDeltas
 > {
-  return streamDeltas(lacks, {
+  return streamDeltas(missingRanges, {
     self: self.record,
     chunkBytes: CHUNK_BYTES,
     // Assume that the peer has the same limit. Headers and lengths take less than the other half.
@@ -87,8 +87,8 @@ function deltasOf({ self, settings }: Parts, lacks: readonly Lack[]): ReturnType
 
 function chunked(digest: readonly DigestEntry[]): readonly (readonly DigestEntry[])[] {
   // An entry has at most 281 bytes.
-  const most = Math.min(MAX_DIGEST_ENTRIES, Math.floor(CHUNK_BYTES / 281));
+  const max = Math.min(MAX_DIGEST_ENTRIES, Math.floor(CHUNK_BYTES / 281));
   const chunks: (readonly DigestEntry[])[] = [];
-  for (let at = 0; at < digest.length; at += most) chunks.push(digest.slice(at, at + most));
+  for (let at = 0; at < digest.length; at += max) chunks.push(digest.slice(at, at + max));
   return chunks;
 }

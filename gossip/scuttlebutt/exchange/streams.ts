@@ -9,7 +9,7 @@ import { decodeStream, encodeStream } from "../wire/codec.ts";
 import { DecodeError } from "../wire/decode_error.ts";
 
 /** Maximum concurrent inbound joins and syncs. */
-const MAX_ANSWERS = 16;
+const MAX_INBOUND = 16;
 /** Retry delay sent to peers above that limit. */
 const RETRY_MS = 1000;
 /** Maximum concurrent outbound syncs. */
@@ -30,7 +30,7 @@ export type StreamResult =
     readonly reason: string;
   };
 
-interface OwnExchange {
+interface OutboundExchange {
   readonly to: Address;
   readonly ended: (result: StreamResult) => void;
 }
@@ -38,7 +38,7 @@ interface OwnExchange {
 /** Dependencies of {@link Streams}. */
 export interface StreamsOptions extends Parts {
   /** Requests the newer entries that a joining or syncing peer advertised. */
-  readonly ask: (to: Address, wants: readonly DigestEntry[]) => void;
+  readonly requestEntries: (to: Address, wants: readonly DigestEntry[]) => void;
 }
 
 /** Inbound and outbound stream exchanges: joins, syncs and leaves. */
@@ -53,8 +53,8 @@ export class Streams {
     name: 0,
   };
   readonly #parts: StreamsOptions;
-  readonly #own = new Map<number, OwnExchange>();
-  readonly #answering = new Set<number>();
+  readonly #outbound = new Map<number, OutboundExchange>();
+  readonly #inbound = new Set<number>();
   readonly #syncing = new Set<Address>();
   #exchange = 0;
 
@@ -70,7 +70,7 @@ export class Streams {
   ): void {
     const { turn, counts, settings: { streamTimeoutMs: timeoutMs } } = this.#parts;
     const exchange = ++this.#exchange;
-    this.#own.set(exchange, { to, ended });
+    this.#outbound.set(exchange, { to, ended });
     const messages = type === "leave"
       ? leaveOf(this.#parts, exchange)
       : requestOf(this.#parts, type, exchange);
@@ -101,10 +101,10 @@ export class Streams {
       return;
     }
     const first = messages[0]!;
-    const asks = first.type === "join" || first.type === "sync" || first.type === "leave";
-    const whole = asks && messages.every(({ type }) => type === first.type) &&
+    const isRequest = first.type === "join" || first.type === "sync" || first.type === "leave";
+    const isValid = isRequest && messages.every(({ type }) => type === first.type) &&
       parseAddress(first.source.addr) !== undefined;
-    if (!whole) {
+    if (!isValid) {
       turn.refuse("type", "A stream request has an invalid message type or source address");
       return turn.emit({ type: "hangUp", exchange });
     }
@@ -113,8 +113,8 @@ export class Streams {
       return this.#reject(exchange, REJECT_CLUSTER, 0);
     }
     const { source, exchange: echoed } = first;
-    if (first.type !== "leave" && this.#answering.size >= MAX_ANSWERS) {
-      turn.refuse("overloaded", `${this.#answering.size} inbound exchanges are already in progress`);
+    if (first.type !== "leave" && this.#inbound.size >= MAX_INBOUND) {
+      turn.refuse("overloaded", `${this.#inbound.size} inbound exchanges are already in progress`);
       return this.#reject(exchange, REJECT_OVERLOADED, RETRY_MS);
     }
     if (source.id === self.record.id) {
@@ -130,39 +130,41 @@ export class Streams {
       return this.#reply(exchange, [ack]);
     }
     turn.count("eventRemoteState");
-    const { lacks, wants } = compare(this.#parts, digest, first.known, source);
-    this.#answering.add(exchange);
-    this.#reply(exchange, replyOf(this.#parts, lacks, echoed));
-    if (wants.length > 0 && !self.record.left) this.#parts.ask(source.addr, wants);
+    const { missingRanges, wants } = compare(this.#parts, digest, first.known, source);
+    this.#inbound.add(exchange);
+    this.#reply(exchange, replyOf(this.#parts, missingRanges, echoed));
+    if (wants.length > 0 && !self.record.left) this.#parts.requestEntries(source.addr, wants);
     if (more) this.sync(source.addr);
   }
 
   /** Ends an inbound exchange, whether or not the reply was delivered. */
   replied(exchange: number): void {
-    this.#answering.delete(exchange);
+    this.#inbound.delete(exchange);
   }
 
   /** Handles the reply to an outbound exchange. */
   response(exchange: number, bytes: Uint8Array): void {
-    const own = this.#own.get(exchange);
-    if (own === undefined) return;
-    this.#own.delete(exchange);
-    const { more, ...result } = this.#result(bytes, own.to);
-    this.#end(own, result);
+    const outbound = this.#outbound.get(exchange);
+    if (outbound === undefined) return;
+    this.#outbound.delete(exchange);
+    const { more, ...result } = this.#result(bytes, outbound.to);
+    this.#end(outbound, result);
     // The state exceeded one stream. Each sync makes progress, so this terminates.
-    if (more) this.sync(own.to);
+    if (more) this.sync(outbound.to);
   }
 
   /** Handles the failure of an outbound exchange. */
   failed(exchange: number, reason: string): void {
-    const own = this.#own.get(exchange);
-    this.#own.delete(exchange);
-    if (own !== undefined) this.#end(own, { type: "failed", cause: "unreachable", reason });
+    const outbound = this.#outbound.get(exchange);
+    this.#outbound.delete(exchange);
+    if (outbound !== undefined) {
+      this.#end(outbound, { type: "failed", cause: "unreachable", reason });
+    }
   }
 
-  #end(own: OwnExchange, result: StreamResult): void {
+  #end(outbound: OutboundExchange, result: StreamResult): void {
     this.results[result.type === "failed" ? result.cause : result.type]++;
-    own.ended(result);
+    outbound.ended(result);
   }
 
   #result(bytes: Uint8Array, to: Address): StreamResult & { readonly more?: boolean } {
@@ -175,8 +177,8 @@ export class Streams {
       if (first.code === REJECT_CLUSTER) return this.#foreign(to);
       return { type: "failed", cause: "unreachable", reason: `rejected with code ${first.code}` };
     }
-    const answers = first.type === "joinReply" || first.type === "leaveAck";
-    if (!answers || messages.some(({ type }) => type !== first.type)) {
+    const isReply = first.type === "joinReply" || first.type === "leaveAck";
+    if (!isReply || messages.some(({ type }) => type !== first.type)) {
       turn.refuse("type", "A stream reply has an unexpected message type");
       return failedBy("type");
     }

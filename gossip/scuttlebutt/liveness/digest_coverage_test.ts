@@ -34,36 +34,36 @@ function among(count: number): { readonly solo: Solo; readonly beat: (ids: strin
 
 describe("DigestCoverage", () => {
   it("sets the minimum mean to half an interval with full digests", () => {
-    const hearing = new DigestCoverage(500);
-    assertEquals([hearing.part, hearing.minMeanMs], [1, 250]);
-    for (let i = 0; i < 100; i++) hearing.page(page(20), 20, 19);
-    assertEquals([hearing.part, hearing.minMeanMs], [1, 250]);
+    const coverage = new DigestCoverage(500);
+    assertEquals([coverage.part, coverage.minMeanMs], [1, 250]);
+    for (let i = 0; i < 100; i++) coverage.page(page(20), 20, 19);
+    assertEquals([coverage.part, coverage.minMeanMs], [1, 250]);
   });
 
   it("sets the minimum mean to 9.5 intervals at 10% coverage", () => {
-    const hearing = new DigestCoverage(500);
-    for (let i = 0; i < 300; i++) hearing.page(page(20), 200, 200);
-    assert(Math.abs(hearing.part - 0.1) < 1e-6, `${hearing.part}`);
-    assert(Math.abs(hearing.minMeanMs - 4750) < 0.1, `${hearing.minMeanMs}`);
+    const coverage = new DigestCoverage(500);
+    for (let i = 0; i < 300; i++) coverage.page(page(20), 200, 200);
+    assert(Math.abs(coverage.part - 0.1) < 1e-6, `${coverage.part}`);
+    assert(Math.abs(coverage.minMeanMs - 4750) < 0.1, `${coverage.minMeanMs}`);
   });
 
   it("ignores requests, and counts a new node's short page as a full digest", () => {
-    const hearing = new DigestCoverage(500);
+    const coverage = new DigestCoverage(500);
     for (let i = 0; i < 300; i++) {
       const wants = page(30).map((one) => ({ ...one, id: `${one.id}x`, want: true }));
-      hearing.page([...page(50), ...wants], 100, 100);
+      coverage.page([...page(50), ...wants], 100, 100);
     }
-    assert(Math.abs(hearing.part - 0.5) < 1e-6, `${hearing.part}`);
-    for (let i = 0; i < 300; i++) hearing.page(page(1), 1, 100);
-    assert(hearing.part > 0.99);
+    assert(Math.abs(coverage.part - 0.5) < 1e-6, `${coverage.part}`);
+    for (let i = 0; i < 300; i++) coverage.page(page(1), 1, 100);
+    assert(coverage.part > 0.99);
   });
 
   it("caps a peer's reported node count at the local count", () => {
-    const hearing = new DigestCoverage(500);
-    for (let i = 0; i < 300; i++) hearing.page(page(5), 2 ** 53 - 1, 10);
-    assert(Math.abs(hearing.part - 0.5) < 1e-6, `${hearing.part}`);
-    for (let i = 0; i < 20_000; i++) hearing.page([], 2 ** 53 - 1, 10);
-    assert(Math.abs(hearing.part - 0.1) < 1e-6, "a page counts as at least one node");
+    const coverage = new DigestCoverage(500);
+    for (let i = 0; i < 300; i++) coverage.page(page(5), 2 ** 53 - 1, 10);
+    assert(Math.abs(coverage.part - 0.5) < 1e-6, `${coverage.part}`);
+    for (let i = 0; i < 20_000; i++) coverage.page([], 2 ** 53 - 1, 10);
+    assert(Math.abs(coverage.part - 0.1) < 1e-6, "a page counts as at least one node");
   });
 });
 

@@ -6,9 +6,9 @@ import type { Turn } from "../turn.ts";
 /** Maximum concurrent streams per join. */
 const CONCURRENCY = 4;
 /** Successes after which the other addresses only get a packet. */
-const ENOUGH = 3;
+const TARGET_PEERS = 3;
 /** Maximum number of those packets per round. */
-const PACED = 10;
+const SYNS_PER_ROUND = 10;
 /** Maximum join addresses retained as seeds. */
 const MAX_SEEDS = 256;
 
@@ -17,7 +17,7 @@ export interface JoinsOptions {
   readonly turn: Turn;
   readonly streams: Streams;
   /** The local address. */
-  readonly own: Address;
+  readonly localAddress: Address;
   /** Starts a packet exchange. */
   readonly syn: (to: Address) => void;
 }
@@ -30,7 +30,7 @@ interface Call {
   readonly ids: (string | undefined)[];
   readonly failures: AddressFailure[];
   readonly retried: Set<number>;
-  waiting: { readonly at: number; readonly place: number }[];
+  waiting: { readonly at: number; readonly index: number }[];
   active: number;
   successes: number;
   ended: boolean;
@@ -54,8 +54,8 @@ export class Joins {
 
   /** Joins through `addresses`, four at a time in random order, until three respond. */
   join(operation: number, addresses: readonly Address[]): void {
-    const { turn, own } = this.#parts;
-    const others = [...new Set(addresses)].filter((address) => address !== own);
+    const { turn, localAddress } = this.#parts;
+    const others = [...new Set(addresses)].filter((address) => address !== localAddress);
     const call: Call = {
       operation,
       addresses: others,
@@ -70,7 +70,7 @@ export class Joins {
     };
     for (const address of others) this.#keep(address);
     this.#calls.add(call);
-    this.#goOn(call);
+    this.#advance(call);
   }
 
   /** Retries overloaded addresses, and sends a SYN to some of the skipped ones. */
@@ -80,9 +80,9 @@ export class Joins {
       const due = call.waiting.filter(({ at }) => at <= turn.now);
       if (due.length === 0) continue;
       call.waiting = call.waiting.filter(({ at }) => at > turn.now);
-      for (const { place } of due) this.#begin(call, place);
+      for (const { index } of due) this.#begin(call, index);
     }
-    for (const address of this.#paced.splice(0, PACED)) syn(address);
+    for (const address of this.#paced.splice(0, SYNS_PER_ROUND)) syn(address);
   }
 
   /** Aborts all joins because the node is leaving. */
@@ -91,47 +91,47 @@ export class Joins {
     for (const call of [...this.#calls]) this.#end(call, "the node is leaving");
   }
 
-  #goOn(call: Call): void {
-    while (call.active < CONCURRENCY && call.successes < ENOUGH && call.queue.length > 0) {
+  #advance(call: Call): void {
+    while (call.active < CONCURRENCY && call.successes < TARGET_PEERS && call.queue.length > 0) {
       this.#begin(call, call.queue.pop()!);
     }
-    if (call.successes >= ENOUGH) {
-      const rest = [...call.queue.splice(0), ...call.waiting.map(({ place }) => place)];
-      this.#paced.push(...rest.map((place) => call.addresses[place]!));
+    if (call.successes >= TARGET_PEERS) {
+      const rest = [...call.queue.splice(0), ...call.waiting.map(({ index }) => index)];
+      this.#paced.push(...rest.map((index) => call.addresses[index]!));
       this.#end(call);
     } else if (call.active + call.waiting.length === 0) this.#end(call);
   }
 
-  #begin(call: Call, place: number): void {
-    const address = call.addresses[place]!;
+  #begin(call: Call, index: number): void {
+    const address = call.addresses[index]!;
     call.active++;
     this.#parts.streams.begin("join", address, (result) => {
       call.active--;
-      this.#take(call, place, result);
-      if (!call.ended) this.#goOn(call);
+      this.#take(call, index, result);
+      if (!call.ended) this.#advance(call);
     });
   }
 
-  #take(call: Call, place: number, result: StreamResult): void {
+  #take(call: Call, index: number, result: StreamResult): void {
     const { turn } = this.#parts;
     switch (result.type) {
       case "answered":
         call.successes++;
-        call.ids[place] = result.id;
+        call.ids[index] = result.id;
         break;
       case "self":
         break;
       case "overloaded":
-        if (!call.retried.has(place) && !call.ended) {
-          call.retried.add(place);
+        if (!call.retried.has(index) && !call.ended) {
+          call.retried.add(index);
           const at = turn.now + result.retryMs * (0.5 + turn.random());
-          call.waiting.push({ at, place });
+          call.waiting.push({ at, index });
           break;
         }
-        call.failures.push(failure(call, place, "overloaded", "overloaded"));
+        call.failures.push(failure(call, index, "overloaded", "overloaded"));
         break;
       case "failed":
-        call.failures.push(failure(call, place, result.cause, result.reason));
+        call.failures.push(failure(call, index, result.cause, result.reason));
         break;
       default:
         result satisfies never;
@@ -171,9 +171,9 @@ export class Joins {
 
 function failure(
   call: Call,
-  place: number,
+  index: number,
   cause: AddressFailure["cause"],
   reason: string,
 ): AddressFailure {
-  return Object.freeze({ address: call.addresses[place]!, cause, reason });
+  return Object.freeze({ address: call.addresses[index]!, cause, reason });
 }

@@ -4,7 +4,7 @@ import type { Streams } from "../exchange/streams.ts";
 import type { Turn } from "../turn.ts";
 
 /** Number of peers to notify. */
-const ENOUGH = 3;
+const TARGET_PEERS = 3;
 
 /** Dependencies of {@link Leaving}. */
 export interface LeavingOptions {
@@ -46,7 +46,7 @@ export class Leaving {
       reason: "",
     };
     this.#calls.add(call);
-    this.#goOn(call);
+    this.#advance(call);
   }
 
   /** Ends the leaves that timed out. */
@@ -56,15 +56,15 @@ export class Leaving {
     }
   }
 
-  #goOn(call: Call): void {
-    while (call.active + call.acked < ENOUGH && call.candidates.length > 0) {
+  #advance(call: Call): void {
+    while (call.active + call.acked < TARGET_PEERS && call.candidates.length > 0) {
       call.active++;
       call.attempted++;
       this.#parts.streams.begin("leave", call.candidates.pop()!.addr, (result) => {
         call.active--;
         if (result.type === "answered") call.acked++;
         else if (result.type === "failed") call.reason = result.reason;
-        if (this.#calls.has(call)) this.#goOn(call);
+        if (this.#calls.has(call)) this.#advance(call);
       });
     }
     if (call.active === 0) this.#end(call, "unreachable");

@@ -31,7 +31,7 @@ export class NodeRecord {
   left = false;
   down = false;
   /** Whether a heartbeat arrived since the node was marked down. */
-  heard = false;
+  heartbeatSinceDown = false;
   /** Removal time on the failure detector's clock; set while left or down. */
   expiry: number | undefined;
   /** The last round in which the generation, version or leave flag changed. */
@@ -54,7 +54,7 @@ export class NodeRecord {
   tombstones = 0;
   #generation: number;
   readonly #idBytes: number;
-  #lifeBytes = 0;
+  #idAndGenerationBytes = 0;
   #identityBytes = 0;
   readonly #entries = new Map<string, StoredEntry>();
   // All entries ever put, ascending by version; an overwritten one is stale and skipped.
@@ -74,13 +74,13 @@ export class NodeRecord {
   }
   set generation(generation: number) {
     this.#generation = generation;
-    this.#lifeBytes = this.#idBytes + varintLength(generation);
-    this.#identityBytes = this.#lifeBytes + stringLength(this.addr);
+    this.#idAndGenerationBytes = this.#idBytes + varintLength(generation);
+    this.#identityBytes = this.#idAndGenerationBytes + stringLength(this.addr);
   }
 
   /** Bytes of id and generation on the wire. */
-  get lifeBytes(): number {
-    return this.#lifeBytes;
+  get idAndGenerationBytes(): number {
+    return this.#idAndGenerationBytes;
   }
 
   /** Bytes of id, generation and address on the wire. */

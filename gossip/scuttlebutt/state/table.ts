@@ -17,7 +17,7 @@ const BEHIND_ROUNDS = 10;
 const MAX_ISOLATION_EXPIRIES = 3;
 
 /** The result of comparing a peer's digest entry with the local record. */
-export type Standing =
+export type DigestComparison =
   /** This generation is unknown locally. */
   | "unknown"
   /** The peer has a newer version. */
@@ -44,7 +44,7 @@ export interface NodeTableOptions {
 export class NodeTable {
   /** The nodes that are up. */
   readonly view: PeerView = new PeerView();
-  readonly hearing: DigestCoverage;
+  readonly coverage: DigestCoverage;
   readonly #settings: ScuttlebuttSettings;
   readonly #turn: Turn;
   readonly #self: Self;
@@ -59,7 +59,7 @@ export class NodeTable {
     this.#self = options.self;
     this.#appeared = options.appeared;
     this.#tombstones = new Tombstones(options.settings.maxGraves);
-    this.hearing = new DigestCoverage(options.settings.gossipIntervalMs);
+    this.coverage = new DigestCoverage(options.settings.gossipIntervalMs);
     this.#records.set(options.self.record.id, options.self.record);
     this.list(options.self.record);
   }
@@ -75,7 +75,7 @@ export class NodeTable {
   }
 
   /** Number of node tombstones. */
-  get graves(): number {
+  get tombstoneCount(): number {
     return this.#tombstones.size;
   }
 
@@ -111,7 +111,7 @@ export class NodeTable {
   }
 
   /** Whether a record may be sent to peers that do not know the node. */
-  isTaught(record: NodeRecord): boolean {
+  isAdvertised(record: NodeRecord): boolean {
     return !record.left && !record.down;
   }
 
@@ -123,15 +123,15 @@ export class NodeTable {
   /**
    * Applies a digest entry's heartbeat and leave flag, and compares its version with the local one.
    */
-  observe(entry: DigestEntry): Standing {
+  observe(entry: DigestEntry): DigestComparison {
     const { id, generation, heartbeat, version } = entry;
-    const own = this.#self.record;
-    if (id === own.id) {
+    const local = this.#self.record;
+    if (id === local.id) {
       this.#self.claimed(entry);
-      if (generation > own.generation) return "ignored";
-      if (generation < own.generation) return "older";
-      this.#self.confirmed = Math.max(this.#self.confirmed, Math.min(version, own.version));
-      return version < own.version ? "ahead" : "same";
+      if (generation > local.generation) return "ignored";
+      if (generation < local.generation) return "older";
+      this.#self.confirmed = Math.max(this.#self.confirmed, Math.min(version, local.version));
+      return version < local.version ? "ahead" : "same";
     }
     const record = this.#records.get(id);
     if (record === undefined || generation > record.generation) {
@@ -140,7 +140,7 @@ export class NodeTable {
       return "unknown";
     }
     if (generation < record.generation) return "older";
-    this.#heard(record, heartbeat);
+    this.#recordHeartbeat(record, heartbeat);
     if (entry.left) this.#markLeft(record);
     if (version < record.version) return "ahead";
     if (version === record.version) return "same";
@@ -150,8 +150,8 @@ export class NodeTable {
 
   /** Applies a delta block, or rejects it entirely. */
   apply(block: Block): void {
-    const own = this.#self.record;
-    if (block.id === own.id) {
+    const local = this.#self.record;
+    if (block.id === local.id) {
       const version = block.entries.at(-1)?.version ?? block.from;
       this.#self.claimed({ ...block, version, addr: block.addr });
       return;
@@ -170,7 +170,7 @@ export class NodeTable {
     } else if (block.from > record.version) {
       return this.#refuseGap(block, record.version);
     }
-    this.#heard(record, block.heartbeat);
+    this.#recordHeartbeat(record, block.heartbeat);
     this.#applyEntries(record, block.entries);
     if (block.left) this.#markLeft(record);
   }
@@ -182,10 +182,10 @@ export class NodeTable {
   }
 
   /** Runs failure detection for all peers. Called once per round. */
-  judge(): void {
+  detectFailures(): void {
     const { clock } = this.#turn;
     const { suspicionThreshold, downExpiryMs } = this.#settings;
-    const { minMeanMs } = this.hearing;
+    const { minMeanMs } = this.coverage;
     const live = [...this.#records.values()].filter((record) => this.isLive(record));
     const meanMs = commonMeanMs(live.map(({ detector }) => detector!));
     const changed: NodeRecord[] = [];
@@ -194,7 +194,9 @@ export class NodeTable {
       if (detector === undefined || record.left) continue;
       detector.minMeanMs = minMeanMs;
       if (meanMs !== undefined) detector.assume(meanMs, COMMON_WEIGHT);
-      if (record.down ? !record.heard : !detector.exceeds(suspicionThreshold, clock)) continue;
+      if (record.down ? !record.heartbeatSinceDown : !detector.exceeds(suspicionThreshold, clock)) {
+        continue;
+      }
       if (record.down && detector.exceeds(suspicionThreshold, clock)) continue;
       changed.push(record);
     }
@@ -203,7 +205,7 @@ export class NodeTable {
       record.down = !record.down;
       if (record.down) {
         this.#down.add(record);
-        record.heard = false;
+        record.heartbeatSinceDown = false;
         record.expiry = clock + downExpiryMs;
         record.detector!.restart();
         this.view.delete(id);
@@ -240,7 +242,7 @@ export class NodeTable {
     const overdue = clock - MAX_ISOLATION_EXPIRIES * this.#settings.downExpiryMs;
     for (const record of due.sort(byId)) {
       if (isolated && record.down && record.expiry! > overdue) continue;
-      this.#tombstones.bury(record.id, {
+      this.#tombstones.add(record.id, {
         generation: record.generation,
         heartbeat: record.heartbeat,
         left: record.left,
@@ -255,10 +257,10 @@ export class NodeTable {
     this.view.set({ name: id, addr, self: id === this.#self.record.id, state, generation });
   }
 
-  #admits(sign: { id: string; generation: number; heartbeat: number }): boolean {
-    if (this.#tombstones.suppresses(sign)) return false;
+  #admits(evidence: { id: string; generation: number; heartbeat: number }): boolean {
+    if (this.#tombstones.suppresses(evidence)) return false;
     if (this.#records.size < this.#settings.maxNodes) return true;
-    this.#turn.refuse("limit", `Ignored ${sign.id}: reached maxNodes (${this.#records.size})`);
+    this.#turn.refuse("limit", `Ignored ${evidence.id}: reached maxNodes (${this.#records.size})`);
     return false;
   }
 
@@ -270,12 +272,12 @@ export class NodeTable {
     record.touch(this.#turn);
     record.detector = new PhiEstimator({
       priorMs: 2 * gossipIntervalMs,
-      minMeanMs: this.hearing.minMeanMs,
+      minMeanMs: this.coverage.minMeanMs,
       maxGapMs: Math.max(10_000, 20 * gossipIntervalMs),
       windowSize,
     }, clock);
     this.#records.set(record.id, record);
-    this.#tombstones.open(record.id);
+    this.#tombstones.delete(record.id);
     this.#turn.count("eventNodeJoin");
     this.#turn.event({ type: "join", id: record.id, generation: record.generation });
     this.list(record);
@@ -292,12 +294,12 @@ export class NodeTable {
     this.#turn.event({ type: "expired", id, generation });
   }
 
-  #heard(record: NodeRecord, heartbeat: number): void {
+  #recordHeartbeat(record: NodeRecord, heartbeat: number): void {
     if (heartbeat <= record.heartbeat) return;
     record.heartbeat = heartbeat;
-    record.heard = true;
+    record.heartbeatSinceDown = true;
     const gapMs = record.detector?.heard(this.#turn.clock);
-    if (gapMs !== undefined) this.hearing.gaps.add(gapMs);
+    if (gapMs !== undefined) this.coverage.gaps.add(gapMs);
   }
 
   #markLeft(record: NodeRecord): void {
@@ -361,21 +363,27 @@ export class NodeTable {
   #fault(record: NodeRecord, entry: Entry): readonly [reason: string, detail: string] | undefined {
     const { key, value, internal, deleted, version } = entry;
     if (internal !== key.startsWith(INTERNAL_PREFIX)) {
-      return ["decode", `${record.id} wrongly marks key ${key} as ${internal ? "" : "not "}internal`];
+      return [
+        "decode",
+        `${record.id} wrongly marks key ${key} as ${internal ? "" : "not "}internal`,
+      ];
     }
     if (key === COMPACT_KEY && !deleted) {
       const number = Number(value);
       if (!/^(0|[1-9]\d{0,15})$/.test(value) || number >= version) {
-        return ["decode", `${record.id} has the invalid compaction marker ${value} at version ${version}`];
+        return [
+          "decode",
+          `${record.id} has the invalid compaction marker ${value} at version ${version}`,
+        ];
       }
     }
     // Allow twice the owner's limit: until the compaction marker arrives, a replica has both old
     // and new entries.
     const { maxKeys, maxNodeBytes } = this.#settings;
     const others = maxTombstones(this.#settings) + 64;
-    const most = 2 * (maxKeys + others);
-    const mostBytes = 2 * maxNodeBytes + others * 512;
-    if (record.size >= most || record.bytes + value.length > mostBytes) {
+    const max = 2 * (maxKeys + others);
+    const maxBytes = 2 * maxNodeBytes + others * 512;
+    if (record.size >= max || record.bytes + value.length > maxBytes) {
       return ["limit", `${record.id} exceeds maxKeys or maxNodeBytes`];
     }
     return undefined;

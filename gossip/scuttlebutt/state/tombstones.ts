@@ -7,7 +7,7 @@ export interface Tombstone {
 }
 
 /** Evidence that a node may be alive. */
-export interface Sign {
+export interface Evidence {
   readonly id: string;
   readonly generation: number;
   readonly heartbeat: number;
@@ -19,48 +19,48 @@ export interface Sign {
  * can return only finitely often.
  */
 export class Tombstones {
-  readonly #graves = new Map<string, Tombstone>();
-  readonly #maxGraves: number;
+  readonly #tombstones = new Map<string, Tombstone>();
+  readonly #capacity: number;
 
   /** Keeps the latest `maxGraves` tombstones. */
   constructor(maxGraves: number) {
-    this.#maxGraves = maxGraves;
+    this.#capacity = maxGraves;
   }
 
   get size(): number {
-    return this.#graves.size;
+    return this.#tombstones.size;
   }
 
   /** Adds a tombstone, evicting the oldest at capacity. */
-  bury(id: string, grave: Tombstone): void {
-    this.#graves.delete(id);
-    this.#graves.set(id, grave);
-    if (this.#graves.size <= this.#maxGraves) return;
-    for (const oldest of this.#graves.keys()) {
-      this.#graves.delete(oldest);
+  add(id: string, tombstone: Tombstone): void {
+    this.#tombstones.delete(id);
+    this.#tombstones.set(id, tombstone);
+    if (this.#tombstones.size <= this.#capacity) return;
+    for (const oldest of this.#tombstones.keys()) {
+      this.#tombstones.delete(oldest);
       break;
     }
   }
 
   /** Whether a tombstone marks this evidence as stale. */
-  suppresses(sign: Sign): boolean {
-    const grave = this.#graves.get(sign.id);
-    if (grave === undefined || sign.generation > grave.generation) return false;
-    if (sign.generation < grave.generation || grave.left) return true;
-    return sign.heartbeat <= grave.heartbeat;
+  suppresses(evidence: Evidence): boolean {
+    const tombstone = this.#tombstones.get(evidence.id);
+    if (tombstone === undefined || evidence.generation > tombstone.generation) return false;
+    if (evidence.generation < tombstone.generation || tombstone.left) return true;
+    return evidence.heartbeat <= tombstone.heartbeat;
   }
 
   generationOf(id: string): number | undefined {
-    return this.#graves.get(id)?.generation;
+    return this.#tombstones.get(id)?.generation;
   }
 
   /** Removes the tombstone of a readmitted node. */
-  open(id: string): void {
-    this.#graves.delete(id);
+  delete(id: string): void {
+    this.#tombstones.delete(id);
   }
 
   /** Removes expired tombstones. */
   prune(clock: number): void {
-    for (const [id, { until }] of this.#graves) if (until <= clock) this.#graves.delete(id);
+    for (const [id, { until }] of this.#tombstones) if (until <= clock) this.#tombstones.delete(id);
   }
 }

@@ -227,13 +227,13 @@ export function talk(first: Solo, second: Solo, opening: readonly Packet[]): rea
 
 /** Builds a core's next SYN, even if it has no peers, from its response to an empty SYN. */
 export function synOf(solo: Solo): Packet {
-  const [answer] = solo.syn([], { known: -1 + 2 ** 31 });
-  if (answer?.type !== "synAck") throw new Error("A SYN was not answered");
+  const [response] = solo.syn([], { known: -1 + 2 ** 31 });
+  if (response?.type !== "synAck") throw new Error("A SYN was not answered");
   return {
     type: "syn",
-    source: answer.source,
-    known: answer.known,
+    source: response.source,
+    known: response.known,
     exchange: 1,
-    digest: answer.digest,
+    digest: response.digest,
   };
 }

@@ -3,16 +3,16 @@ import { PhiEstimator } from "../../phi.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import { TAG } from "./_harness.ts";
 import {
-  mended,
-  mendedStream,
   must,
   packets,
   plausible,
   plausibleStreams,
+  repaired,
+  repairedStream,
   streamFrames,
   streams,
 } from "./_harness_fuzz_inputs.ts";
-import { meetAnything, pack, relay, reorder } from "./_harness_fuzz_worlds.ts";
+import { feedCore, pack, relay, reorder } from "./_harness_fuzz_worlds.ts";
 import { decodePacket, decodeStream, decodeStreamMessage, encodeFrame } from "../wire/codec.ts";
 import { DecodeError } from "../wire/decode_error.ts";
 import { StreamReader } from "../wire/stream_reader.ts";
@@ -78,7 +78,7 @@ function detect(bytes: Uint8Array): boolean {
   const peer = new PhiEstimator({ priorMs: 1000, windowSize: 5, maxGapMs: 10_000 }, 0);
   const gaps: number[] = [];
   let last = 0;
-  let judged = false;
+  let suspected = false;
   for (let i = 0; i + 1 < bytes.length; i += 2) {
     const now = bytes[i]! * 100 * (bytes[i + 1]! % 7 === 0 ? 1e6 : 1) - 500;
     if (bytes[i + 1]! % 3 > 0) {
@@ -93,14 +93,14 @@ function detect(bytes: Uint8Array): boolean {
     const score = peer.suspicion(now);
     must(Number.isFinite(score) && score >= 0, "the score is invalid");
     must(Math.abs(score - expected) <= 1e-6 * Math.max(1, expected), "the score differs");
-    judged ||= peer.exceeds(20, now);
+    suspected ||= peer.exceeds(20, now);
   }
-  return judged;
+  return suspected;
 }
 
 /** Checks that the stream reader is independent of chunking. */
 function readStream(input: Uint8Array, random: () => number): boolean {
-  const bytes = mendedStream(input, random);
+  const bytes = repairedStream(input, random);
   const read = (cuts: boolean): Uint8Array | string => {
     const reader = new StreamReader({ maxStreamBytes: 1 << 16 });
     try {
@@ -142,27 +142,27 @@ export const fuzzTargets: readonly FuzzTarget[] = [
     name: "scuttlebutt decode packet",
     seeds: packets,
     weight: 1,
-    run: (bytes, random) => accepted(() => decodePacket(mended(bytes, random), TAG)),
+    run: (bytes, random) => accepted(() => decodePacket(repaired(bytes, random), TAG)),
   },
   {
     name: "scuttlebutt decode stream",
     seeds: streamFrames,
     weight: 1,
-    run: (bytes, random) => accepted(() => decodeStreamMessage(mended(bytes, random), TAG)),
+    run: (bytes, random) => accepted(() => decodeStreamMessage(repaired(bytes, random), TAG)),
   },
   {
     name: "scuttlebutt canonical packet",
     seeds: packets,
     weight: 1,
-    run: (bytes, random) => canonical(mended(bytes, random), decodePacket),
+    run: (bytes, random) => canonical(repaired(bytes, random), decodePacket),
   },
   {
     name: "scuttlebutt canonical stream",
     seeds: streamFrames,
     weight: 1,
-    run: (bytes, random) => canonical(mended(bytes, random), decodeStreamMessage),
+    run: (bytes, random) => canonical(repaired(bytes, random), decodeStreamMessage),
   },
-  { name: "scuttlebutt core", seeds: [...plausible, ...packets], weight: 20, run: meetAnything },
+  { name: "scuttlebutt core", seeds: [...plausible, ...packets], weight: 20, run: feedCore },
   { name: "scuttlebutt relay", seeds: anything, weight: 100, run: relay },
   { name: "scuttlebutt pack", seeds: anything, weight: 20, run: pack },
   {

@@ -2,11 +2,11 @@
 import { fuzzInput } from "../../swim/wire/_harness_fuzz.ts";
 import { block, entry, liveKeys, Solo } from "./_harness.ts";
 import {
-  mended,
-  mendedStream,
   must,
   plausible,
   plausibleStreams,
+  repaired,
+  repairedStream,
   seedOf,
   streams,
 } from "./_harness_fuzz_inputs.ts";
@@ -18,18 +18,18 @@ import { blockLength, deltaLength } from "../wire/lengths.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
 /** Feeds arbitrary input to a core. */
-export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
+export function feedCore(bytes: Uint8Array, random: () => number): boolean {
   const solo = new Solo({ id: "a", generation: 5, maxNodes: 20 });
   solo.upsert("mine", "1");
   solo.delta(block("b", [entry("k", "v", 2)]), block("c", [entry("_internal:left", "", 1)]));
   const before = new Map(solo.core.nodes().map((node) => [node.id, node]));
-  const own = solo.core.localNode;
+  const local = solo.core.localNode;
   let refused = false;
   for (let i = 0; i < 3; i++) {
     const input = i === 0 ? bytes : plausible[Math.floor(random() * plausible.length)]!;
-    solo.step({ type: "packet", bytes: mended(input, random) });
+    solo.step({ type: "packet", bytes: repaired(input, random) });
     if (i === 0) refused = solo.refusals.length > 0;
-    if (random() < 0.5) meetStream(solo, random);
+    if (random() < 0.5) feedStream(solo, random);
     solo.run(random() * 3000);
     for (const node of solo.core.nodes()) {
       const known = before.get(node.id);
@@ -44,15 +44,18 @@ export function meetAnything(bytes: Uint8Array, random: () => number): boolean {
       must(!known.left || node.left, "a departed node returned");
     }
     const now = solo.core.localNode;
-    must(now.version === own.version && now.entries === own.entries, "the local record changed");
+    must(
+      now.version === local.version && now.entries === local.entries,
+      "the local record changed",
+    );
     must(solo.core.nodes().length <= 20, "too many nodes");
   }
   return !refused;
 }
 
-function meetStream(solo: Solo, random: () => number): void {
+function feedStream(solo: Solo, random: () => number): void {
   const seeds = random() < 0.7 ? plausibleStreams : streams;
-  const bytes = mendedStream(fuzzInput(seeds, random), random);
+  const bytes = repairedStream(fuzzInput(seeds, random), random);
   if (random() < 0.5) {
     solo.step({ type: "request", exchange: 1, bytes });
     const ends = solo.of("reply").length + solo.of("hangUp").length;
@@ -71,14 +74,14 @@ export function relay(bytes: Uint8Array, random: () => number): boolean {
   const below = (limit: number): number => Math.floor(world() * limit);
   const owner = new Solo({ id: "o", compactThreshold: 3 });
   const replicas = Array.from({ length: 3 }, (_, i) => new Solo({ id: `r${i}` }));
-  const told = replicas.map(() => new Map<string, string>());
+  const reported = replicas.map(() => new Map<string, string>());
   const copy = (from: Solo, to: number, cut: number): void => {
     const held = from.core.node("o");
     if (held === undefined) return;
     const version = replicas[to]!.core.node("o")?.version ?? 0;
     const above = held.entries.filter((one) => one.version > version).slice(0, cut);
     for (const event of replicas[to]!.delta(block("o", above, { from: version }))) {
-      apply(told[to]!, event);
+      apply(reported[to]!, event);
     }
   };
   for (let i = 10 + below(31); i > 0; i--) {
@@ -90,7 +93,7 @@ export function relay(bytes: Uint8Array, random: () => number): boolean {
     else if (op === 5 && world() < 0.2) {
       const lost = below(3);
       replicas[lost] = new Solo({ id: `r${lost}` });
-      told[lost] = new Map();
+      reported[lost] = new Map();
     } else {
       const to = below(3);
       const from = below(4);
@@ -104,7 +107,7 @@ export function relay(bytes: Uint8Array, random: () => number): boolean {
     must(JSON.stringify(held?.entries ?? []) === truth, "the map differs");
     const live = held === undefined ? new Map() : liveKeys(replicas[to]!.core, "o");
     must(
-      JSON.stringify([...told[to]!].sort()) === JSON.stringify([...live]),
+      JSON.stringify([...reported[to]!].sort()) === JSON.stringify([...live]),
       "the events replay to a different map",
     );
   }

@@ -35,17 +35,17 @@ export class Invariants {
   }
 
   /** Checks and records a watcher event. */
-  told(life: Watched, event: ScuttlebuttEvent): void {
+  recordEvent(proc: Watched, event: ScuttlebuttEvent): void {
     if (event.type === "conflict") return;
     const { id, generation } = event;
-    assert(id !== life.id, "no event is about the node itself");
-    const known = life.replica.get(id);
+    assert(id !== proc.id, "no event is about the node itself");
+    const known = proc.replica.get(id);
     if (event.type === "join") {
       assert(known === undefined || known.gone, `${id} joined twice`);
-      const record = life.core.node(id);
+      const record = proc.core.node(id);
       const again = known?.generation === generation && record?.generation === generation;
       if (again) assert(record.heartbeat > known.heartbeat, `${id} was resurrected`);
-      life.replica.set(id, {
+      proc.replica.set(id, {
         generation,
         version: 0,
         heartbeat: 0,
@@ -85,15 +85,15 @@ export class Invariants {
   }
 
   /** Checks a node after a step. */
-  check(life: Watched): void {
-    const { core } = life;
+  check(proc: Watched): void {
+    const { core } = proc;
     const nodes = core.nodes();
-    const own = core.localNode;
-    this.#owned(own).add(life);
+    const local = core.localNode;
+    this.#owned(local).add(proc);
     for (const meta of nodes) {
-      if (meta.id === life.id) continue;
-      const known = life.replica.get(meta.id);
-      assert(known !== undefined && !known.gone, `${meta.id} is held without a join`);
+      if (meta.id === proc.id) continue;
+      const known = proc.replica.get(meta.id);
+      assert(known !== undefined && !known.gone, `${meta.id} is stored without a join`);
       assert(
         meta.generation === known.generation && meta.left === known.left &&
           meta.down === known.down,
@@ -120,10 +120,10 @@ export class Invariants {
     }
     assertEquals(
       core.peers.filter(({ self }) => !self).map(({ name }) => name).sort(),
-      nodes.filter(({ id, left, down }) => id !== life.id && !left && !down).map(({ id }) => id),
+      nodes.filter(({ id, left, down }) => id !== proc.id && !left && !down).map(({ id }) => id),
       "the peers are those that are up",
     );
-    const gone = [...life.replica].filter(([id, { gone }]) => !gone && core.node(id) === undefined);
+    const gone = [...proc.replica].filter(([id, { gone }]) => !gone && core.node(id) === undefined);
     assertEquals(gone, [], "removed without an event");
     assert(core.scuttlebuttStats.graves <= 4096, "tombstones are bounded");
   }

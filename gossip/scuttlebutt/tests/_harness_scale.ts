@@ -1,6 +1,6 @@
 /** Measurements of whole clusters, small in the suite and large in `bench/scuttlebutt.ts`. */
 import { assert } from "@std/assert";
-import { FaultWorld, type Life } from "./_harness_world.ts";
+import { FaultWorld, type Process } from "./_harness_world.ts";
 
 /** A cluster to measure. */
 export interface ScaleOptions {
@@ -16,7 +16,7 @@ function world({ seed, maxPacketBytes = 1400 }: ScaleOptions): FaultWorld {
 }
 
 /** Rounds in which a write reaches nearly all nodes. */
-const NEWS_ROUNDS = 8;
+const SPREAD_ROUNDS = 8;
 /**
  * Maximum interval between the writes of {@link spreadRounds}. Concurrent writes spread
  * independently.
@@ -29,36 +29,38 @@ const WRITE_GAP_MS = 500;
  */
 export function spreadRounds(
   options: ScaleOptions & { readonly writes: number },
-): { readonly mean: number; readonly most: number } {
+): { readonly mean: number; readonly max: number } {
   const w = world(options);
-  const { lives } = met(w, options);
-  settle(w, lives, options);
+  const { processes } = met(w, options);
+  quiesce(w, processes, options);
   let sum = 0;
-  let most = 0;
+  let max = 0;
   let begun = 0;
   let nextAt = w.now;
-  const spreading = new Set<{ owner: string; version: number; at: number; ignorant: Set<Life> }>();
+  const spreading = new Set<
+    { owner: string; version: number; at: number; lagging: Set<Process> }
+  >();
   while (begun < options.writes || spreading.size > 0) {
     if (begun < options.writes && w.now >= nextAt) {
-      const owner = lives[w.below(lives.length)]!;
+      const owner = processes[w.below(processes.length)]!;
       const { version } = owner.core.upsertLocal("key", `${begun++}`, w.now);
-      spreading.add({ owner: owner.id, version, at: w.now, ignorant: new Set(lives) });
+      spreading.add({ owner: owner.id, version, at: w.now, lagging: new Set(processes) });
       nextAt = w.now + w.random() * WRITE_GAP_MS;
     }
     for (const write of spreading) {
-      for (const life of write.ignorant) {
-        if (life.core.node(write.owner)!.version >= write.version) write.ignorant.delete(life);
+      for (const proc of write.lagging) {
+        if (proc.core.node(write.owner)!.version >= write.version) write.lagging.delete(proc);
       }
-      if (write.ignorant.size > 0) continue;
+      if (write.lagging.size > 0) continue;
       spreading.delete(write);
       const rounds = (w.now - write.at) / INTERVAL_MS;
       sum += rounds;
-      most = Math.max(most, rounds);
+      max = Math.max(max, rounds);
     }
     assert([...spreading].every(({ at }) => w.now - at < 60_000), "a write did not spread");
     w.run(25);
   }
-  return { mean: sum / options.writes, most };
+  return { mean: sum / options.writes, max };
 }
 
 /**
@@ -69,38 +71,42 @@ export function meeting(
   options: ScaleOptions & { readonly idBytes: number; readonly listenMs: number },
 ): { readonly metMs: number; readonly downs: number } {
   const w = world(options);
-  const { metMs, lives } = met(w, options);
+  const { metMs, processes } = met(w, options);
   w.run(options.listenMs);
-  return { metMs, downs: downsOf(lives) };
+  return { metMs, downs: downsOf(processes) };
 }
 
 function met(
   w: FaultWorld,
   { nodes, idBytes = 0 }: { readonly nodes: number; readonly idBytes?: number },
-): { readonly metMs: number; readonly lives: readonly Life[] } {
-  const lives = Array.from({ length: nodes }, (_, i) => w.add(`n${i}`.padEnd(idBytes, "-")));
-  for (const life of lives.slice(1)) w.join(life, [lives[0]!]);
-  const metMs = w.until(() => lives.every(({ core }) => core.peers.length === nodes), 120_000, 250);
-  return { metMs, lives };
+): { readonly metMs: number; readonly processes: readonly Process[] } {
+  const processes = Array.from({ length: nodes }, (_, i) => w.add(`n${i}`.padEnd(idBytes, "-")));
+  for (const proc of processes.slice(1)) w.join(proc, [processes[0]!]);
+  const metMs = w.until(
+    () => processes.every(({ core }) => core.peers.length === nodes),
+    120_000,
+    250,
+  );
+  return { metMs, processes };
 }
 
 /**
  * Waits for earlier writes to spread, which takes longer with paged digests. A digest that leaves a
  * quarter of the packet free is never paged.
  */
-function settle(
+function quiesce(
   w: FaultWorld,
-  lives: readonly Life[],
+  processes: readonly Process[],
   { maxPacketBytes = 1400 }: ScaleOptions,
 ): void {
-  const { digestBytes } = lives[0]!.core.scuttlebuttStats;
+  const { digestBytes } = processes[0]!.core.scuttlebuttStats;
   w.run(digestBytes > 0.75 * maxPacketBytes ? 10_000 : 3000);
 }
 
 /** Counts down events. */
-function downsOf(lives: readonly Life[]): number {
+function downsOf(processes: readonly Process[]): number {
   let downs = 0;
-  for (const { events } of lives) for (const { type } of events) if (type === "down") downs++;
+  for (const { events } of processes) for (const { type } of events) if (type === "down") downs++;
   return downs;
 }
 
@@ -112,23 +118,23 @@ export function crashMs(
   { agesMs, ...options }: ScaleOptions & { readonly agesMs: readonly number[] },
 ): readonly number[] {
   const w = world({ maxPacketBytes: 16_384, ...options });
-  const lives = w.form(options.nodes);
+  const processes = w.form(options.nodes);
   assert(w.now <= agesMs[0]!, `the cluster took ${w.now} ms to form`);
   const tookMs: number[] = [];
-  const unknown = new Map<number, Set<Life>>();
+  const unknown = new Map<number, Set<Process>>();
   for (let crashed = 0; crashed < agesMs.length || unknown.size > 0; w.run(25)) {
     while (w.now >= agesMs[crashed]!) {
-      w.crash(lives[crashed + 1]!);
-      unknown.set(crashed++, new Set(lives));
+      w.crash(processes[crashed + 1]!);
+      unknown.set(crashed++, new Set(processes));
     }
-    for (const [i, ignorant] of unknown) {
-      const { id } = lives[i + 1]!;
-      for (const life of ignorant) {
-        if (!life.up || life.core.node(id)!.down) ignorant.delete(life);
+    for (const [i, lagging] of unknown) {
+      const { id } = processes[i + 1]!;
+      for (const proc of lagging) {
+        if (!proc.up || proc.core.node(id)!.down) lagging.delete(proc);
       }
       tookMs[i] = w.now - agesMs[i]!;
       assert(tookMs[i]! < 60_000, `${id} is not down everywhere, seed ${options.seed}`);
-      if (ignorant.size === 0) unknown.delete(i);
+      if (lagging.size === 0) unknown.delete(i);
     }
   }
   return tookMs;
@@ -143,14 +149,14 @@ export function downsByPauses(
   },
 ): number {
   const w = world({ nodes, seed });
-  const lives = w.form(nodes);
+  const processes = w.form(nodes);
   w.loss = loss;
   for (let i = 0; i < pauses; i++) {
     w.run(30_000);
-    w.stall(lives[i % nodes]!, pauseMs);
+    w.stall(processes[i % nodes]!, pauseMs);
   }
   w.run(30_000);
-  return downsOf(lives);
+  return downsOf(processes);
 }
 
 /** Measures the state retained after `ids` nodes have each joined, written, and crashed or left. */
@@ -160,34 +166,34 @@ export function churn(
   readonly digestBytes: number;
   readonly records: number;
   readonly graves: number;
-  readonly most: number;
+  readonly max: number;
 } {
   const w = new FaultWorld({
     seed: options.seed,
     settings: { downExpiryMs: 160_000, leftExpiryMs: 20_000, maxPacketBytes: 16_384 },
     checks: false,
   });
-  const lives = w.form(options.nodes);
-  let most = 0;
+  const processes = w.form(options.nodes);
+  let max = 0;
   for (let i = 0; i < options.ids; i++) {
     const guest = w.add(`guest${i}`);
-    w.join(guest, [lives[i % lives.length]!]);
+    w.join(guest, [processes[i % processes.length]!]);
     w.write(guest, "key", "value");
     w.run(1000);
     if (w.random() < 0.9) w.leave(guest);
     w.run(500);
     w.crash(guest);
     // Its memory is not part of the measurement.
-    w.lives.pop();
-    most = Math.max(most, lives[0]!.core.scuttlebuttStats.digestBytes);
+    w.processes.pop();
+    max = Math.max(max, processes[0]!.core.scuttlebuttStats.digestBytes);
   }
   w.run(300_000);
-  const stats = lives.map(({ core }) => core.scuttlebuttStats);
+  const stats = processes.map(({ core }) => core.scuttlebuttStats);
   return {
     digestBytes: Math.max(...stats.map(({ digestBytes }) => digestBytes)),
-    records: Math.max(...lives.map(({ core }) => core.nodes().length)),
+    records: Math.max(...processes.map(({ core }) => core.nodes().length)),
     graves: Math.max(...stats.map(({ graves }) => graves)),
-    most,
+    max,
   };
 }
 
@@ -202,31 +208,35 @@ export interface TrafficOptions extends ScaleOptions {
 /** Measures the steady-state bytes sent per node and round, for each write rate. */
 export function traffic(options: TrafficOptions): readonly number[] {
   const w = world(options);
-  const { lives } = met(w, options);
-  settle(w, lives, options);
+  const { processes } = met(w, options);
+  quiesce(w, processes, options);
   return options.keys.map((keys) => {
-    if (keys > 0) bytesOfRound(w, lives, { keys, rounds: NEWS_ROUNDS });
-    return bytesOfRound(w, lives, { keys, rounds: options.rounds });
+    if (keys > 0) bytesOfRound(w, processes, { keys, rounds: SPREAD_ROUNDS });
+    return bytesOfRound(w, processes, { keys, rounds: options.rounds });
   });
 }
 
 function bytesOfRound(
   w: FaultWorld,
-  lives: readonly Life[],
+  processes: readonly Process[],
   options: { readonly keys: number; readonly rounds: number },
 ): number {
   const sent = (): number =>
-    lives.reduce((sum, { core }) => {
+    processes.reduce((sum, { core }) => {
       const { packetBytesOutbound, streamBytesOutbound } = core.scuttlebuttStats;
       return sum + packetBytesOutbound + streamBytesOutbound;
     }, 0);
   const rounds = (): number =>
-    lives.reduce((sum, { core }) => sum + core.scuttlebuttStats.rounds, 0);
+    processes.reduce((sum, { core }) => sum + core.scuttlebuttStats.rounds, 0);
   const [before, roundsBefore] = [sent(), rounds()];
   for (let i = 0; i < options.rounds; i++) {
     for (let k = 0; k < options.keys; k++) {
       const value = String(i * options.keys + k).padStart(16, "0");
-      w.write(lives[w.below(lives.length)]!, `key-${String(k % 100).padStart(8, "0")}`, value);
+      w.write(
+        processes[w.below(processes.length)]!,
+        `key-${String(k % 100).padStart(8, "0")}`,
+        value,
+      );
     }
     w.run(INTERVAL_MS * 1.05);
   }

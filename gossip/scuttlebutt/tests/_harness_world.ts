@@ -14,7 +14,7 @@ import { CoreNetwork, type NetworkNode, newProcess } from "../../_harness_networ
 const TAG = clusterTag("world");
 
 /** One generation of a node. */
-export interface Life extends Watched, NetworkNode {
+export interface Process extends Watched, NetworkNode {
   readonly core: ScuttlebuttCore;
   readonly events: ScuttlebuttEvent[];
   readonly log: { readonly input: GossipInput | string[]; readonly now: number; effects: string }[];
@@ -35,9 +35,9 @@ export interface FaultWorldOptions {
 }
 
 /** A simulated cluster with fault injection. */
-export class FaultWorld extends CoreNetwork<Life> {
+export class FaultWorld extends CoreNetwork<Process> {
   duplicates = 0;
-  readonly lives: Life[] = [];
+  readonly processes: Process[] = [];
   /** Blocks in packets since the last reset. */
   blocks = 0;
   packets = 0;
@@ -56,15 +56,15 @@ export class FaultWorld extends CoreNetwork<Life> {
   }
 
   /** Starts a node. */
-  add(id: string, more: { generation?: number; settings?: ScuttlebuttOptions } = {}): Life {
-    const count = this.lives.length + 1;
+  add(id: string, more: { generation?: number; settings?: ScuttlebuttOptions } = {}): Process {
+    const count = this.processes.length + 1;
     const address = `10.${count >> 16}.${(count >> 8) & 255}.${count & 255}:7000`;
     const seed = this.below(2 ** 31);
     const generation = more.generation ?? 1000 + count;
     const settings = { ...this.#options.settings, ...more.settings };
     const strategy = scuttlebutt(settings);
     const context = { name: id, address, clusterName: "world", generation, now: this.now };
-    const life: Life = {
+    const proc: Process = {
       id,
       address,
       core: strategy.create({ ...context, random: seeded(seed) }),
@@ -77,41 +77,41 @@ export class FaultWorld extends CoreNetwork<Life> {
       maxPacketBytes: settings.maxPacketBytes ?? 1400,
       ...newProcess(),
     };
-    this.lives.push(life);
-    this.start(life);
+    this.processes.push(proc);
+    this.start(proc);
     if (this.#options.replays) {
-      this.#twins.set(life, strategy.create({ ...context, random: seeded(seed) }));
+      this.#twins.set(proc, strategy.create({ ...context, random: seeded(seed) }));
     }
-    return life;
+    return proc;
   }
-  readonly #twins = new Map<Life, ScuttlebuttCore>();
+  readonly #twins = new Map<Process, ScuttlebuttCore>();
 
   /** Starts `count` nodes, joined through the first, which all know each other. */
-  form(count: number): readonly Life[] {
-    const lives = Array.from({ length: count }, (_, i) => this.add(`n${i}`));
-    for (const life of lives.slice(1)) this.join(life, [lives[0]!]);
-    this.until(() => lives.every(({ core }) => core.peers.length === count), 60_000);
-    return lives;
+  form(count: number): readonly Process[] {
+    const processes = Array.from({ length: count }, (_, i) => this.add(`n${i}`));
+    for (const proc of processes.slice(1)) this.join(proc, [processes[0]!]);
+    this.until(() => processes.every(({ core }) => core.peers.length === count), 60_000);
+    return processes;
   }
 
-  join(life: Life, seeds: readonly Life[]): void {
+  join(proc: Process, seeds: readonly Process[]): void {
     const addresses = seeds.map(({ address }) => address);
-    this.operate(life, (operation) => ({ type: "join", operation, addresses }));
+    this.operate(proc, (operation) => ({ type: "join", operation, addresses }));
   }
 
   /** Writes a local key, if the node can write. */
-  write(life: Life, key: string, value: string | undefined): void {
-    if (!life.up || life.core.localNode.left) return;
-    if (value === undefined) life.core.deleteLocal(key, this.now);
-    else life.core.upsertLocal(key, value, this.now);
+  write(proc: Process, key: string, value: string | undefined): void {
+    if (!proc.up || proc.core.localNode.left) return;
+    if (value === undefined) proc.core.deleteLocal(key, this.now);
+    else proc.core.upsertLocal(key, value, this.now);
     if (this.#options.replays) {
       const input = value === undefined ? [key] : [key, value];
-      life.log.push({ input, now: this.now, effects: "" });
+      proc.log.push({ input, now: this.now, effects: "" });
     }
   }
 
   /** Partitions the groups; `oneWay` blocks only traffic from the first to the second. */
-  part(first: readonly Life[], second: readonly Life[], oneWay = false): void {
+  part(first: readonly Process[], second: readonly Process[], oneWay = false): void {
     const [a, b] = [new Set(first), new Set(second)];
     this.isPartitioned = (from, to) =>
       (a.has(from) && b.has(to)) || (!oneWay && b.has(from) && a.has(to));
@@ -124,7 +124,7 @@ export class FaultWorld extends CoreNetwork<Life> {
 
   /** Whether all running nodes have converged. */
   get agreed(): boolean {
-    const up = this.lives.filter((life) => life.up && !life.core.localNode.left);
+    const up = this.processes.filter((proc) => proc.up && !proc.core.localNode.left);
     return up.every(({ core }) =>
       core.peers.length === up.length && up.every((owner) => {
         const held = core.node(owner.id);
@@ -134,50 +134,50 @@ export class FaultWorld extends CoreNetwork<Life> {
     );
   }
 
-  protected observe(life: Life, effects: readonly GossipEffect[], input: GossipInput): void {
+  protected observe(proc: Process, effects: readonly GossipEffect[], input: GossipInput): void {
     if (this.#options.replays) {
-      life.log.push({ input, now: this.now, effects: printed(effects) });
+      proc.log.push({ input, now: this.now, effects: printed(effects) });
     }
-    const { deadline } = life.core;
+    const { deadline } = proc.core;
     assert(Number.isFinite(deadline), "the deadline is finite");
     if (input.type === "timeout") assert(deadline > this.now, "the deadline is in the future");
     for (const effect of effects) {
       if (effect.type !== "event") continue;
       const event = effect.event as ScuttlebuttEvent;
-      life.events.push(event);
-      this.#invariants.told(life, event);
+      proc.events.push(event);
+      this.#invariants.recordEvent(proc, event);
     }
-    if (this.#options.checks !== false) this.#invariants.check(life);
-    for (const effect of effects) this.#checkEncoding(life, effect);
+    if (this.#options.checks !== false) this.#invariants.check(proc);
+    for (const effect of effects) this.#checkEncoding(proc, effect);
   }
 
   /** Checks all invariants on all nodes. */
   check(): void {
-    for (const life of this.lives) if (life.up) this.#invariants.check(life);
+    for (const proc of this.processes) if (proc.up) this.#invariants.check(proc);
   }
 
   /** Replays the recorded inputs, and checks that the effects are identical. */
   replay(): number {
     let steps = 0;
-    for (const [life, twin] of this.#twins) {
-      for (const { input, now, effects } of life.log) {
+    for (const [proc, twin] of this.#twins) {
+      for (const { input, now, effects } of proc.log) {
         if (!Array.isArray(input)) {
           assertEquals(printed(twin.step(input, now)), effects, "replay is deterministic");
         } else if (input[1] === undefined) twin.deleteLocal(input[0]!, now);
         else twin.upsertLocal(input[0]!, input[1], now);
         steps++;
       }
-      assertEquals(twin.nodes(), life.core.nodes());
+      assertEquals(twin.nodes(), proc.core.nodes());
     }
     return steps;
   }
 
-  #checkEncoding(life: Life, effect: GossipEffect): void {
+  #checkEncoding(proc: Process, effect: GossipEffect): void {
     if (effect.type === "exchange") {
       const { bytes } = effect;
       assertEquals(encodeStream(decodeStream(bytes, TAG), TAG), bytes, "encoding round-trips");
     } else if (effect.type === "send") {
-      assert(effect.bytes.length <= life.maxPacketBytes, "a packet is too long");
+      assert(effect.bytes.length <= proc.maxPacketBytes, "a packet is too long");
       if (this.#options.checks !== false) {
         const packet = decodePacket(effect.bytes, TAG);
         assert(same(encodeFrame(packet, TAG), effect.bytes), "encoding round-trips");
@@ -192,8 +192,8 @@ export class FaultWorld extends CoreNetwork<Life> {
     return this.random() < this.duplicates ? 2 : 1;
   }
 
-  protected read(life: Life, _kind: string, bytes: Uint8Array): Uint8Array {
-    const reader = life.core.reader("request");
+  protected read(proc: Process, _kind: string, bytes: Uint8Array): Uint8Array {
+    const reader = proc.core.reader("request");
     const cut = this.below(bytes.length);
     assert(!reader.push(bytes.subarray(0, cut)) && reader.push(bytes.subarray(cut)));
     return reader.bytes;

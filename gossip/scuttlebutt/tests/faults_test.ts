@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { FaultWorld, type Life } from "./_harness_world.ts";
+import { FaultWorld, type Process } from "./_harness_world.ts";
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
 
@@ -11,11 +11,12 @@ function rough(seed: number): FaultWorld {
     replays: true,
     settings: { compactThreshold: 4, maxPacketBytes: [512, 700, 1400][seed % 3]! },
   });
-  const nodes: Life[] = [...w.form(5 + (seed % 4))];
+  const nodes: Process[] = [...w.form(5 + (seed % 4))];
   w.loss = 0.3 * w.random();
   w.duplicates = 0.2;
   w.delayMs = [1, 10 ** w.below(5)];
-  const alive = (): readonly Life[] => nodes.filter(({ up, core }) => up && !core.localNode.left);
+  const alive = (): readonly Process[] =>
+    nodes.filter(({ up, core }) => up && !core.localNode.left);
   for (let i = 0; i < 80; i++) {
     const some = alive();
     const one = some[w.below(some.length)]!;
@@ -64,12 +65,12 @@ describe("scuttlebutt() under faults", () => {
         w.delayMs = [1, 5];
         // Wait for in-flight messages and paused nodes. Retry interrupted joins, as a `Node` does.
         w.run(60_000);
-        const up = w.lives.filter((life) => life.up && !life.core.localNode.left);
-        for (const life of up) {
-          if (life.core.peers.length < up.length) {
+        const up = w.processes.filter((proc) => proc.up && !proc.core.localNode.left);
+        for (const proc of up) {
+          if (proc.core.peers.length < up.length) {
             w.join(
-              life,
-              up.filter((one) => one !== life).slice(0, 3),
+              proc,
+              up.filter((one) => one !== proc).slice(0, 3),
             );
           }
         }
@@ -112,17 +113,21 @@ describe("scuttlebutt() under faults", () => {
     },
   );
 
-  it("two processes with the same name and generation keep running and report the conflict", LONG, () => {
-    const w = new FaultWorld({ seed: 10 });
-    const nodes = w.form(4);
-    const twin = w.add("n2", { generation: nodes[2]!.core.localNode.generation });
-    w.write(twin, "k", "twin");
-    w.join(twin, [nodes[0]!]);
-    w.run(60_000);
-    const conflicts = [...nodes[2]!.events, ...twin.events].filter(({ type }) =>
-      type === "conflict"
-    );
-    assert(conflicts.length >= 2 && conflicts.length < 20, `${conflicts.length}`);
-    assert(conflicts.some((event) => "persistent" in event && event.persistent));
-  });
+  it(
+    "two processes with the same name and generation keep running and report the conflict",
+    LONG,
+    () => {
+      const w = new FaultWorld({ seed: 10 });
+      const nodes = w.form(4);
+      const twin = w.add("n2", { generation: nodes[2]!.core.localNode.generation });
+      w.write(twin, "k", "twin");
+      w.join(twin, [nodes[0]!]);
+      w.run(60_000);
+      const conflicts = [...nodes[2]!.events, ...twin.events].filter(({ type }) =>
+        type === "conflict"
+      );
+      assert(conflicts.length >= 2 && conflicts.length < 20, `${conflicts.length}`);
+      assert(conflicts.some((event) => "persistent" in event && event.persistent));
+    },
+  );
 });

@@ -304,9 +304,9 @@ describe("leave", () => {
     const effects = solo.run(10_000);
     assertEquals(effects.filter(({ type }) => type === "send"), []);
     assertEquals(solo.core.localNode.heartbeat, heartbeat);
-    const [answer] = solo.syn([], { known: 9 });
-    assert(answer?.type === "synAck");
-    assertEquals(answer.digest.find(({ id }) => id === "a")?.left, true);
+    const [response] = solo.syn([], { known: 9 });
+    assert(response?.type === "synAck");
+    assertEquals(response.digest.find(({ id }) => id === "a")?.left, true);
     assertEquals(solo.core.peers.map(({ name }) => name), ["b"]);
   });
 

@@ -95,22 +95,26 @@ describe("lifecycle", () => {
     assertEquals(solo.core.node("b"), undefined);
   });
 
-  it("every survivor emits down and expired once for a crashed node, which never rejoins", LONG, () => {
-    // Use the minimum expiry for this interval, then run four times as long.
-    const w = new FaultWorld({ seed: 38, settings: { downExpiryMs: 160_000 }, checks: false });
-    const nodes = w.form(12);
-    w.run(5000);
-    const victim = nodes[5]!;
-    w.crash(victim);
-    w.run(800_000);
-    for (const node of nodes.filter((one) => one !== victim)) {
-      const about = words(node.events.filter(({ id }) => id === victim.id));
-      assertEquals(about, [`join ${victim.id}`, `down ${victim.id}`, `expired ${victim.id}`]);
-      assertEquals(node.core.nodes().length, 11);
-      assertEquals(node.core.scuttlebuttStats.graves, 1);
-    }
-    w.check();
-  });
+  it(
+    "every survivor emits down and expired once for a crashed node, which never rejoins",
+    LONG,
+    () => {
+      // Use the minimum expiry for this interval, then run four times as long.
+      const w = new FaultWorld({ seed: 38, settings: { downExpiryMs: 160_000 }, checks: false });
+      const nodes = w.form(12);
+      w.run(5000);
+      const victim = nodes[5]!;
+      w.crash(victim);
+      w.run(800_000);
+      for (const node of nodes.filter((one) => one !== victim)) {
+        const about = words(node.events.filter(({ id }) => id === victim.id));
+        assertEquals(about, [`join ${victim.id}`, `down ${victim.id}`, `expired ${victim.id}`]);
+        assertEquals(node.core.nodes().length, 11);
+        assertEquals(node.core.scuttlebuttStats.graves, 1);
+      }
+      w.check();
+    },
+  );
 
   it("readmits a node partitioned past its expiry when its heartbeat increases", LONG, () => {
     const w = new FaultWorld({ seed: 39, settings: { downExpiryMs: 160_000 }, checks: false });
@@ -179,12 +183,12 @@ describe("lifecycle", () => {
     solo.run(66_000);
     assertEquals(solo.core.node("b"), undefined);
     const asked = (generation: number, from: string): readonly (readonly [string, number])[] => {
-      const answer = solo.syn([listed("b", 1, { generation })], {
+      const response = solo.syn([listed("b", 1, { generation })], {
         known: 9,
         source: source(from),
       })[0];
-      if (answer?.type !== "synAck") return [];
-      return answer.digest.filter(({ want }) => want).map((one) => [one.id, one.generation]);
+      if (response?.type !== "synAck") return [];
+      return response.digest.filter(({ want }) => want).map((one) => [one.id, one.generation]);
     };
     assertEquals(asked(7, "b"), [["b", 9]]);
     // Peers that only relay the old generation are not notified.
@@ -196,8 +200,11 @@ describe("lifecycle", () => {
     const solo = new Solo();
     solo.delta(block("b", [entry("k", "v", 1)], { addr: "10.0.0.77:7000" }));
     const shown = (addr: string): readonly string[] => {
-      const answer = solo.syn([listed("b", 1)], { known: 9, source: { ...source("b"), addr } })[0];
-      return answer?.type === "synAck" ? answer.delta.map(({ id, addr }) => `${id} ${addr}`) : [];
+      const response =
+        solo.syn([listed("b", 1)], { known: 9, source: { ...source("b"), addr } })[0];
+      return response?.type === "synAck"
+        ? response.delta.map(({ id, addr }) => `${id} ${addr}`)
+        : [];
     };
     assertEquals(shown("10.0.0.78:7000"), ["b 10.0.0.77:7000"]);
     assertEquals(shown("10.0.0.77:7000"), []);
@@ -205,10 +212,10 @@ describe("lifecycle", () => {
 
   it("raises the generation when a peer requests a later generation of the local id", () => {
     const solo = new Solo({ generation: 7 });
-    const wish = { generation: 9, heartbeat: 0, want: true };
-    solo.syn([listed("a", 0, wish)], { known: 9 });
+    const request = { generation: 9, heartbeat: 0, want: true };
+    solo.syn([listed("a", 0, request)], { known: 9 });
     assertEquals(solo.events, [{ type: "conflict", id: "a", generation: 10, persistent: false }]);
-    solo.syn([listed("a", 0, wish)], { known: 9 });
+    solo.syn([listed("a", 0, request)], { known: 9 });
     assertEquals(solo.events, []);
   });
 
@@ -269,7 +276,7 @@ describe("lifecycle", () => {
   });
 
   it("syncs with a live peer once a minute, unless disabled", () => {
-    for (const [syncIntervalMs, least, most] of [[60_000, 4, 5], [0, 0, 0]] as const) {
+    for (const [syncIntervalMs, min, max] of [[60_000, 4, 5], [0, 0, 0]] as const) {
       const solo = new Solo({ syncIntervalMs });
       solo.delta(block("b", []));
       let syncs = 0;
@@ -284,7 +291,7 @@ describe("lifecycle", () => {
         }
         solo.syn([listed("b", 0, { heartbeat: second + 1 })]);
       }
-      assert(syncs >= least && syncs <= most, `${syncs}`);
+      assert(syncs >= min && syncs <= max, `${syncs}`);
     }
   });
 

@@ -7,20 +7,20 @@ const LONG = { timeout: 120_000 };
 
 describe("scuttlebutt() at scale", () => {
   it("spreads a write to 10 nodes in 2.3 rounds on average", LONG, () => {
-    const { mean, most } = spreadRounds({ nodes: 10, writes: 300, seed: 1 });
+    const { mean, max } = spreadRounds({ nodes: 10, writes: 300, seed: 1 });
     assert(mean > 0.9 * 2.3 && mean < 1.1 * 2.3, `${mean}`);
-    assert(most <= 8, `${most}`);
+    assert(max <= 8, `${max}`);
   });
 
   it("spreads a write to 100 nodes in 4.5 rounds on average", LONG, () => {
-    const { mean, most } = spreadRounds({
+    const { mean, max } = spreadRounds({
       nodes: 100,
       writes: 20,
       seed: 2,
       maxPacketBytes: 16_384,
     });
     assert(mean > 0.9 * 4.5 && mean < 1.1 * 4.5, `${mean}`);
-    assert(most <= 10, `${most}`);
+    assert(max <= 10, `${max}`);
   });
 
   it("all of 100 nodes detect a crash within 20 s, after 30 s of uptime", LONG, () => {

@@ -162,8 +162,8 @@ describe("wire", () => {
 
   it("drops another cluster's packets, and sends a rejection once a minute", () => {
     const solo = new Solo();
-    const own = { ...from, addr: solo.core.localNode.addr };
-    const foreign = encodeFrame({ ...SYN, source: own }, clusterTag("dev"));
+    const local = { ...from, addr: solo.core.localNode.addr };
+    const foreign = encodeFrame({ ...SYN, source: local }, clusterTag("dev"));
     const rejects = (): number => {
       solo.step({ type: "packet", bytes: foreign });
       assertEquals(solo.refusals, ["label"]);
@@ -175,28 +175,28 @@ describe("wire", () => {
       { ...SYN, source: { ...from, addr: "10.0.0.77:7000" } },
       clusterTag("dev"),
     );
-    const told = (): readonly string[] => {
+    const reported = (): readonly string[] => {
       solo.step({ type: "packet", bytes: elsewhere });
       assertEquals(solo.refusals, ["label"]);
       return solo.of("send").map(({ to, bytes }) => `${to} ${decodePacket(bytes, TAG).type}`);
     };
-    assertEquals([told(), told()], [["10.0.0.77:7000 reject"], []]);
+    assertEquals([reported(), reported()], [["10.0.0.77:7000 reject"], []]);
     solo.now += 59_999;
-    assertEquals(told(), []);
+    assertEquals(reported(), []);
     solo.now += 1;
-    assertEquals(told(), ["10.0.0.77:7000 reject"]);
+    assertEquals(reported(), ["10.0.0.77:7000 reject"]);
     assertEquals(solo.core.nodes().length, 1);
   });
 
   it("bounds the rejections sent to many foreign addresses", () => {
     const solo = new Solo();
-    let told = 0;
+    let reported = 0;
     for (let i = 0; i < 1000; i++) {
       const source = { ...from, addr: `10.1.${i >> 8}.${i & 255}:7000` };
       solo.step({ type: "packet", bytes: encodeFrame({ ...SYN, source }, clusterTag("dev")) });
-      told += solo.of("send").length;
+      reported += solo.of("send").length;
     }
-    assertEquals(told, 256);
+    assertEquals(reported, 256);
   });
 
   it("refuses other wire versions and protocols", () => {

@@ -67,7 +67,7 @@ export class StreamReader implements MessageReader {
     if (length < HEADER_BYTES || length > MAX_FRAME_BYTES) return this.#refuse();
     const end = at + length;
     const seen = this.#buffer.subarray(at, Math.min(end, this.#length));
-    if (!isOurs(seen)) return this.#refuse();
+    if (!matchesHeader(seen)) return this.#refuse();
     if (end > this.#length) return end;
     this.#frameAt = end;
     this.#done = isLast(seen);
@@ -93,16 +93,16 @@ export class StreamReader implements MessageReader {
 }
 
 /** Whether a partial frame matches the expected header. */
-function isOurs(seen: Uint8Array): boolean {
+function matchesHeader(seen: Uint8Array): boolean {
   const header = [MAGIC, WIRE_VERSION, SCUTTLEBUTT];
   return header.every((byte, i) => i >= seen.length || seen[i] === byte);
 }
 
 function isLast(frame: Uint8Array): boolean {
   const type = frame[3];
-  const goesOn = type === MessageType.join || type === MessageType.joinReply ||
+  const isMultiFrame = type === MessageType.join || type === MessageType.joinReply ||
     type === MessageType.leave;
-  if (!goesOn) return true;
+  if (!isMultiFrame) return true;
   try {
     const reader = new ByteReader(frame, HEADER_BYTES);
     readPrefix(reader);

@@ -9,7 +9,7 @@ export class Acks {
   #seqNo = 0;
 
   /** Whether another handler can be registered. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#pending.size < MAX_PENDING;
   }
 
@@ -36,16 +36,16 @@ export class Acks {
   /** Calls `acked` if the ack arrives in time, otherwise `timedOut`. */
   expectWithin(
     ms: number,
-    options: { readonly turn: Turn; readonly acked: () => void; readonly silent?: () => void },
+    options: { readonly turn: Turn; readonly acked: () => void; readonly timedOut?: () => void },
   ): number {
-    const { turn, acked, silent } = options;
+    const { turn, acked, timedOut } = options;
     const seqNo = this.expect(() => {
       turn.timers.cancel(timer);
       acked();
     });
     const timer = turn.timers.set(turn.now + ms, () => {
       this.forget(seqNo);
-      silent?.();
+      timedOut?.();
     });
     return seqNo;
   }

@@ -24,10 +24,10 @@ export interface ProberOptions {
   readonly table: MemberTable;
   readonly dissemination: Dissemination;
   readonly awareness: Awareness;
-  readonly collected: Tombstones;
+  readonly tombstones: Tombstones;
   readonly failures: FailureTransitions;
   readonly acks: Acks;
-  readonly lives: MemberEventTracker;
+  readonly memberEvents: MemberEventTracker;
 }
 
 interface Probe {
@@ -114,7 +114,7 @@ export class Prober {
     turn.count("probe");
     const { incarnation, generation, name: node } = target;
     const seqNo = acks.expect(() => this.#succeed());
-    const due = () => this.#askOthers();
+    const due = () => this.#probeIndirectly();
     this.#probe = {
       seqNo,
       target,
@@ -135,18 +135,18 @@ export class Prober {
     dissemination.sendAlone(target, [ping, suspect]);
   }
 
-  #askOthers(): void {
+  #probeIndirectly(): void {
     const probe = this.#probe!;
     const { turn, settings, self, table, dissemination } = this.#parts;
     const { target, seqNo } = probe;
-    const helpers = table.pick(
+    const relays = table.pick(
       settings.indirectChecks,
       (member) => member.state === ALIVE && member.name !== self.name && member !== target,
     );
-    for (const helper of helpers) {
-      const nack = helper.vsn[1]! >= NACK_PROTOCOL;
+    for (const relay of relays) {
+      const nack = relay.vsn[1]! >= NACK_PROTOCOL;
       if (nack) probe.nacksWanted++;
-      dissemination.send(helper.address, {
+      dissemination.send(relay.address, {
         type: "indirectPing",
         seqNo,
         target: target.addr,
@@ -206,15 +206,15 @@ export class Prober {
   }
 
   #reap(): void {
-    const { turn, settings, table, collected, dissemination, lives } = this.#parts;
+    const { turn, settings, table, tombstones, dissemination, memberEvents } = this.#parts;
     if (table.count(DEAD) + table.count(LEFT) === 0) return;
     const before = turn.now - settings.gossipToTheDeadMs;
     for (let i = table.size - 1; i >= 0; i--) {
       const member = table.list[i]!;
       if (isPeer(member.state) || member.changedAt >= before) continue;
-      collected.remember(member, turn.now);
+      tombstones.remember(member, turn.now);
       table.remove(member);
-      lives.ended(member);
+      memberEvents.ended(member);
       dissemination.drop(member.name);
     }
   }

@@ -17,7 +17,7 @@ export interface ProbeResponderOptions {
   readonly self: Self;
   readonly table: MemberTable;
   readonly dissemination: Dissemination;
-  readonly collected: Tombstones;
+  readonly tombstones: Tombstones;
   readonly acks: Acks;
 }
 
@@ -51,34 +51,37 @@ export class ProbeResponder {
     const port = request.port === 0 ? DEFAULT_PORT : request.port;
     const target = formatAddress({ addr: request.target, port });
     if (target === undefined) {
-      return turn.refuse("address", `An indirect ping has an invalid target of ${request.target.length} bytes`);
+      return turn.refuse(
+        "address",
+        `An indirect ping has an invalid target of ${request.target.length} bytes`,
+      );
     }
-    if (!acks.hasRoom) return turn.refuse("limit", "Too many indirect probes are in progress");
-    const answered = { seqNo: request.seqNo };
+    if (!acks.hasCapacity) return turn.refuse("limit", "Too many indirect probes are in progress");
+    const response = { seqNo: request.seqNo };
     const seqNo = acks.expectWithin(settings.probeTimeoutMs, {
       turn,
-      acked: () => dissemination.send(requester, { type: "ack", ...answered, payload: undefined }),
-      silent: () => {
-        if (request.nack) dissemination.send(requester, { type: "nack", ...answered });
+      acked: () => dissemination.send(requester, { type: "ack", ...response, payload: undefined }),
+      timedOut: () => {
+        if (request.nack) dissemination.send(requester, { type: "nack", ...response });
       },
     });
     dissemination.send(target, pingFrom(self, { seqNo, node: request.node }));
   }
 
   /** Pings a tombstoned node, and passes the update to `accept` if it responds. */
-  ask(news: Alive, believe: (news: Alive) => void): void {
-    const { turn, settings, self, dissemination, collected, acks } = this.#parts;
-    const port = news.port === 0 ? DEFAULT_PORT : news.port;
-    const to = formatAddress({ addr: news.addr, port });
-    if (to === undefined || !acks.hasRoom) return;
+  verify(update: Alive, accept: (update: Alive) => void): void {
+    const { turn, settings, self, dissemination, tombstones, acks } = this.#parts;
+    const port = update.port === 0 ? DEFAULT_PORT : update.port;
+    const to = formatAddress({ addr: update.addr, port });
+    if (to === undefined || !acks.hasCapacity) return;
     const seqNo = acks.expectWithin(settings.probeTimeoutMs, {
       turn,
       acked: () => {
-        collected.forget(news.node);
-        believe(news);
+        tombstones.forget(update.node);
+        accept(update);
       },
     });
-    dissemination.send(to, pingFrom(self, { seqNo, node: news.node }));
+    dissemination.send(to, pingFrom(self, { seqNo, node: update.node }));
   }
 
   #source(message: Ping | IndirectPing): Address | undefined {

@@ -14,7 +14,7 @@ import type { PacketCodec } from "../wire/packet.ts";
 
 const CRC_BYTES = 5;
 /** Free space below which memberlist does not request delegate broadcasts. */
-const MIN_ROOM_BYTES = 3;
+const MIN_FREE_BYTES = 3;
 /** Capacity of each queue. */
 const MAX_BROADCASTS = 65_536;
 /** The first protocol version with CRCs. */
@@ -56,8 +56,8 @@ export class Dissemination {
   }
 
   /** Queues an update about a member, replacing any older one. */
-  broadcast(name: string, news: PacketMessage, finished?: () => void): void {
-    const bytes = encodeMessage(news);
+  broadcast(name: string, update: PacketMessage, finished?: () => void): void {
+    const bytes = encodeMessage(update);
     this.#members.enqueue({ name, bytes, ...(finished && { finished }) });
     this.#fresh = true;
   }
@@ -87,7 +87,7 @@ export class Dissemination {
       return turn.emit({ type: "send", to, bytes: codec.sealMessage(message) });
     }
     const bytes = encodeMessage(message);
-    this.#seal(to, [bytes, ...this.#news(bytes.length)], false);
+    this.#seal(to, [bytes, ...this.#takeBroadcasts(bytes.length)], false);
   }
 
   /** Sends these messages in one packet, without piggybacking. */
@@ -154,23 +154,23 @@ export class Dissemination {
       (isPeer(member.state) || (member.state === DEAD && member.changedAt >= since)));
     for (const target of targets) {
       const crc = checksCrc(target);
-      const parts = this.#news(crc ? CRC_BYTES : 0);
+      const parts = this.#takeBroadcasts(crc ? CRC_BYTES : 0);
       if (parts.length === 0) return;
       this.#seal(target.address, parts, crc);
     }
   }
 
-  #news(usedBytes: number): readonly Uint8Array[] {
+  #takeBroadcasts(usedBytes: number): readonly Uint8Array[] {
     if (this.size === 0) return NONE;
     const { settings, table, codec } = this.#parts;
     let maxBytes = settings.maxPacketBytes - usedBytes - COMPOUND_HEADER_BYTES -
       codec.overheadBytes;
     const overhead = COMPOUND_PART_OVERHEAD_BYTES;
-    const news = this.#members.take(overhead, { maxBytes, n: table.size });
-    for (const part of news) maxBytes -= overhead + part.length;
-    if (maxBytes <= MIN_ROOM_BYTES || this.#states.size === 0) return news;
+    const updates = this.#members.take(overhead, { maxBytes, n: table.size });
+    for (const part of updates) maxBytes -= overhead + part.length;
+    if (maxBytes <= MIN_FREE_BYTES || this.#states.size === 0) return updates;
     const peers = table.count(ALIVE) + table.count(SUSPECT);
-    return [...news, ...this.#states.take(overhead, { maxBytes, n: peers })];
+    return [...updates, ...this.#states.take(overhead, { maxBytes, n: peers })];
   }
 
   #seal(to: Address, parts: readonly Uint8Array[], crc: boolean): void {

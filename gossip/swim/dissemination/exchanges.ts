@@ -30,7 +30,7 @@ const ENTRY_BYTES = 300;
  * push/pull, which in memberlist takes two minutes at 150 nodes. Here the first follows after 10 to
  * 20% of an interval, and the delay then grows to memberlist's.
  */
-const SETTLING_GROWTH = 4;
+const CATCH_UP_BACKOFF = 4;
 
 /** From this many members on, a periodic push/pull compares digests first. Smaller states are cheap. */
 const MIN_DIGEST_MEMBERS = 8;
@@ -56,7 +56,7 @@ export interface ExchangesOptions {
   readonly user: (message: User) => void;
 }
 
-interface Own {
+interface Outbound {
   readonly to: Address;
   readonly join: Join | undefined;
   readonly isDigest: boolean;
@@ -74,12 +74,12 @@ interface Accepted {
 /** Inbound and outbound stream exchanges: joins and periodic push/pulls. */
 export class Exchanges {
   readonly #parts: ExchangesOptions;
-  readonly #own = new Map<number, Own>();
+  readonly #outbound = new Map<number, Outbound>();
   readonly #accepted = new Map<number, Accepted>();
   #nextExchange = 1;
   #periodic: number | undefined;
   #timer: Timer | undefined;
-  #settlingMs = Infinity;
+  #catchUpMs = Infinity;
   #stopped = false;
 
   /** Schedules the first push/pull within one interval. */
@@ -117,7 +117,7 @@ export class Exchanges {
     if (message instanceof DecodeError) {
       turn.refuse(message.reason, message.message);
       if (message.answer === undefined) return turn.emit({ type: "hangUp", exchange });
-      return this.#answer(
+      return this.#reply(
         exchange,
         codec.seal(
           { type: "error", error: message.answer },
@@ -128,21 +128,21 @@ export class Exchanges {
     switch (message.type) {
       case "pushPull": {
         const held = heldBytes(message);
-        if (!this.#hasRoom(held)) this.#giveUpAccepted();
-        if (!this.#hasRoom(held)) {
+        if (!this.#hasCapacity(held)) this.#expireAccepted();
+        if (!this.#hasCapacity(held)) {
           turn.refuse("limit", `${this.#accepted.size} push/pulls are already in progress`);
           break;
         }
         // Respond before merging, so that the response does not list the joining peer.
         this.#accepted.set(exchange, { message, heldBytes: held, since: turn.now });
-        return this.#answer(exchange, this.#state(message.join, false));
+        return this.#reply(exchange, this.#state(message.join, false));
       }
       case "ping":
         if (message.node !== "" && message.node !== self.name) {
           turn.refuse("name", `Received a ping for another node: ${message.node}`);
           break;
         }
-        return this.#answer(
+        return this.#reply(
           exchange,
           codec.seal(
             {
@@ -173,14 +173,14 @@ export class Exchanges {
 
   /** Handles the response to an outbound exchange. */
   response(exchange: number, bytes: Uint8Array): void {
-    if (!this.#own.has(exchange)) return;
+    if (!this.#outbound.has(exchange)) return;
     const message = this.#open(bytes, false);
     if (message instanceof DecodeError) {
       this.#parts.turn.refuse(message.reason, message.message);
       return this.#ended(exchange, message.message);
     }
     if (message.type === "error") return this.#ended(exchange, `remote error: ${message.error}`);
-    const { to, isDigest } = this.#own.get(exchange)!;
+    const { to, isDigest } = this.#outbound.get(exchange)!;
     if (isDigest && message.type === "ack") {
       this.#ended(exchange, undefined);
       if (this.#stopped || sameBytes(message.payload, this.#digest())) return;
@@ -194,9 +194,9 @@ export class Exchanges {
     const known = table.size;
     const mismatch = this.#merge(message);
     if (mismatch !== undefined) turn.refuse("version", mismatch);
-    if (this.#own.get(exchange)!.join !== undefined && table.size > known) {
-      this.#settlingMs = settings.pushPullIntervalMs / 10 * (1 + turn.random());
-      this.#advance(this.#settlingMs);
+    if (this.#outbound.get(exchange)!.join !== undefined && table.size > known) {
+      this.#catchUpMs = settings.pushPullIntervalMs / 10 * (1 + turn.random());
+      this.#advance(this.#catchUpMs);
     }
     this.#ended(exchange, mismatch);
   }
@@ -210,7 +210,7 @@ export class Exchanges {
    * Brings the next push/pull forward after a process pause, because peers may consider this node
    * dead.
    */
-  hurry(): void {
+  expeditePushPull(): void {
     const { turn, settings } = this.#parts;
     this.#advance(turn.random() * settings.gossipIntervalMs);
   }
@@ -224,14 +224,14 @@ export class Exchanges {
   }
 
   // A single exchange is bounded only by the wire limits.
-  #hasRoom(bytes: number): boolean {
+  #hasCapacity(bytes: number): boolean {
     if (this.#accepted.size === 0) return true;
     for (const { heldBytes } of this.#accepted.values()) bytes += heldBytes;
     return this.#accepted.size < MAX_ACCEPTED && bytes <= MAX_ACCEPTED_BYTES;
   }
 
   // Expires responses whose outcome the driver never reported.
-  #giveUpAccepted(): void {
+  #expireAccepted(): void {
     const { turn, settings } = this.#parts;
     for (const [exchange, { since }] of this.#accepted) {
       if (turn.now - since > settings.streamTimeoutMs) this.#accepted.delete(exchange);
@@ -242,18 +242,18 @@ export class Exchanges {
     const { turn, settings, table } = this.#parts;
     this.#timer = turn.timers.set(turn.now + afterMs, () => {
       this.#pushPull();
-      this.#settlingMs *= SETTLING_GROWTH;
+      this.#catchUpMs *= CATCH_UP_BACKOFF;
       this.#schedule(
-        Math.min(this.#settlingMs, pushPullIntervalMs(table.size, settings.pushPullIntervalMs)),
+        Math.min(this.#catchUpMs, pushPullIntervalMs(table.size, settings.pushPullIntervalMs)),
       );
     });
   }
 
   #pushPull(): void {
     const { turn, settings, self, table } = this.#parts;
-    const last = this.#periodic === undefined ? undefined : this.#own.get(this.#periodic);
+    const last = this.#periodic === undefined ? undefined : this.#outbound.get(this.#periodic);
     if (last !== undefined && turn.now - last.since <= settings.streamTimeoutMs) return;
-    if (this.#periodic !== undefined) this.#own.delete(this.#periodic);
+    if (this.#periodic !== undefined) this.#outbound.delete(this.#periodic);
     this.#periodic = undefined;
     const [partner] = table.pick(
       1,
@@ -270,13 +270,13 @@ export class Exchanges {
     for (let to = join.next(joinConcurrency); to !== undefined; to = join.next(joinConcurrency)) {
       this.#exchange(to, join);
     }
-    join.settle();
+    join.finishIfDone();
   }
 
   #exchange(to: Address, join: Join | undefined, isDigest = false): number {
     const { turn, settings, codec } = this.#parts;
     const exchange = this.#nextExchange++;
-    this.#own.set(exchange, { to, join, isDigest, since: turn.now });
+    this.#outbound.set(exchange, { to, join, isDigest, since: turn.now });
     const bytes = isDigest
       ? codec.seal(DIGEST_REQUEST, { label: true })
       : this.#state(join !== undefined, true);
@@ -285,16 +285,16 @@ export class Exchanges {
   }
 
   #ended(exchange: number, reason: string | undefined): void {
-    const own = this.#own.get(exchange);
-    if (own === undefined) return;
-    this.#own.delete(exchange);
+    const outbound = this.#outbound.get(exchange);
+    if (outbound === undefined) return;
+    this.#outbound.delete(exchange);
     if (exchange === this.#periodic) this.#periodic = undefined;
-    if (own.join === undefined) return;
-    own.join.ended(own.to, reason);
-    this.#dial(own.join);
+    if (outbound.join === undefined) return;
+    outbound.join.ended(outbound.to, reason);
+    this.#dial(outbound.join);
   }
 
-  #answer(exchange: number, bytes: Uint8Array): void {
+  #reply(exchange: number, bytes: Uint8Array): void {
     this.#parts.turn.emit({ type: "reply", exchange, bytes });
   }
 

@@ -48,7 +48,7 @@ export class Join {
   }
 
   /** Completes the operation once no dial is pending. */
-  settle(): void {
+  finishIfDone(): void {
     if (this.#dialling > 0 || this.#waiting.size > 0) return;
     const operation = this.#operation;
     if (this.#joined > 0 || this.#failed === 0) {

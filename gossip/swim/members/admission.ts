@@ -25,10 +25,10 @@ export interface AdmissionOptions {
   readonly settings: SwimSettings;
   readonly self: Self;
   readonly table: MemberTable;
-  readonly collected: Tombstones;
+  readonly tombstones: Tombstones;
   readonly conflicts: ConflictReports;
   /** Pings the node, and applies the message again if it responds. */
-  readonly ask: (update: Alive) => void;
+  readonly verify: (update: Alive) => void;
 }
 
 /** Decides whether an alive message about a peer overrides the local view. */
@@ -76,8 +76,8 @@ export class Admission {
   /** Whether a push/pull entry describes a generation older than the known one. */
   isFormer(entry: { readonly name: string; readonly meta: Uint8Array | undefined }): boolean {
     const current = this.#parts.table.named(entry.name)?.generation;
-    const told = generationOf(entry.meta);
-    return current !== undefined && told !== undefined && told < current;
+    const reported = generationOf(entry.meta);
+    return current !== undefined && reported !== undefined && reported < current;
   }
 
   #checkUnknown(
@@ -85,12 +85,12 @@ export class Admission {
     generation: number | undefined,
     address: string,
   ): Accepted | undefined {
-    const { turn, table, settings, collected, ask } = this.#parts;
-    const decision = collected.judge({ ...update, name: update.node, generation }, {
+    const { turn, table, settings, tombstones, verify } = this.#parts;
+    const decision = tombstones.check({ ...update, name: update.node, generation }, {
       now: turn.now,
-      askEveryMs: settings.probeIntervalMs,
+      verifyEveryMs: settings.probeIntervalMs,
     });
-    if (decision === "ask") ask(update);
+    if (decision === "verify") verify(update);
     if (decision !== "admit") {
       turn.refuse("collected", `${update.node} was reaped, and the alive message is stale`);
       return;

@@ -7,7 +7,7 @@ const MAX_NAMES = 1024;
 /** Reports name conflicts. Each is counted, but emitted at most once per name every 30 s. */
 export class ConflictReports {
   readonly #turn: Turn;
-  readonly #told = new Map<string, number>();
+  readonly #reportedAt = new Map<string, number>();
 
   constructor(turn: Turn) {
     this.#turn = turn;
@@ -17,12 +17,12 @@ export class ConflictReports {
   report(name: string, known: Address, claimed: Address): void {
     const { now } = this.#turn;
     this.#turn.count("eventNodeConflict");
-    const told = this.#told.get(name);
-    if (told !== undefined && now - told < REPORT_EVERY_MS) return;
-    this.#told.delete(name);
-    this.#told.set(name, now);
-    const oldest = this.#told.keys().next().value;
-    if (this.#told.size > MAX_NAMES && oldest !== undefined) this.#told.delete(oldest);
+    const reportedAt = this.#reportedAt.get(name);
+    if (reportedAt !== undefined && now - reportedAt < REPORT_EVERY_MS) return;
+    this.#reportedAt.delete(name);
+    this.#reportedAt.set(name, now);
+    const oldest = this.#reportedAt.keys().next().value;
+    if (this.#reportedAt.size > MAX_NAMES && oldest !== undefined) this.#reportedAt.delete(oldest);
     this.#turn.emit({ type: "conflict", name, known, claimed });
   }
 }

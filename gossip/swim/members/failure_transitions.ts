@@ -29,9 +29,9 @@ export class FailureTransitions {
   }
 
   /** Applies a suspect message. `local` is true if a local probe raised it. */
-  suspect(update: Suspect, own = false): void {
+  suspect(update: Suspect, local = false): void {
     const { turn, settings, self, table, dissemination, refuter } = this.#parts;
-    const known = this.#current(update, own);
+    const known = this.#current(update, local);
     if (known === undefined) return;
     if (known.suspicion !== undefined) {
       if (!known.suspicion.confirm(update.from, turn.now)) return;
@@ -74,15 +74,15 @@ export class FailureTransitions {
   }
 
   // Returns the accused member, unless the accusation is stale or invalid.
-  #current(update: Suspect | Dead, own: boolean): Member | undefined {
+  #current(update: Suspect | Dead, local: boolean): Member | undefined {
     const { turn, self, table } = this.#parts;
     const known = table.named(update.node);
     if (known === undefined || update.incarnation < known.incarnation) return undefined;
-    if (update.incarnation <= known.formerIncarnation && !own) return undefined;
-    const mine = known.name === self.name;
+    if (update.incarnation <= known.formerIncarnation && !local) return undefined;
+    const isSelf = known.name === self.name;
     // Any node may be accused at its known incarnation. Peers may hold a forged one for the local node, which it must refute.
-    const max = mine ? MAX_INCARNATION : Math.max(MAX_ACCUSED_INCARNATION, known.incarnation);
-    const irrefutable = mine && !self.leaving && update.incarnation >= MAX_INCARNATION;
+    const max = isSelf ? MAX_INCARNATION : Math.max(MAX_ACCUSED_INCARNATION, known.incarnation);
+    const irrefutable = isSelf && !self.leaving && update.incarnation >= MAX_INCARNATION;
     if (update.incarnation > max || irrefutable) {
       turn.refuse("incarnation", `${update.node} is accused at incarnation ${update.incarnation}`);
       return undefined;

@@ -43,8 +43,8 @@ describe("LamportClock", () => {
     const end = 2n ** 64n - 1n;
     const limit = 2n ** 64n - 2n ** 32n;
     const clock = at(3n);
-    for (let lies = 1; lies <= 1000; lies++) {
-      assertEquals([clock.observe(end), clock.now], [false, 3n + BigInt(lies) * 2n ** 40n]);
+    for (let forgeries = 1; forgeries <= 1000; forgeries++) {
+      assertEquals([clock.observe(end), clock.now], [false, 3n + BigInt(forgeries) * 2n ** 40n]);
     }
     for (const now of [limit - 2n ** 40n - 1n, limit - 2n ** 40n, limit - 5n, limit + 7n]) {
       const late = new LamportClock(now);

@@ -9,7 +9,7 @@ export class MemberEventTracker {
   readonly #self: string;
   /** Dead and departed members that have not been reaped. */
   readonly #absent = new Map<string, "down" | "left">();
-  #told: MemberEvent[] = [];
+  #pending: MemberEvent[] = [];
 
   /** Emits no events about `self`. */
   constructor(self: string) {
@@ -21,33 +21,33 @@ export class MemberEventTracker {
     const absent = this.#absent.get(member.name);
     this.#absent.delete(member.name);
     // A node that returns after leaving counts as a new member even without a new generation.
-    if (absent === "left") this.#tell("expired", member);
-    this.#tell(absent === "down" ? "up" : "join", member);
+    if (absent === "left") this.#emit("expired", member);
+    this.#emit(absent === "down" ? "up" : "join", member);
   }
 
   /** A peer died or left. */
-  parted(member: Member): void {
+  departed(member: Member): void {
     const left = member.state === LEFT;
     if (member.name !== this.#self) this.#absent.set(member.name, left ? "left" : "down");
-    this.#tell(left ? "leave" : "down", member);
+    this.#emit(left ? "leave" : "down", member);
   }
 
   /** A record was removed or replaced by a newer generation. */
   ended(member: Member): void {
     this.#absent.delete(member.name);
-    this.#tell("expired", member);
+    this.#emit("expired", member);
   }
 
   /** Returns the pending events and clears them. */
   take(): readonly StrategyEvent[] {
-    if (this.#told.length === 0) return this.#told;
-    const told = this.#told;
-    this.#told = [];
-    return told;
+    if (this.#pending.length === 0) return this.#pending;
+    const pending = this.#pending;
+    this.#pending = [];
+    return pending;
   }
 
-  #tell(type: MemberEvent["type"], { name: id, generation = 0 }: Member): void {
-    if (id !== this.#self) this.#told.push(Object.freeze({ type, id, generation }));
+  #emit(type: MemberEvent["type"], { name: id, generation = 0 }: Member): void {
+    if (id !== this.#self) this.#pending.push(Object.freeze({ type, id, generation }));
   }
 }
 

@@ -69,23 +69,23 @@ describe("MemberTable", () => {
 });
 
 describe("Tombstones", () => {
-  const judge = (
+  const check = (
     names: Tombstones,
-    news: readonly [number | undefined, number],
+    update: readonly [number | undefined, number],
     now: number,
   ) =>
-    names.judge({ name: "x", generation: news[0], incarnation: news[1] }, {
+    names.check({ name: "x", generation: update[0], incarnation: update[1] }, {
       now,
-      askEveryMs: 100,
+      verifyEveryMs: 100,
     });
 
   it("admits unknown names, newer generations and higher incarnations", () => {
     const names = new Tombstones(1000, 10);
-    assertEquals(judge(names, [1, 1], 0), "admit");
+    assertEquals(check(names, [1, 1], 0), "admit");
     names.remember(member("x"), 0);
-    assertEquals(judge(names, [2, 1], 1), "admit");
+    assertEquals(check(names, [2, 1], 1), "admit");
     names.remember(member("x"), 0);
-    assertEquals(judge(names, [1, 4], 1), "admit");
+    assertEquals(check(names, [1, 4], 1), "admit");
     assertEquals(names.size, 0);
   });
 
@@ -93,23 +93,26 @@ describe("Tombstones", () => {
     const names = new Tombstones(1000, 10);
     names.remember(member("x"), 0);
     assertEquals(
-      [judge(names, [1, 3], 1), judge(names, [1, 3], 2), judge(names, [0, 9], 2)],
-      ["ask", "stale", "stale"],
+      [check(names, [1, 3], 1), check(names, [1, 3], 2), check(names, [0, 9], 2)],
+      ["verify", "stale", "stale"],
     );
     // Only this node saw the duplicate with the newer generation, so the older one may still be
     // running.
-    assertEquals(judge(names, [0, 9], 101), "ask");
-    assertEquals(judge(names, [0, 9], 102), "stale");
+    assertEquals(check(names, [0, 9], 101), "verify");
+    assertEquals(check(names, [0, 9], 102), "stale");
     names.remember(member("x"), 0);
-    assertEquals([judge(names, [1, 2], 101), judge(names, [undefined, 1], 101)], ["ask", "admit"]);
+    assertEquals([check(names, [1, 2], 101), check(names, [undefined, 1], 101)], [
+      "verify",
+      "admit",
+    ]);
   });
 
   it("expires tombstones, and evicts the oldest at capacity", () => {
     const names = new Tombstones(1000, 3);
     names.remember(member("x"), 0);
-    assertEquals(judge(names, [1, 1], 1000), "admit");
+    assertEquals(check(names, [1, 1], 1000), "admit");
     for (let i = 0; i < 5; i++) names.remember(member(i === 0 ? "x" : `y${i}`), 0);
-    assertEquals([names.size, judge(names, [1, 1], 1)], [3, "admit"]);
+    assertEquals([names.size, check(names, [1, 1], 1)], [3, "admit"]);
   });
 
   it("keeps no tombstone for a member without a generation", () => {

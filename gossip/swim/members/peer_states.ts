@@ -10,14 +10,14 @@ import type { Turn } from "../turn.ts";
 
 const NAMES: readonly PeerState[] = Object.freeze(["viewer", "participant", "terminating"]);
 /** Maximum states retained for names that are not currently peers. */
-const MAX_STRANGERS = 4096;
+const MAX_NON_MEMBERS = 4096;
 
 /** Dependencies of {@link PeerStates}. */
 export interface PeerStatesOptions {
   readonly turn: Turn;
   readonly self: Self;
   readonly dissemination: Dissemination;
-  readonly lives: MemberEventTracker;
+  readonly memberEvents: MemberEventTracker;
 }
 
 /** ckit's layer: each node's latest declared state in Lamport order, and the peer view. */
@@ -28,24 +28,24 @@ export class PeerStates implements MemberEvents {
   readonly view: PeerView = new PeerView();
   readonly #parts: PeerStatesOptions;
   readonly #states = new Map<string, StateMessage>();
-  readonly #strangers = new Set<string>();
-  #own = 0;
+  readonly #nonMembers = new Set<string>();
+  #localState = 0;
 
   constructor(options: PeerStatesOptions) {
     this.#parts = options;
   }
 
   /** The local state. */
-  get own(): PeerState {
-    return NAMES[this.#own]!;
+  get localState(): PeerState {
+    return NAMES[this.#localState]!;
   }
 
   /** A node became a peer. */
   joined(member: Member): void {
     this.#parts.turn.count("eventNodeJoin");
-    this.#strangers.delete(member.name);
+    this.#nonMembers.delete(member.name);
     this.#list(member);
-    this.#parts.lives.joined(member);
+    this.#parts.memberEvents.joined(member);
   }
 
   /** A peer's metadata changed. */
@@ -58,21 +58,21 @@ export class PeerStates implements MemberEvents {
   left(member: Member): void {
     this.#parts.turn.count("eventNodeLeave");
     this.#forget(member.name);
-    this.#parts.lives.parted(member);
+    this.#parts.memberEvents.departed(member);
   }
 
   /** A newer generation took the name and has no declared state yet. */
   evicted(member: Member): void {
     if (this.view.named(member.name) !== undefined) this.#parts.turn.count("eventNodeLeave");
     this.#forget(member.name);
-    this.#parts.lives.ended(member);
+    this.#parts.memberEvents.ended(member);
   }
 
   /** Updates the local generation in the view. */
   showGeneration(): void {
     const { name, generation } = this.#parts.self;
-    const own = this.view.named(name);
-    if (own !== undefined) this.view.set({ ...own, generation });
+    const local = this.view.named(name);
+    if (local !== undefined) this.view.set({ ...local, generation });
   }
 
   /** A declaration arrived by gossip. */
@@ -97,14 +97,14 @@ export class PeerStates implements MemberEvents {
     if (!this.clock.observe(state.currentTime)) return this.#refuseTime("a remote state");
     const spread: StateMessage[] = [];
     for (const message of state.nodeStates) {
-      const own = message.nodeName === this.#parts.self.name;
+      const local = message.nodeName === this.#parts.self.name;
       // Most entries are stale, and this lookup is cheaper than finding the peer.
       const known = this.#states.get(message.nodeName);
-      if (!own && known !== undefined && message.time <= known.time) continue;
+      if (!local && known !== undefined && message.time <= known.time) continue;
       if (this.view.named(message.nodeName) === undefined) continue;
       // ckit does not observe per-entry times. The local node's entry must be observed, so that its
       // correction has a later time.
-      if (!(own ? this.clock.observe(message.time) : this.clock.isSane(message.time))) {
+      if (!(local ? this.clock.observe(message.time) : this.clock.isSane(message.time))) {
         this.#refuseTime(message.nodeName);
         continue;
       }
@@ -134,10 +134,10 @@ export class PeerStates implements MemberEvents {
    */
   change(to: PeerState, finished: () => void): string | undefined {
     const next = NAMES.indexOf(to);
-    if (next !== this.#own + 1) {
-      return `Cannot change the state as only viewer to participant and participant to terminating are allowed: current value is ${this.own} to ${to}`;
+    if (next !== this.#localState + 1) {
+      return `Cannot change the state as only viewer to participant and participant to terminating are allowed: current value is ${this.localState} to ${to}`;
     }
-    this.#own = next;
+    this.#localState = next;
     this.#parts.dissemination.broadcastState(this.#declare(), finished);
     return undefined;
   }
@@ -146,14 +146,14 @@ export class PeerStates implements MemberEvents {
   #accept(message: StateMessage): StateMessage | undefined {
     const { nodeName, newState, time } = message;
     const known = this.#states.get(nodeName);
-    const own = nodeName === this.#parts.self.name;
+    const local = nodeName === this.#parts.self.name;
     if (known !== undefined) {
       if (time < known.time) return undefined;
-      if (time === known.time && !(own && newState !== known.newState)) return undefined;
+      if (time === known.time && !(local && newState !== known.newState)) return undefined;
     }
-    if (own) return this.#declare();
+    if (local) return this.#declare();
     const peer = this.view.named(nodeName);
-    if (peer === undefined) this.#shelter(nodeName);
+    if (peer === undefined) this.#trackNonMember(nodeName);
     this.#states.set(nodeName, message);
     if (peer !== undefined) this.view.set({ ...peer, state: nameOf(newState) });
     return message;
@@ -161,10 +161,14 @@ export class PeerStates implements MemberEvents {
 
   #declare(): StateMessage {
     const { name } = this.#parts.self;
-    const message: StateMessage = { nodeName: name, newState: this.#own, time: this.clock.tick() };
+    const message: StateMessage = {
+      nodeName: name,
+      newState: this.#localState,
+      time: this.clock.tick(),
+    };
     this.#states.set(name, message);
     const peer = this.view.named(name);
-    if (peer !== undefined) this.view.set({ ...peer, state: this.own });
+    if (peer !== undefined) this.view.set({ ...peer, state: this.localState });
     return message;
   }
 
@@ -172,7 +176,7 @@ export class PeerStates implements MemberEvents {
     const { name, address: addr } = member;
     const self = name === this.#parts.self.name;
     const generation = self ? this.#parts.self.generation : member.generation;
-    const state = self ? this.own : nameOf(this.#states.get(name)?.newState ?? 0);
+    const state = self ? this.localState : nameOf(this.#states.get(name)?.newState ?? 0);
     const peer: Peer = { name, addr, self, state };
     this.view.set(generation === undefined ? peer : { ...peer, generation });
   }
@@ -180,20 +184,23 @@ export class PeerStates implements MemberEvents {
   #forget(name: string): void {
     this.view.delete(name);
     this.#states.delete(name);
-    this.#strangers.delete(name);
+    this.#nonMembers.delete(name);
   }
 
-  #shelter(name: string): void {
-    this.#strangers.add(name);
-    const oldest = this.#strangers.values().next().value;
-    if (this.#strangers.size <= MAX_STRANGERS || oldest === undefined) return;
-    this.#strangers.delete(oldest);
+  #trackNonMember(name: string): void {
+    this.#nonMembers.add(name);
+    const oldest = this.#nonMembers.values().next().value;
+    if (this.#nonMembers.size <= MAX_NON_MEMBERS || oldest === undefined) return;
+    this.#nonMembers.delete(oldest);
     this.#states.delete(oldest);
     this.#parts.dissemination.dropState(oldest);
   }
 
   #refuseTime(whose: string): void {
-    this.#parts.turn.refuse("lamport", `The Lamport time of ${whose} is too far ahead of the local clock`);
+    this.#parts.turn.refuse(
+      "lamport",
+      `The Lamport time of ${whose} is too far ahead of the local clock`,
+    );
   }
 }
 

@@ -4,12 +4,12 @@ import { type Peer, samePeer } from "../../../shard/peer.ts";
 /** The peers sorted by name, with change detection. */
 export class PeerView {
   readonly #sorted: Peer[] = [];
-  #handedOut: readonly Peer[] = Object.freeze([]);
+  #published: readonly Peer[] = Object.freeze([]);
   #touched = false;
 
   /** The view last returned by {@link take}. */
   get last(): readonly Peer[] {
-    return this.#handedOut;
+    return this.#published;
   }
 
   /** The current number of peers. */
@@ -45,12 +45,12 @@ export class PeerView {
   take(): readonly Peer[] | undefined {
     if (!this.#touched) return undefined;
     this.#touched = false;
-    const last = this.#handedOut;
+    const last = this.#published;
     const unchanged = last.length === this.#sorted.length &&
       last.every((peer, i) => samePeer(peer, this.#sorted[i]!));
     if (unchanged) return undefined;
-    this.#handedOut = Object.freeze(this.#sorted.slice());
-    return this.#handedOut;
+    this.#published = Object.freeze(this.#sorted.slice());
+    return this.#published;
   }
 
   #position(name: string): number {

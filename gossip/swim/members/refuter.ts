@@ -35,13 +35,13 @@ export class Refuter {
   /** Broadcasts that the local node is alive at an incarnation above `accused`. */
   refute(accused: number): void {
     const { turn, self, table, dissemination, awareness } = this.#parts;
-    const own = table.named(self.name);
-    if (own === undefined) return;
-    own.incarnation = self.raiseIncarnation(accused);
-    changeMeta(own, self.meta);
+    const local = table.named(self.name);
+    if (local === undefined) return;
+    local.incarnation = self.raiseIncarnation(accused);
+    changeMeta(local, self.meta);
     awareness.apply(1);
     turn.count("refutation");
-    dissemination.broadcast(self.name, this.localAlive(own.incarnation));
+    dissemination.broadcast(self.name, this.localAlive(local.incarnation));
   }
 
   /**
@@ -62,11 +62,14 @@ export class Refuter {
     const { turn, self, table } = this.#parts;
     const generation = generationOf(update.meta);
     // A leaving node must not rejoin, and above all must not evict its successor.
-    if (self.leaving || !self.isBeatenBy(generation)) return false;
+    if (self.leaving || !self.isSupersededBy(generation)) return false;
     const elsewhere = !sameBytes(update.addr, self.addr) || portOf(update) !== self.port;
     if (generation === self.generation && !elsewhere) return false;
     if (generation > self.generation + MAX_GENERATION_JUMP) {
-      turn.refuse("generation", `${self.name} was reported at the implausible generation ${generation}`);
+      turn.refuse(
+        "generation",
+        `${self.name} was reported at the implausible generation ${generation}`,
+      );
     } else if (self.raiseGeneration(generation, turn.now, elsewhere && running)) {
       this.refute(Math.min(update.incarnation, MAX_ACCUSED_INCARNATION));
     } else {
@@ -81,19 +84,19 @@ export class Refuter {
     const { turn, self, table } = this.#parts;
     if (self.leaving) return;
     const address = validateAlive(update, turn);
-    const own = table.named(self.name);
-    if (address === undefined || own === undefined || this.supersede(update, true)) return;
+    const local = table.named(self.name);
+    if (address === undefined || local === undefined || this.supersede(update, true)) return;
     if (address !== self.address) {
       const generation = generationOf(update.meta);
       const former = self.meta !== undefined && generation !== undefined;
       // A stale message from an earlier generation at another address is no conflict; a higher incarnation overrides it.
-      if (!former) return this.#conflict(own, address);
-      if (update.incarnation >= own.incarnation) this.refute(update.incarnation);
+      if (!former) return this.#conflict(local, address);
+      if (update.incarnation >= local.incarnation) this.refute(update.incarnation);
       return;
     }
-    if (update.incarnation < own.incarnation) return;
-    const known = update.incarnation === own.incarnation && hasMeta(own, update.meta) &&
-      sameBytes(update.vsn, own.vsn);
+    if (update.incarnation < local.incarnation) return;
+    const known = update.incarnation === local.incarnation && hasMeta(local, update.meta) &&
+      sameBytes(update.vsn, local.vsn);
     if (!known) this.refute(update.incarnation);
   }
 

@@ -67,7 +67,7 @@ export class Self {
   }
 
   /** Whether that generation of the local name would supersede this one. */
-  isBeatenBy(generation: number | undefined): generation is number {
+  isSupersededBy(generation: number | undefined): generation is number {
     return this.#announce && generation !== undefined && generation >= this.#generation;
   }
 

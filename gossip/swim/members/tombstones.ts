@@ -1,13 +1,13 @@
 import type { Member } from "./member.ts";
 
 /** The handling of an alive message: accept it, ignore it, or ping the node first. */
-export type TombstoneDecision = "admit" | "stale" | "ask";
+export type TombstoneDecision = "admit" | "stale" | "verify";
 
 interface Tombstone {
   readonly generation: number;
   readonly incarnation: number;
   readonly until: number;
-  askAgainAt: number;
+  verifyAgainAt: number;
 }
 
 /**
@@ -37,7 +37,7 @@ export class Tombstones {
       generation: member.generation,
       incarnation: member.incarnation,
       until: now + this.#memoryMs,
-      askAgainAt: -Infinity,
+      verifyAgainAt: -Infinity,
     });
     for (const [name, tombstone] of this.#names) {
       if (this.#names.size <= this.#maxNames && tombstone.until > now) break;
@@ -53,28 +53,28 @@ export class Tombstones {
   /**
    * Checks an alive message. A higher generation or incarnation can come only from the node itself,
    * and is admitted. The same incarnation may be stale or belong to a partitioned node, so the node
-   * is pinged, at most once per `askEveryMs`. So is an older generation, which may still run after
+   * is pinged, at most once per `verifyEveryMs`. So is an older generation, which may still run after
    * a duplicate name or a clock rollback.
    */
-  judge(
-    news: {
+  check(
+    update: {
       readonly name: string;
       readonly generation: number | undefined;
       readonly incarnation: number;
     },
-    options: { readonly now: number; readonly askEveryMs: number },
+    options: { readonly now: number; readonly verifyEveryMs: number },
   ): TombstoneDecision {
-    const tombstone = this.#names.get(news.name);
-    if (tombstone === undefined || news.generation === undefined) return "admit";
+    const tombstone = this.#names.get(update.name);
+    if (tombstone === undefined || update.generation === undefined) return "admit";
     if (
-      tombstone.until <= options.now || news.generation > tombstone.generation ||
-      (news.generation === tombstone.generation && news.incarnation > tombstone.incarnation)
+      tombstone.until <= options.now || update.generation > tombstone.generation ||
+      (update.generation === tombstone.generation && update.incarnation > tombstone.incarnation)
     ) {
-      this.#names.delete(news.name);
+      this.#names.delete(update.name);
       return "admit";
     }
-    if (options.now < tombstone.askAgainAt) return "stale";
-    tombstone.askAgainAt = options.now + options.askEveryMs;
-    return "ask";
+    if (options.now < tombstone.verifyAgainAt) return "stale";
+    tombstone.verifyAgainAt = options.now + options.verifyEveryMs;
+    return "verify";
   }
 }

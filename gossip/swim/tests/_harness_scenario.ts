@@ -35,9 +35,9 @@ export function counted(
 export function spreads(
   w: World,
   nodes: readonly WorldNode[],
-  news: { readonly what: string; readonly known: (node: WorldNode) => boolean },
+  update: { readonly what: string; readonly known: (node: WorldNode) => boolean },
 ): void {
-  const { what, known } = news;
+  const { what, known } = update;
   const most = Math.ceil(nodes.length * 3 / 4);
   w.until(() => nodes.filter(known).length >= most, 2000, `most know: ${what}`);
   w.until(() => nodes.every(known), 90_000, `all know: ${what}`);

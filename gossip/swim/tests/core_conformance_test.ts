@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { dead, messages, ping, solo } from "./_harness_played.ts";
+import { dead, messages, ping, solo } from "./_harness_messages.ts";
 import { alive, Solo } from "./_harness_solo.ts";
 import { decodeStateMessage, encodeStateMessage } from "../wire/ckit.ts";
 import { encodeMessage } from "../wire/messages_codec.ts";
@@ -96,8 +96,8 @@ describe("SwimCore conformance", () => {
 
   it("rebroadcasts the decoded message, not the received bytes", () => {
     const it = solo(1);
-    const news = alive("x", "10.0.2.1:80");
-    const known = encodeMessage(news);
+    const update = alive("x", "10.0.2.1:80");
+    const known = encodeMessage(update);
     const writer = new MsgpackWriter();
     writer.byte(4);
     writer.mapHeader(7);
@@ -109,7 +109,7 @@ describe("SwimCore conformance", () => {
     }
     assertEquals(it.names, ["me", "p1", "x"]);
     const packet = it.drain().find(({ message }) => message.type === "alive");
-    assertEquals(packet?.message, news);
+    assertEquals(packet?.message, update);
   });
 
   it("observes the time of a declaration that it then ignores", () => {
@@ -123,9 +123,9 @@ describe("SwimCore conformance", () => {
   it("preserves the accuser when rebroadcasting", () => {
     const it = solo(3);
     it.receive(dead("p1", 1, "p2"), dead("p3", 1, "p3"));
-    const told = messages(it.drain(), "dead");
+    const broadcasts = messages(it.drain(), "dead");
     assertEquals(
-      new Set(told.map(({ node, from }) => `${node} ${from}`)),
+      new Set(broadcasts.map(({ node, from }) => `${node} ${from}`)),
       new Set(["p1 p2", "p3 p3"]),
     );
   });
@@ -152,7 +152,9 @@ describe("SwimCore conformance", () => {
     assertEquals([it.core.peers[1]?.state, it.record("p1")?.state], ["terminating", 0]);
     it.receive({ type: "suspect", node: "p1", incarnation: 1, from: "x" });
     assertEquals([it.core.peers[1]?.state, it.record("p1")?.state], ["terminating", 1]);
-    const told = messages(it.drain(), "user").map(({ payload }) => decodeStateMessage(payload));
-    assertEquals(new Set(told.map(({ newState }) => newState)), new Set([2]));
+    const broadcasts = messages(it.drain(), "user").map(({ payload }) =>
+      decodeStateMessage(payload)
+    );
+    assertEquals(new Set(broadcasts.map(({ newState }) => newState)), new Set([2]));
   });
 });

@@ -164,13 +164,13 @@ describe("SwimCore accepting exchanges", () => {
 
   it("applies the entry limit to the user state too", () => {
     const it = new Solo({ limits: { maxNodes: 2 } });
-    const told = (names: readonly string[]) => ({
+    const broadcasts = (names: readonly string[]) => ({
       currentTime: 9n,
       nodeStates: names.map((nodeName) => ({ nodeName, newState: 1, time: 1n })),
     });
-    it.pushPull([], told(["a", "b", "c"]));
+    it.pushPull([], broadcasts(["a", "b", "c"]));
     assertEquals([it.refusals, it.core.stats.lamportTime], [["limit"], 0]);
-    it.pushPull([], told(["a", "b"]));
+    it.pushPull([], broadcasts(["a", "b"]));
     assertEquals([it.refusals, it.core.stats.lamportTime], [["limit"], 10]);
   });
 
@@ -225,9 +225,9 @@ describe("SwimCore joining", () => {
     const it = solo(0);
     const [exchange] = join(it, ["10.0.2.1:80"]);
     assertEquals([exchange?.to, exchange?.timeoutMs], ["10.0.2.1:80", 2000]);
-    const told = it.streams.open(exchange!.bytes, { label: true });
-    assert(told.type === "pushPull" && told.join);
-    assertEquals(told.nodes.map(({ name }) => name), ["me"]);
+    const broadcasts = it.streams.open(exchange!.bytes, { label: true });
+    assert(broadcasts.type === "pushPull" && broadcasts.join);
+    assertEquals(broadcasts.nodes.map(({ name }) => name), ["me"]);
     answer(it, exchange!.exchange, [entry("seed", "10.0.2.1:80"), entry("x", "10.0.2.2:80")]);
     assertEquals(it.of("done"), [{ type: "done", operation: 1, count: 1 }]);
     assertEquals(it.names, ["me", "seed", "x"]);
@@ -297,8 +297,8 @@ describe("SwimCore push/pulls", () => {
     // An exchange without a response does not block the next.
     assert(mine.length >= 6 && mine.length <= 7, `${mine.length}`);
     assert(mine.every(({ to }) => to !== "10.0.1.1:8080"));
-    const told = it.streams.open(mine[0]!.bytes, { label: true });
-    assert(told.type === "pushPull" && !told.join);
+    const broadcasts = it.streams.open(mine[0]!.bytes, { label: true });
+    assert(broadcasts.type === "pushPull" && !broadcasts.join);
   });
 
   it("slow down as the cluster grows, and are disabled by an interval of 0", () => {

@@ -72,7 +72,10 @@ function checkSound(it: Solo): void {
   const { peers, stats } = it.core;
   assertEquals(peers.length, stats.alive + stats.suspect);
   assertEquals(peers.filter(({ self, name }) => self && name === "me").length, 1);
-  assert(it.core.deadline > it.now || it.core.deadline === Infinity, "the deadline did not advance");
+  assert(
+    it.core.deadline > it.now || it.core.deadline === Infinity,
+    "the deadline did not advance",
+  );
   it.run(6000);
   const ping = {
     type: "ping",
@@ -226,8 +229,8 @@ describe("SwimCore against hostile peers", () => {
         { type: "suspect", node, incarnation, from: "me" },
       );
     }
-    const own = it.record("me")!;
-    assertEquals([own.state, own.incarnation >= 2], [0, true]);
+    const local = it.record("me")!;
+    assertEquals([local.state, local.incarnation >= 2], [0, true]);
     assert(it.core.stats.queuedBroadcasts <= 22);
     checkSound(it);
   });

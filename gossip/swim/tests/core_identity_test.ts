@@ -15,7 +15,7 @@ function solo(options: SoloOptions = {}): Solo {
 const life = (generation: number, address = A, incarnation = 1) =>
   alive("x", address, { meta: generationTag(generation), incarnation });
 
-const own = (generation: number, address: string, fields = {}) =>
+const local = (generation: number, address: string, fields = {}) =>
   entry("me", address, { meta: generationTag(generation), ...fields });
 
 const address = (it: Solo) => it.core.peers.find(({ name }) => name === "x")?.addr;
@@ -136,55 +136,58 @@ describe("SwimCore peer identity", () => {
 });
 
 describe("SwimCore local generation", () => {
-  const told = (it: Solo) => generationOf(it.record("me")?.meta);
+  const broadcasts = (it: Solo) => generationOf(it.record("me")?.meta);
 
   it("is raised above a higher one and announced after a clock rollback", () => {
     for (const state of [0, 1, 2, 3]) {
       const it = solo();
-      it.pushPull([own(2000, B, { state, incarnation: 6 })]);
-      assertEquals([told(it), it.record("me")?.incarnation], [2001, 7]);
+      it.pushPull([local(2000, B, { state, incarnation: 6 })]);
+      assertEquals([broadcasts(it), it.record("me")?.incarnation], [2001, 7]);
       assertEquals([it.of("conflict"), it.core.peers[0]?.addr], [[], "10.0.0.1:8080"]);
     }
   });
 
   it("is raised above an equal one only at another address", () => {
     const it = solo();
-    it.pushPull([own(1000, "10.0.0.1:8080")]);
-    assertEquals([told(it), it.record("me")?.incarnation], [1000, 1]);
-    it.pushPull([own(1000, B)]);
-    assertEquals(told(it), 1001);
+    it.pushPull([local(1000, "10.0.0.1:8080")]);
+    assertEquals([broadcasts(it), it.record("me")?.incarnation], [1000, 1]);
+    it.pushPull([local(1000, B)]);
+    assertEquals(broadcasts(it), 1001);
   });
 
   it("is not raised by an older one, whose incarnation is refuted instead", () => {
     const it = solo();
-    it.pushPull([own(900, B, { incarnation: 4 }), own(900, "10.0.0.1:8080", { incarnation: 6 })]);
-    assertEquals([told(it), it.record("me")?.incarnation, it.of("conflict")], [1000, 7, []]);
+    it.pushPull([
+      local(900, B, { incarnation: 4 }),
+      local(900, "10.0.0.1:8080", { incarnation: 6 }),
+    ]);
+    assertEquals([broadcasts(it), it.record("me")?.incarnation, it.of("conflict")], [1000, 7, []]);
   });
 
   it("is not raised beyond 100 years", () => {
     const it = solo();
-    it.pushPull([own(1001 + MAX_GENERATION_JUMP, B)]);
-    assertEquals([told(it), it.refusals], [1000, ["generation"]]);
+    it.pushPull([local(1001 + MAX_GENERATION_JUMP, B)]);
+    assertEquals([broadcasts(it), it.refusals], [1000, ["generation"]]);
   });
 
   it("stops rising and reports a conflict when a duplicate counters the raise", () => {
     const it = solo();
-    it.pushPull([own(2000, B)]);
+    it.pushPull([local(2000, B)]);
     for (let i = 0; i < 10; i++) {
-      it.pushPull([own(2002, B, { incarnation: 9 })]);
+      it.pushPull([local(2002, B, { incarnation: 9 })]);
       it.run(10_000);
     }
-    assertEquals([told(it), it.counted("eventNodeConflict")], [2001, 10]);
+    assertEquals([broadcasts(it), it.counted("eventNodeConflict")], [2001, 10]);
     assertEquals(it.of("conflict").length, 4);
     // The name is free once the duplicate is declared dead.
-    it.pushPull([own(2002, B, { incarnation: 9, state: 2 })]);
-    assertEquals(told(it), 2003);
+    it.pushPull([local(2002, B, { incarnation: 9, state: 2 })]);
+    assertEquals(broadcasts(it), 2003);
   });
 
   it("is ignored when announceGeneration is off", () => {
     const it = solo({ announceGeneration: false });
-    it.pushPull([own(2000, B)]);
-    assertEquals([told(it), it.of("conflict").length], [undefined, 1]);
+    it.pushPull([local(2000, B)]);
+    assertEquals([broadcasts(it), it.of("conflict").length], [undefined, 1]);
   });
 });
 
@@ -222,9 +225,9 @@ describe("SwimCore reaped members", () => {
   });
 
   it("return with a newer generation, a higher incarnation, or after 15 minutes", () => {
-    for (const news of [life(11), life(10, A, 5)]) {
+    for (const update of [life(11), life(10, A, 5)]) {
       const it = collected();
-      it.receive(news);
+      it.receive(update);
       assertEquals(address(it), A);
     }
     const it = collected();

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { dead, messages, solo } from "./_harness_played.ts";
+import { dead, messages, solo } from "./_harness_messages.ts";
 import { alive } from "./_harness_solo.ts";
 
 describe("SwimCore members", () => {
@@ -101,17 +101,17 @@ describe("SwimCore members", () => {
     it.receive(dead("p1", 1, "p3"), dead("p2", 1, "p2"));
     assertEquals([it.record("p1")?.state, it.record("p2")?.state], [3, 2]);
     assertEquals([it.core.stats.left, it.core.stats.dead, it.counted("eventNodeLeave")], [1, 1, 2]);
-    const told = messages(it.drain(), "dead");
-    assert(told.some((message) => message.from === "p1" && message.node === "p1"));
-    assert(told.some((message) => message.from === "p3" && message.node === "p2"));
+    const broadcasts = messages(it.drain(), "dead");
+    assert(broadcasts.some((message) => message.from === "p1" && message.node === "p1"));
+    assert(broadcasts.some((message) => message.from === "p3" && message.node === "p2"));
   });
 
   it("are updated when their metadata changes", () => {
     const it = solo(1);
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 2, meta: Uint8Array.of(7) }));
     assertEquals([it.counted("eventNodeUpdate"), it.record("p1")?.meta], [1, Uint8Array.of(7)]);
-    const told = messages(it.drain(), "alive");
-    assertEquals(told[0]?.meta, Uint8Array.of(7));
+    const broadcasts = messages(it.drain(), "alive");
+    assertEquals(broadcasts[0]?.meta, Uint8Array.of(7));
   });
 
   it("are refused with a specific message if their name or metadata is too long", () => {

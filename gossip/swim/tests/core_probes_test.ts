@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { ack, dead, messages, nextPing, ping, solo, suspect } from "./_harness_played.ts";
+import { ack, dead, messages, nextPing, ping, solo, suspect } from "./_harness_messages.ts";
 import { alive } from "./_harness_solo.ts";
 import type { Ping } from "../messages.ts";
 

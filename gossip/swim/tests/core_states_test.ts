@@ -194,8 +194,8 @@ describe("SwimCore declarations", () => {
     it.declare(state("stranger", 1, 6));
     it.receive({ type: "dead", node: "p2", from: "p2", incarnation: 1 });
     const local = decodeLocalState(it.state().userState);
-    const told = [...local.nodeStates].sort((a, b) => a.nodeName < b.nodeName ? -1 : 1);
-    assertEquals([local.currentTime, told], [7n, [state("me", 0, 0), state("p1", 1, 5)]]);
+    const broadcasts = [...local.nodeStates].sort((a, b) => a.nodeName < b.nodeName ? -1 : 1);
+    assertEquals([local.currentTime, broadcasts], [7n, [state("me", 0, 0), state("p1", 1, 5)]]);
   });
 
   it("refuses times that would overflow the clock, in gossip and push/pulls", () => {

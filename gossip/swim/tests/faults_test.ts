@@ -113,8 +113,8 @@ describe("swim() under faults", () => {
       w.join(twin, [nodes[0]!.address]);
       w.run(300_000);
       assertEquals(lost(nodes), []);
-      const told = nodes.reduce((sum, { conflicts }) => sum + conflicts.length, 0);
-      assert(told >= 1 && told <= 5 * 11 && twin.conflicts.length >= 1, `${told}`);
+      const reported = nodes.reduce((sum, { conflicts }) => sum + conflicts.length, 0);
+      assert(reported >= 1 && reported <= 5 * 11 && twin.conflicts.length >= 1, `${reported}`);
     });
   }
 });

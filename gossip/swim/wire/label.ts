@@ -78,10 +78,13 @@ export function removeLabel(label: Uint8Array, bytes: Uint8Array): Uint8Array {
   if (carries(label, bytes)) return length === 0 ? bytes : bytes.subarray(2 + length);
   // Throws a more specific error for a malformed header.
   splitLabel(bytes);
-  throw new DecodeError("Cannot accept traffic as its label does not match the local cluster name", {
-    offset: 0,
-    reason: "label",
-  });
+  throw new DecodeError(
+    "Cannot accept traffic as its label does not match the local cluster name",
+    {
+      offset: 0,
+      reason: "label",
+    },
+  );
 }
 
 // Runs for every packet, so it avoids views and callbacks.

@@ -38,11 +38,11 @@ export class MsgpackWriter {
   verbatim(bytes: Uint8Array): void {
     const { length } = bytes;
     if (this.#length + length > this.#bytes.length) this.#grow(length);
-    const own = this.#bytes;
+    const buffer = this.#bytes;
     const at = this.#length;
     // For short keys and addresses, a loop is faster than `set`.
-    if (length > 16) own.set(bytes, at);
-    else for (let i = 0; i < length; i++) own[at + i] = bytes[i]!;
+    if (length > 16) buffer.set(bytes, at);
+    else for (let i = 0; i < length; i++) buffer[at + i] = bytes[i]!;
     this.#length = at + length;
   }
 
@@ -133,9 +133,9 @@ export class MsgpackWriter {
     }
     this.rawHeader(size);
     if (this.#length + size > this.#bytes.length) this.#grow(size);
-    const own = this.#bytes;
+    const buffer = this.#bytes;
     const at = this.#length;
-    for (let i = 0; i < size; i++) own[at + i] = text.charCodeAt(i);
+    for (let i = 0; i < size; i++) buffer[at + i] = text.charCodeAt(i);
     this.#length = at + size;
   }
 

@@ -92,8 +92,8 @@ describe("PacketCodec", () => {
 
   it("open() accepts only its own label", () => {
     const sealed = (label: string): Uint8Array => codec({ label }).seal([nack(1)], none)[0]!;
-    const reasons = (own: string, packet: Uint8Array): readonly string[] =>
-      codec({ label: own }).open(packet).refusals.map(({ reason }) => reason);
+    const reasons = (local: string, packet: Uint8Array): readonly string[] =>
+      codec({ label: local }).open(packet).refusals.map(({ reason }) => reason);
     assertEquals(reasons("prod", sealed("")), ["label"]);
     assertEquals(reasons("prod", sealed("prod2")), ["label"]);
     assertEquals(reasons("prod", sealed("prod")), []);

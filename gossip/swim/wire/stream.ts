@@ -92,7 +92,7 @@ export class StreamCodec {
     if (message[0] === MessageType.encrypt) {
       message = this.#decrypt(message);
     } else if (this.#demandsEncryption && message.length > 0) {
-      throw answered(
+      throw withErrorReply(
         new DecodeError("Cannot accept a message as it must be encrypted", {
           offset: 0,
           reason: "decrypt",
@@ -107,7 +107,7 @@ export class StreamCodec {
           throw new DecodeError("Cannot inflate a message as the result is empty", { offset: 0 });
         }
       } catch (error) {
-        throw answered(error);
+        throw withErrorReply(error);
       }
     }
     return decodeStreamMessage(message, this.#limits);
@@ -156,7 +156,7 @@ export class StreamCodec {
         associatedData: concat(message.subarray(0, ENCRYPT_HEADER_BYTES), this.#label),
       });
     } catch (error) {
-      throw answered(error);
+      throw withErrorReply(error);
     }
   }
 }
@@ -182,7 +182,7 @@ function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
  * Marks an error to be sent to the peer, as memberlist does for failures up to and including
  * decompression.
  */
-function answered(error: unknown): unknown {
+function withErrorReply(error: unknown): unknown {
   if (!(error instanceof DecodeError)) return error;
   const { message, offset, reason } = error;
   return new DecodeError(message, { offset, reason, answer: message, cause: error });

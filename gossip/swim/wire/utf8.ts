@@ -47,21 +47,21 @@ export function encodeUtf8(text: string): Uint8Array {
 }
 
 function decodeEscaped(bytes: Uint8Array): string {
-  const pieces: string[] = [];
+  const chunks: string[] = [];
   let at = 0;
   while (at < bytes.length) {
     const length = sequenceLength(bytes, at);
     if (length === 0) {
-      pieces.push(String.fromCharCode(0xdc00 + bytes[at]!));
+      chunks.push(String.fromCharCode(0xdc00 + bytes[at]!));
       at += 1;
     } else {
       let end = at + length;
       for (let next; end < bytes.length && (next = sequenceLength(bytes, end)) > 0;) end += next;
-      pieces.push(strict.decode(bytes.subarray(at, end)));
+      chunks.push(strict.decode(bytes.subarray(at, end)));
       at = end;
     }
   }
-  return pieces.join("");
+  return chunks.join("");
 }
 
 /** Length of the well-formed sequence at `at` (Unicode table 3-7); 0 when there is none. */

@@ -68,7 +68,7 @@ export class ValueScanner {
       else if (tag === 0xde || tag === 0xdf) items = length * 2;
       else if (tag === 0xdc || tag === 0xdd) items = length;
       else if (tag === 0xc1) {
-        throw new DecodeError("Cannot decode a value as 0xc1 is not valid msgpack", { offset: at });
+        throw new DecodeError("Cannot decode a value as 0xc1 is no msgpack", { offset: at });
       } else this.#skipBytes = length + FIXED_BYTES[tag]!;
       at += 1 + lengthBytes;
       this.#items -= 1;

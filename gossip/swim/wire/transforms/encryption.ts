@@ -101,7 +101,7 @@ export function decrypt(
     }
     return version === 0 ? unpadded(plaintext) : plaintext;
   }
-  throw refused(`none of the ${keys.length} keys matches`, 1 + NONCE_BYTES);
+  throw refused(`one of ${keys.length} keys must fit`, 1 + NONCE_BYTES);
 }
 
 function unpadded(plaintext: Uint8Array): Uint8Array {

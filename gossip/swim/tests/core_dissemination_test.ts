@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { dead, messages, ping, solo, suspect } from "./_harness_played.ts";
+import { dead, messages, ping, solo, suspect } from "./_harness_messages.ts";
 import type { Alive } from "../messages.ts";
 import { generationOf, generationTag } from "../members/generation.ts";
 import { alive, entry, Solo } from "./_harness_solo.ts";
@@ -11,8 +11,8 @@ describe("SwimCore leaving", () => {
     const begin = it.now;
     it.input({ type: "leave", operation: 5 });
     assertEquals([it.names, it.record("me")?.state], [["p1"], 3]);
-    const told = messages(it.drain(), "dead");
-    assertEquals(told, Array(4).fill(dead("me", 1, "me")));
+    const broadcasts = messages(it.drain(), "dead");
+    assertEquals(broadcasts, Array(4).fill(dead("me", 1, "me")));
     assertEquals(it.of("done"), [{ type: "done", operation: 5, count: 0 }]);
     assert(it.now - begin <= 900);
   });
@@ -112,11 +112,12 @@ describe("SwimCore gossip", () => {
     const it = solo(20);
     it.drain();
     it.run(1_000);
-    const news = (name: string) => messages(it.receive(alive(name, "10.9.1.1:80")), "alive").length;
-    assertEquals(news("x1"), 3, "the first update after an idle period");
-    assertEquals(news("x2"), 0);
-    const heard = it.run(51);
-    assertEquals(heard.filter(({ message }) => (message as Alive).node === "x2").length, 3);
+    const update = (name: string) =>
+      messages(it.receive(alive(name, "10.9.1.1:80")), "alive").length;
+    assertEquals(update("x1"), 3, "the first update after an idle period");
+    assertEquals(update("x2"), 0);
+    const gossiped = it.run(51);
+    assertEquals(gossiped.filter(({ message }) => (message as Alive).node === "x2").length, 3);
     assertEquals(messages(it.drain(), "alive").length, 2 * 8 - 3 - 3 - 3);
   });
 

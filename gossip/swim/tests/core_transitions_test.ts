@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { ack, dead, messages, nextPing, solo, suspect } from "./_harness_played.ts";
+import { ack, dead, messages, nextPing, solo, suspect } from "./_harness_messages.ts";
 import { alive, entry, Solo } from "./_harness_solo.ts";
 
 describe("SwimCore suspicions", () => {
@@ -11,9 +11,9 @@ describe("SwimCore suspicions", () => {
     assertEquals(it.names, ["me", "p1", "p2"]);
     it.run(1);
     assertEquals([it.names, it.record("p1")?.state], [["me", "p2"], 2]);
-    const told = messages(it.drain(), "dead");
-    assert(told.length > 0);
-    assertEquals(told[0], dead("p1", 1, "me"));
+    const broadcasts = messages(it.drain(), "dead");
+    assert(broadcasts.length > 0);
+    assertEquals(broadcasts[0], dead("p1", 1, "me"));
   });
 
   const timelines = [[0, 120_000], [1, 56_907], [2, 20_000]] as const;
@@ -38,10 +38,10 @@ describe("SwimCore suspicions", () => {
     it.receive(suspect("p1", 1, "p3"));
     it.receive(suspect("p1", 1, "p3"));
     it.receive(suspect("p1", 1, "p2"));
-    const told = messages(it.drain(), "suspect");
+    const broadcasts = messages(it.drain(), "suspect");
     // The second replaced the first, with its own accuser.
-    assertEquals(new Set(told.map(({ from }) => from)), new Set(["p3"]));
-    assertEquals(told.length, 4);
+    assertEquals(new Set(broadcasts.map(({ from }) => from)), new Set(["p3"]));
+    assertEquals(broadcasts.length, 4);
   });
 
   it("are cleared only by an alive message with a higher incarnation", () => {
@@ -79,9 +79,9 @@ describe("SwimCore refutations", () => {
       it.receive(accuse("me", 7));
       assertEquals(it.record("me")?.incarnation, 8);
       assertEquals([it.core.stats.healthScore, it.counted("refutation")], [2, 2]);
-      const told = messages(it.drain(), "alive");
-      assertEquals(new Set(told.map(({ incarnation }) => incarnation)), new Set([8]));
-      assertEquals(told[0]?.node, "me");
+      const broadcasts = messages(it.drain(), "alive");
+      assertEquals(new Set(broadcasts.map(({ incarnation }) => incarnation)), new Set([8]));
+      assertEquals(broadcasts[0]?.node, "me");
     });
 
     it(`ignore ${what} about self below the local incarnation`, () => {
@@ -97,8 +97,8 @@ describe("SwimCore refutations", () => {
     const it = new Solo();
     it.receive(alive("p1", "10.0.1.1:8080"), suspect("me", 4));
     it.drain();
-    const told = messages(it.sent, "alive").filter(({ node }) => node === "me");
-    assertEquals(told.map(({ incarnation }) => incarnation), [5, 5, 5, 5]);
+    const broadcasts = messages(it.sent, "alive").filter(({ node }) => node === "me");
+    assertEquals(broadcasts.map(({ incarnation }) => incarnation), [5, 5, 5, 5]);
   });
 
   it("are superseded by a leave message at the same incarnation", () => {
@@ -106,22 +106,22 @@ describe("SwimCore refutations", () => {
     it.receive(suspect("me", 1));
     it.input({ type: "leave", operation: 1 });
     assertEquals(it.core.stats.queuedBroadcasts, 1);
-    const told = it.drain().map(({ message }) => message);
-    assertEquals(told, Array(4).fill(dead("me", 2, "me")));
+    const broadcasts = it.drain().map(({ message }) => message);
+    assertEquals(broadcasts, Array(4).fill(dead("me", 2, "me")));
     assertEquals(it.of("done").length, 1);
   });
 
   it("refute alive about self only with a higher incarnation or different data", () => {
     const it = solo(2);
-    const own = (fields = {}) => alive("me", "10.0.0.1:8080", fields);
-    it.receive(own());
-    it.receive(own({ meta: new Uint8Array() }));
+    const local = (fields = {}) => alive("me", "10.0.0.1:8080", fields);
+    it.receive(local());
+    it.receive(local({ meta: new Uint8Array() }));
     assertEquals(it.counted("refutation"), 0);
-    it.receive(own({ incarnation: 5 }));
+    it.receive(local({ incarnation: 5 }));
     assertEquals(it.record("me")?.incarnation, 6);
-    it.receive(own({ incarnation: 6, meta: Uint8Array.of(1) }));
+    it.receive(local({ incarnation: 6, meta: Uint8Array.of(1) }));
     assertEquals(it.record("me")?.incarnation, 7);
-    it.receive(own({ incarnation: 7, vsn: Uint8Array.of(1, 5, 3, 0, 0, 0) }));
+    it.receive(local({ incarnation: 7, vsn: Uint8Array.of(1, 5, 3, 0, 0, 0) }));
     assertEquals(it.record("me")?.incarnation, 8);
   });
 
@@ -193,12 +193,12 @@ describe("SwimCore push/pull entries", () => {
       entry("p5", "10.0.1.5:8080"),
     ]);
     assertEquals([1, 2, 3, 4, 5].map((i) => it.record(`p${i}`)?.state), [1, 1, 3, 0, 0]);
-    const told = it.drain().map(({ message }) => message);
+    const broadcasts = it.drain().map(({ message }) => message);
     assertEquals(
-      told.find((message) => message.type === "suspect" && message.node === "p1"),
+      broadcasts.find((message) => message.type === "suspect" && message.node === "p1"),
       suspect("p1", 1, "me"),
     );
-    assertEquals(told.find((message) => message.type === "dead"), dead("p3", 1, "p3"));
+    assertEquals(broadcasts.find((message) => message.type === "dead"), dead("p3", 1, "p3"));
   });
 
   it("are refuted if they list the local node as suspect, dead or left", () => {

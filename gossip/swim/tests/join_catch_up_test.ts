@@ -26,7 +26,7 @@ function exchangesAfterJoin(seed: number, nodes: number): number[] {
     const begun = it.effects.filter((effect) => effect.type === "exchange");
     for (const { exchange } of begun.slice(seen)) {
       instants.push(it.now - joinedAt);
-      it.input({ type: "exchangeFailed", exchange, reason: "silent" });
+      it.input({ type: "exchangeFailed", exchange, reason: "timed out" });
     }
     seen = begun.length;
   }
