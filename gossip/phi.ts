@@ -13,7 +13,7 @@
  * | chitchat | `t/μ > 8` | 8 | 3.5 |
  * | Cassandra (as documented) | `φ > 8` | 8 | 8 |
  *
- * So a threshold taken over from Kite or chitchat means here what it means there; one that was meant as a true φ is to be multiplied by
+ * Thresholds from Kite or chitchat therefore apply unchanged. Multiply a true φ by
  * ln 10 ≈ 2.303.
  *
  * @module

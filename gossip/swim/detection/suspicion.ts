@@ -28,7 +28,7 @@ export class Suspicion {
   readonly #wanted: number;
   readonly #accusers: Set<string>;
 
-  /** Begins with its first accuser, who does not count as a confirmation. */
+  /** The first accuser does not count as a confirmation. */
   constructor(accuser: string, options: SuspicionOptions) {
     this.#wanted = confirmationsWanted(options.n, options.suspicionMult);
     this.#minMs = suspicionTimeoutMs(options.n, options);

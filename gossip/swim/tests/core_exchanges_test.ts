@@ -27,9 +27,12 @@ describe("SwimCore accepting exchanges", () => {
   it("responds before merging, omitting the joiner and echoing the Join flag", () => {
     const it = solo(1);
     const effects = it.request(7, pushPull([entry("new", "10.0.2.1:80")], { join: true }));
-    const answer = it.reply(effects);
-    assert(answer.type === "pushPull");
-    assertEquals([answer.join, answer.nodes.map(({ name }) => name).sort()], [true, ["me", "p1"]]);
+    const response = it.reply(effects);
+    assert(response.type === "pushPull");
+    assertEquals([response.join, response.nodes.map(({ name }) => name).sort()], [true, [
+      "me",
+      "p1",
+    ]]);
     assertEquals(it.names, ["me", "p1"]);
     it.input({ type: "replied", exchange: 7, ok: true });
     assertEquals(it.names, ["me", "new", "p1"]);
@@ -214,7 +217,7 @@ describe("SwimCore joining", () => {
   const join = (it: Solo, addresses: readonly string[], operation = 1) =>
     it.input({ type: "join", operation, addresses })
       .filter((effect) => effect.type === "exchange");
-  const answer = (it: Solo, exchange: number, nodes: PushPull["nodes"]) =>
+  const respond = (it: Solo, exchange: number, nodes: PushPull["nodes"]) =>
     it.input({
       type: "response",
       exchange,
@@ -228,7 +231,7 @@ describe("SwimCore joining", () => {
     const broadcasts = it.streams.open(exchange!.bytes, { label: true });
     assert(broadcasts.type === "pushPull" && broadcasts.join);
     assertEquals(broadcasts.nodes.map(({ name }) => name), ["me"]);
-    answer(it, exchange!.exchange, [entry("seed", "10.0.2.1:80"), entry("x", "10.0.2.2:80")]);
+    respond(it, exchange!.exchange, [entry("seed", "10.0.2.1:80"), entry("x", "10.0.2.2:80")]);
     assertEquals(it.of("done"), [{ type: "done", operation: 1, count: 1 }]);
     assertEquals(it.names, ["me", "seed", "x"]);
   });
@@ -238,12 +241,12 @@ describe("SwimCore joining", () => {
     const seeds = Array.from({ length: 7 }, (_, i) => `10.0.2.${i + 1}:80`);
     const first = join(it, ["10.0.0.1:8080", ...seeds, ...seeds]);
     assertEquals(first.map(({ to }) => to), seeds.slice(0, 5));
-    for (const { exchange } of first) answer(it, exchange, []);
+    for (const { exchange } of first) respond(it, exchange, []);
     const rest = it.of("exchange").slice(5);
     assertEquals(rest.map(({ to }) => to), seeds.slice(5));
     it.input({ type: "exchangeFailed", exchange: rest[0]!.exchange, reason: "refused" });
     assertEquals(it.of("done"), []);
-    answer(it, rest[1]!.exchange, []);
+    respond(it, rest[1]!.exchange, []);
     assertEquals(it.of("done"), [{ type: "done", operation: 1, count: 6 }]);
   });
 
@@ -263,7 +266,7 @@ describe("SwimCore joining", () => {
       exchange: b!.exchange,
       bytes: decodeHex("0d81a54572726f72a3454f46"),
     });
-    answer(it, c!.exchange, [entry("bad", "10.0.2.3:80", { vsn: NONE })]);
+    respond(it, c!.exchange, [entry("bad", "10.0.2.3:80", { vsn: NONE })]);
     const [failed] = it.of("failed");
     assertEquals([failed?.operation, failed?.cause], [1, "unreachable"]);
     for (
@@ -282,7 +285,7 @@ describe("SwimCore joining", () => {
     const bytes = it.streams.seal(pushPull([entry("x", "10.0.2.2:80")]), { label: true });
     it.input({ type: "response", exchange: exchange!.exchange, bytes });
     assertEquals([it.of("failed").length, it.names], [1, ["me"]]);
-    answer(it, exchange!.exchange, [entry("x", "10.0.2.2:80")]);
+    respond(it, exchange!.exchange, [entry("x", "10.0.2.2:80")]);
     assertEquals(it.names, ["me"]);
   });
 });

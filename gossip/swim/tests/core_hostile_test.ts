@@ -151,8 +151,8 @@ describe("SwimCore against hostile peers", () => {
         it.input({ type: "replied", exchange, ok: true });
         const join = it.input({ type: "join", operation: exchange, addresses: ["10.0.5.5:80"] })
           .find((effect) => effect.type === "exchange")!;
-        const answer = it.input({ type: "response", exchange: join.exchange, bytes: input });
-        const over = answer.filter(({ type }) => type === "done" || type === "failed");
+        const response = it.input({ type: "response", exchange: join.exchange, bytes: input });
+        const over = response.filter(({ type }) => type === "done" || type === "failed");
         assertEquals(over.length, 1, encodeHex(input));
       }),
       { seed: 44, numRuns: 600 },

@@ -12,7 +12,7 @@ function solo(options: SoloOptions = {}): Solo {
   return it;
 }
 
-const life = (generation: number, address = A, incarnation = 1) =>
+const aliveAt = (generation: number, address = A, incarnation = 1) =>
   alive("x", address, { meta: generationTag(generation), incarnation });
 
 const local = (generation: number, address: string, fields = {}) =>
@@ -23,8 +23,8 @@ const address = (it: Solo) => it.core.peers.find(({ name }) => name === "x")?.ad
 describe("SwimCore peer identity", () => {
   it("lets a newer generation evict an alive one immediately, at any incarnation", () => {
     const it = solo();
-    it.receive(life(10, A, 9));
-    it.receive(life(11, B, 1));
+    it.receive(aliveAt(10, A, 9));
+    it.receive(aliveAt(11, B, 1));
     assertEquals([address(it), it.record("x")?.incarnation], [B, 1]);
     assertEquals([it.of("conflict"), it.counted("eventNodeJoin")], [[], 3]);
     assertEquals(it.counted("eventNodeLeave"), 1);
@@ -32,35 +32,35 @@ describe("SwimCore peer identity", () => {
 
   it("drops an evicted generation's declared state", () => {
     const it = solo();
-    it.receive(life(10));
+    it.receive(aliveAt(10));
     it.pushPull([], {
       currentTime: 5n,
       nodeStates: [{ nodeName: "x", newState: 1, time: 4n }],
     });
     assertEquals(it.core.peers[1]?.state, "participant");
-    it.receive(life(11));
+    it.receive(aliveAt(11));
     assertEquals(it.core.peers[1]?.state, "viewer");
   });
 
   it("also evicts suspect, dead and departed members", () => {
     for (const from of ["y", "x"]) {
       const it = solo();
-      it.receive(life(10, A, 4), { type: "dead", node: "x", incarnation: 4, from });
+      it.receive(aliveAt(10, A, 4), { type: "dead", node: "x", incarnation: 4, from });
       assertEquals(address(it), undefined);
-      it.receive(life(11, B, 1));
+      it.receive(aliveAt(11, B, 1));
       assertEquals(address(it), B);
     }
     const it = solo();
-    it.receive(life(10, A, 4), { type: "suspect", node: "x", incarnation: 4, from: "y" });
-    it.receive(life(11, B, 1));
+    it.receive(aliveAt(10, A, 4), { type: "suspect", node: "x", incarnation: 4, from: "y" });
+    it.receive(aliveAt(11, B, 1));
     it.run(200_000);
     assertEquals([address(it), it.core.stats.suspect], [B, 0]);
   });
 
   it("refuses an older generation at any address and incarnation", () => {
     const it = solo();
-    it.receive(life(11, B));
-    it.receive(life(10, A, 50), life(10, B, 50));
+    it.receive(aliveAt(11, B));
+    it.receive(aliveAt(10, A, 50), aliveAt(10, B, 50));
     assertEquals([address(it), it.record("x")?.incarnation], [B, 1]);
     assertEquals([it.refusals, it.of("conflict")], [["stale", "stale"], []]);
   });
@@ -84,8 +84,8 @@ describe("SwimCore peer identity", () => {
 
   it("ignores dead messages about an earlier generation", () => {
     const it = solo();
-    it.receive(life(10, A, 4));
-    it.receive(life(11, A, 1));
+    it.receive(aliveAt(10, A, 4));
+    it.receive(aliveAt(11, A, 1));
     it.receive(
       { type: "dead", node: "x", incarnation: 4, from: "x" },
       { type: "suspect", node: "x", incarnation: 3, from: "y" },
@@ -98,7 +98,7 @@ describe("SwimCore peer identity", () => {
   it("ignores an earlier generation's failure in a push/pull", () => {
     for (const state of [1, 2, 3]) {
       const it = solo();
-      it.receive(life(10, A, 2), life(11, B, 1));
+      it.receive(aliveAt(10, A, 2), aliveAt(11, B, 1));
       const meta = generationTag(10);
       it.pushPull([entry("x", A, { meta, state, incarnation: 7 })]);
       assertEquals([address(it), it.core.stats.suspect], [B, 0]);
@@ -107,10 +107,10 @@ describe("SwimCore peer identity", () => {
 
   it("does not suspect a new generation when a probe of the old one fails", () => {
     const it = solo();
-    it.receive(life(10, A, 4));
+    it.receive(aliveAt(10, A, 4));
     it.answering = false;
     while (it.counted("probe") === 0) it.run(1);
-    it.receive(life(11, B, 1));
+    it.receive(aliveAt(11, B, 1));
     it.run(4999);
     assertEquals([it.counted("probeFailed"), it.core.stats.suspect], [0, 0]);
     it.run(1);
@@ -119,8 +119,8 @@ describe("SwimCore peer identity", () => {
 
   it("still detects a new generation's failure with local probes", () => {
     const it = solo();
-    it.receive(life(10, A, 4));
-    it.receive(life(11, A, 1));
+    it.receive(aliveAt(10, A, 4));
+    it.receive(aliveAt(11, A, 1));
     it.answering = false;
     it.run(60_000);
     assertEquals(address(it), undefined);
@@ -128,9 +128,9 @@ describe("SwimCore peer identity", () => {
 
   it("refuses a generation more than 100 years ahead", () => {
     const it = solo();
-    it.receive(life(1000 + MAX_GENERATION_JUMP + 1));
+    it.receive(aliveAt(1000 + MAX_GENERATION_JUMP + 1));
     assertEquals([address(it), it.refusals], [undefined, ["generation"]]);
-    it.receive(life(1000 + MAX_GENERATION_JUMP));
+    it.receive(aliveAt(1000 + MAX_GENERATION_JUMP));
     assertEquals(address(it), A);
   });
 });
@@ -194,7 +194,7 @@ describe("SwimCore local generation", () => {
 describe("SwimCore reaped members", () => {
   function collected(): Solo {
     const it = solo();
-    it.receive(alive("p1", "10.0.3.1:80"), life(10, A, 4));
+    it.receive(alive("p1", "10.0.3.1:80"), aliveAt(10, A, 4));
     it.receive({ type: "dead", node: "x", incarnation: 4, from: "y" });
     it.run(60_000);
     assertEquals(it.record("x"), undefined);
@@ -204,11 +204,11 @@ describe("SwimCore reaped members", () => {
 
   it("are not resurrected by a stale alive message", () => {
     const it = collected();
-    const sent = it.receive(life(10, A, 4));
+    const sent = it.receive(aliveAt(10, A, 4));
     assertEquals([address(it), it.refusals], [undefined, ["collected"]]);
     const asked = sent.filter(({ message }) => message.type === "ping");
     assertEquals(asked.map(({ to }) => to), [A]);
-    it.receive(life(10, A, 3), life(9, A, 40));
+    it.receive(aliveAt(10, A, 3), aliveAt(9, A, 40));
     assertEquals([address(it), it.refusals.length], [undefined, 3]);
     it.run(2000);
     const { message } = asked[0]!;
@@ -220,12 +220,12 @@ describe("SwimCore reaped members", () => {
   it("return when they acknowledge a ping", () => {
     const it = collected();
     it.answering = true;
-    it.receive(life(10, A, 4));
+    it.receive(aliveAt(10, A, 4));
     assertEquals(address(it), A);
   });
 
   it("return with a newer generation, a higher incarnation, or after 15 minutes", () => {
-    for (const update of [life(11), life(10, A, 5)]) {
+    for (const update of [aliveAt(11), aliveAt(10, A, 5)]) {
       const it = collected();
       it.receive(update);
       assertEquals(address(it), A);
@@ -234,7 +234,7 @@ describe("SwimCore reaped members", () => {
     it.answering = true;
     it.run(15 * 60_000);
     it.answering = false;
-    it.receive(life(10, A, 1));
+    it.receive(aliveAt(10, A, 1));
     assertEquals(address(it), A);
   });
 

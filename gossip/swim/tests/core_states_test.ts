@@ -85,13 +85,13 @@ describe("SwimCore declarations", () => {
     const it = solo();
     it.pushPull([], {
       currentTime: 50n,
-      nodeStates: [state("nobody", 1, 9), state("p1", 1, 8)],
+      nodeStates: [state("unknown", 1, 9), state("p1", 1, 8)],
     });
-    assertEquals(states(it.drain()).filter(({ nodeName }) => nodeName === "nobody"), []);
+    assertEquals(states(it.drain()).filter(({ nodeName }) => nodeName === "unknown"), []);
     assertEquals(it.core.peers.find(({ name }) => name === "p1")?.state, "participant");
     assertEquals([it.core.stats.lamportTime, it.counted("eventRemoteState")], [51, 1]);
-    it.receive(alive("nobody", "10.0.2.1:80"));
-    assertEquals(it.core.peers.find(({ name }) => name === "nobody")?.state, "viewer");
+    it.receive(alive("unknown", "10.0.2.1:80"));
+    assertEquals(it.core.peers.find(({ name }) => name === "unknown")?.state, "viewer");
   });
 
   it("counts rebroadcasts and full states sent, as ckit does", () => {

@@ -62,7 +62,7 @@ describe("SwimCore suspicions", () => {
     const it = solo(1);
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 3 }));
     it.drain();
-    it.receive(suspect("nobody", 1), suspect("p1", 2), dead("nobody", 1), dead("p1", 2));
+    it.receive(suspect("unknown", 1), suspect("p1", 2), dead("unknown", 1), dead("p1", 2));
     assertEquals([it.core.stats.suspect, it.core.stats.queuedBroadcasts, it.names], [0, 0, [
       "me",
       "p1",

@@ -40,10 +40,10 @@ describe("A node near the maximum incarnation", () => {
       ...shared,
       dissemination: new Dissemination({ ...shared, codec: new PacketCodec({ random }) }),
       awareness: new Awareness(8),
-      collected: new Tombstones(0, 0),
+      tombstones: new Tombstones(0, 0),
       conflicts: new ConflictReports(turn),
       events: { joined: ignore, updated: ignore, left: ignore, evicted: ignore },
-      ask: ignore,
+      verify: ignore,
     };
     refuter = new Refuter(parts);
     alive = new AliveTransitions({ ...parts, refuter, admission: new Admission(parts) });
