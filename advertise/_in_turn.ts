@@ -12,7 +12,7 @@ const headStartMs = 250;
  * Returns the first result of staggered attempts. The next attempt starts when the previous one
  * returns `undefined` or is slow. Rejects as soon as any attempt does.
  */
-export async function inTurn<T, R>(
+export async function staggered<T, R>(
   items: Iterable<T>,
   attempt: (item: T) => Promise<R | undefined>,
 ): Promise<R | undefined> {

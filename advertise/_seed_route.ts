@@ -7,7 +7,7 @@ import { resolveAll } from "../discovery/resolve_all.ts";
 import { abortable } from "@std/async";
 import { isLinkLocal, isLoopback, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import type { Ip } from "../kit/pure/ip.ts";
-import { inTurn } from "./_in_turn.ts";
+import { staggered } from "./_in_turn.ts";
 import type { AdvertiseAddressOptions } from "./advertise_address.ts";
 import { localAddressTo } from "./local_address.ts";
 import type { PassedOver } from "./no_address_error.ts";
@@ -64,15 +64,15 @@ export async function routeToSeeds(
       ...(family === undefined ? {} : { family }),
       ...(resolver === undefined ? {} : { resolver }),
     });
-    return await inTurn(targets, (address) => {
+    return await staggered(targets, (address) => {
       const source = `route to ${address}`;
       return attempt(source, () => routeTo(address, source));
     });
   }
 
   try {
-    const begun = (seed: string) => attempt(`route to ${seed}`, () => routeToSeed(seed));
-    return await inTurn(seeds, begun) ?? fallback;
+    const trySeed = (seed: string) => attempt(`route to ${seed}`, () => routeToSeed(seed));
+    return await staggered(seeds, trySeed) ?? fallback;
   } finally {
     enough.abort();
   }

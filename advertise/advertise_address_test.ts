@@ -29,7 +29,7 @@ describe("advertiseAddress()", () => {
     );
   });
 
-  it("refuses an explicit address that peers cannot dial", async () => {
+  it("rejects an explicit address that peers cannot dial", async () => {
     await assertRejects(() => advertiseAddress({ ...quiet, explicit: "my-host:80" }), TypeError);
     await assertRejects(() => advertiseAddress({ ...quiet, explicit: "10.0.0.1:0" }), TypeError);
     await assertRejects(() => advertiseAddress({ ...quiet, explicit: "0.0.0.0" }), RangeError);
@@ -61,14 +61,14 @@ describe("advertiseAddress()", () => {
   });
 
   it("prefers the route to a seed to the interfaces", async () => {
-    const asked: unknown[] = [];
+    const queried: unknown[] = [];
     const route: AdvertiseAddressOptions["route"] = (target) => {
-      asked.push(target);
+      queried.push(target);
       return Promise.resolve("2001:db8::5");
     };
     const seeds = ["[2001:db8::1]:9090"];
     assertEquals(await advertiseAddress({ ...quiet, seeds, route }), "[2001:db8::5]:8080");
-    assertEquals(asked, [{ host: "2001:db8::1", port: 9090 }]);
+    assertEquals(queried, [{ host: "2001:db8::1", port: 9090 }]);
   });
 
   it("tries every address of a seed's name, also after failures", async () => {

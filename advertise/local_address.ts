@@ -34,7 +34,7 @@ async function udpAddress({ host, port }: RouteTarget): Promise<string> {
   const { createSocket } = await import("node:dgram");
   return await new Promise((resolve, reject) => {
     const socket = createSocket(host.includes(":") ? "udp6" : "udp4");
-    const settle = (error: Error | undefined) => {
+    const finish = (error: Error | undefined) => {
       try {
         if (error !== undefined) reject(error);
         else resolve(socket.address().address);
@@ -44,8 +44,8 @@ async function udpAddress({ host, port }: RouteTarget): Promise<string> {
         socket.close();
       }
     };
-    socket.once("error", settle);
-    socket.connect(port, host, () => settle(undefined));
+    socket.once("error", finish);
+    socket.connect(port, host, () => finish(undefined));
   });
 }
 
@@ -82,8 +82,8 @@ async function tcpAddress(
   signal?.throwIfAborted();
   return await new Promise((resolve, reject) => {
     const socket = connect({ host, port });
-    const abort = () => settle(signal?.reason);
-    const settle = (error?: unknown) => {
+    const abort = () => finish(signal?.reason);
+    const finish = (error?: unknown) => {
       signal?.removeEventListener("abort", abort);
       const { localAddress } = socket;
       socket.destroy();
@@ -91,8 +91,8 @@ async function tcpAddress(
       else reject(error ?? new Error("the socket has no local address"));
     };
     signal?.addEventListener("abort", abort, { once: true });
-    socket.on("error", settle);
-    socket.once("connect", () => settle());
+    socket.on("error", finish);
+    socket.once("connect", () => finish());
   });
 }
 

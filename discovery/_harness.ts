@@ -97,7 +97,7 @@ export class DnsServer {
     head.writeUInt16BE(records.length, 6);
     head.writeUInt16BE(0, 8);
     head.writeUInt16BE(0, 10);
-    const answers = records.map((data) => {
+    const results = records.map((data) => {
       const fixed = Buffer.alloc(12);
       fixed.writeUInt16BE(0xc00c, 0);
       fixed.writeUInt16BE(code, 2);
@@ -106,6 +106,6 @@ export class DnsServer {
       fixed.writeUInt16BE(data.length, 10);
       return Buffer.concat([fixed, data]);
     });
-    return Buffer.concat([head, ...answers]);
+    return Buffer.concat([head, ...results]);
   }
 }

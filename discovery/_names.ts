@@ -20,10 +20,10 @@ export interface AddressesOptions {
  * The time that other queries get once one has found an address. It exceeds the 50 ms of RFC 8305,
  * as discovery runs in the background.
  */
-const othersMs = 250;
+const RESOLUTION_DELAY_MS = 250;
 
 /** The time after which `lookup` is tried beside an unresponsive DNS server. */
-const silenceMs = 500;
+const LOOKUP_FALLBACK_MS = 500;
 
 /** RFC 6761 section 6.3: these never go to a DNS server. */
 function isLocalhost(name: string): boolean {
@@ -40,19 +40,19 @@ function canonical(texts: readonly string[], family: 4 | 6 | undefined): readonl
 }
 
 /** Whether the name exists without a record of the queried type. */
-function hasNone(error: unknown): boolean {
+function isNoData(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENODATA";
 }
 
-type Answer = PromiseSettledResult<readonly string[]>;
+type QueryResult = PromiseSettledResult<readonly string[]>;
 
-function isEmpty(answers: readonly Answer[]): boolean {
-  return answers.length > 0 &&
-    answers.every((answer) => answer.status === "fulfilled" || hasNone(answer.reason));
+function isEmpty(results: readonly QueryResult[]): boolean {
+  return results.length > 0 &&
+    results.every((result) => result.status === "fulfilled" || isNoData(result.reason));
 }
 
-function addressesIn(answers: readonly Answer[]): readonly string[] {
-  return [...new Set(answers.flatMap((it) => it.status === "fulfilled" ? it.value : []))];
+function addressesIn(results: readonly QueryResult[]): readonly string[] {
+  return [...new Set(results.flatMap((it) => it.status === "fulfilled" ? it.value : []))];
 }
 
 /**
@@ -71,33 +71,33 @@ export async function addressesOf(
   const options = { signal: until };
   const timers: ReturnType<typeof timeout>[] = [];
   let found = false;
-  const ask = async (query: Promise<readonly string[]>) => {
+  const runQuery = async (query: Promise<readonly string[]>) => {
     const addresses = canonical(await abortable(query, until), family);
     if (addresses.length > 0 && !found) {
       found = true;
-      timers.push(timeout(othersMs, () => enough.abort()));
+      timers.push(timeout(RESOLUTION_DELAY_MS, () => enough.abort()));
     }
     return addresses;
   };
   const local = isLocalhost(host) && resolver.lookup !== undefined;
   const byDns = Promise.allSettled([
-    ...(local || family === 6 ? [] : [ask(resolver.resolve4(host, options))]),
-    ...(local || family === 4 ? [] : [ask(resolver.resolve6(host, options))]),
+    ...(local || family === 6 ? [] : [runQuery(resolver.resolve4(host, options))]),
+    ...(local || family === 4 ? [] : [runQuery(resolver.resolve6(host, options))]),
   ]);
-  const byLookup = async (): Promise<readonly Answer[]> => {
-    const silence = new Promise<void>((resolve) => timers.push(timeout(silenceMs, resolve)));
-    await Promise.race([byDns, silence]);
+  const byLookup = async (): Promise<readonly QueryResult[]> => {
+    const fallbackDelay = new Promise<void>((resolve) => timers.push(timeout(LOOKUP_FALLBACK_MS, resolve)));
+    await Promise.race([byDns, fallbackDelay]);
     if (found || until.aborted || resolver.lookup === undefined) return [];
     const name = local ? host.replace(/\.$/, "") : host;
-    return await Promise.allSettled([ask(resolver.lookup(name, options))]);
+    return await Promise.allSettled([runQuery(resolver.lookup(name, options))]);
   };
   try {
     const [named, looked] = await Promise.all([byDns, byLookup()]);
     signal?.throwIfAborted();
-    const answers = [...named, ...looked];
+    const results = [...named, ...looked];
     if (found) return addressesIn(addressesIn(named).length > 0 ? named : looked);
-    const errors: unknown[] = answers.flatMap((it) => it.status === "rejected" ? [it.reason] : []);
-    if (errors.length < answers.length) {
+    const errors: unknown[] = results.flatMap((it) => it.status === "rejected" ? [it.reason] : []);
+    if (errors.length < results.length) {
       errors.push(new Error(`there is no ${family === undefined ? "" : `IPv${family} `}address`));
     }
     const failed = allFailed(errors, `Cannot resolve ${host}`);

@@ -12,7 +12,7 @@ export function misuse(
   rule: string,
   value: unknown,
 ): Error {
-  return new Class(`Cannot look for peers as ${rule}: current value is ${shown(value)}`);
+  return new Class(`Cannot discover peers as ${rule}: current value is ${shown(value)}`);
 }
 
 /** Uses JSON, which quotes strings and escapes invisible characters. */
@@ -34,9 +34,9 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     throw misuse(TypeError, "'options' must be an object", options);
   }
-  assertKnown("look for peers", options, known);
+  assertKnown("discover peers", options, known);
   const { port, family, resolver } = options as Readonly<Record<string, unknown>>;
-  if (port !== undefined) assertInteger("look for peers", "port", port as number, 65_535);
+  if (port !== undefined) assertInteger("discover peers", "port", port as number, 65_535);
   if (family !== undefined && family !== 4 && family !== 6) {
     throw misuse(RangeError, "'family' must be 4 or 6", family);
   }

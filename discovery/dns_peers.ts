@@ -17,7 +17,7 @@ export interface DnsPeersOptions {
   /** The port of every peer, 1 to 65535. */
   readonly port: number;
   /**
-   * Take only addresses of this family: 4 asks for A, 6 for AAAA records.
+   * Return only addresses of this family: 4 asks for A, 6 for AAAA records.
    *
    * @default {undefined} both
    */

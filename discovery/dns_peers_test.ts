@@ -14,14 +14,14 @@ import { staticPeers } from "./static_peers.ts";
 describe("discovery by a real DNS server", needs("net"), () => {
   let server: DnsServer;
   let resolver: DnsResolver;
-  let impatient: DnsResolver;
+  let shortTimeout: DnsResolver;
   const name = "peers.test";
 
   before(async () => {
     server = new DnsServer();
     const servers = [await server.listen()];
     resolver = systemResolver({ servers, lookup: false });
-    impatient = systemResolver({ servers, lookup: false, timeoutMs: 100 });
+    shortTimeout = systemResolver({ servers, lookup: false, timeoutMs: 100 });
   });
   after(() => server.close());
   beforeEach(() => {
@@ -73,7 +73,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
   });
 
   it("dnsPeers() times out on an unresponsive server, and recovers", async () => {
-    const peers = dnsPeers({ name, port: 1, family: 4, resolver: impatient });
+    const peers = dnsPeers({ name, port: 1, family: 4, resolver: shortTimeout });
     server.mode = "silent";
     const failures: DiscoveryFailure[] = [];
     const onFailure = (failure: DiscoveryFailure) => failures.push(failure);
@@ -81,16 +81,16 @@ describe("discovery by a real DNS server", needs("net"), () => {
     assertEquals(failures.map(({ source }) => source), [name]);
     assertEquals(error.errors.length, 1);
     server.mode = "answer";
-    const patient = dnsPeers({ name, port: 1, family: 4, resolver });
-    assertEquals(await patient.discover(), ["10.0.0.1:1", "10.0.0.2:1"]);
+    const defaultTimeout = dnsPeers({ name, port: 1, family: 4, resolver });
+    assertEquals(await defaultTimeout.discover(), ["10.0.0.1:1", "10.0.0.2:1"]);
   });
 
   it("dnsPeers() stops when aborted, with the reason, and disturbs no other query", async () => {
     server.mode = "silent";
     const controller = new AbortController();
     const aborted = dnsPeers({ name, port: 1, resolver }).discover({ signal: controller.signal });
-    const asked = server.nextQuery();
-    await asked;
+    const queried = server.nextQuery();
+    await queried;
     server.mode = "answer";
     const other = dnsPeers({ name, port: 1, family: 4, resolver }).discover();
     controller.abort(new Error("leaving"));
@@ -198,15 +198,15 @@ describe("resolveAll()", () => {
   });
 
   it("uses lookup only for localhost and names that DNS lacks", async () => {
-    const asked: string[] = [];
+    const queried: string[] = [];
     const resolver: DnsResolver = {
       ...nothing,
       resolve4(host) {
-        asked.push(`A ${host}`);
+        queried.push(`A ${host}`);
         return host === "known.test" ? Promise.resolve(["10.0.0.1"]) : none();
       },
       lookup(host) {
-        asked.push(`lookup ${host}`);
+        queried.push(`lookup ${host}`);
         return Promise.resolve(["127.0.0.1", "::1", "127.0.0.1"]);
       },
     };
@@ -214,7 +214,7 @@ describe("resolveAll()", () => {
     assertEquals(await resolveAll(["known.test"], options), ["10.0.0.1:1"]);
     assertEquals(await resolveAll(["hosts-entry"], options), ["127.0.0.1:1"]);
     assertEquals(await resolveAll(["localhost."], options), ["127.0.0.1:1"]);
-    assertEquals(asked, [
+    assertEquals(queried, [
       "A known.test",
       "A hosts-entry",
       "lookup hosts-entry",

@@ -81,20 +81,20 @@ export interface SystemResolverOptions {
 export function systemResolver(options: SystemResolverOptions = {}): DnsResolver {
   const { servers, timeoutMs = 5000 } = options;
   assertRange("resolve names", "timeoutMs", timeoutMs, { min: 1, max: 60_000 });
-  async function bounded<T>(answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  async function bounded<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const limit = new AbortController();
     const late = () => limit.abort(new DOMException("Signal timed out.", "TimeoutError"));
     const timer = setTimeout(late, timeoutMs);
     const signals = signal === undefined ? [limit.signal] : [signal, limit.signal];
     try {
-      return await abortable(answer, AbortSignal.any(signals));
+      return await abortable(result, AbortSignal.any(signals));
     } finally {
       clearTimeout(timer);
     }
   }
 
   async function query<T>(
-    ask: (resolver: Resolver) => Promise<T>,
+    runQuery: (resolver: Resolver) => Promise<T>,
     { signal }: ResolveOptions = {},
   ): Promise<T> {
     signal?.throwIfAborted();
@@ -104,24 +104,24 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     // to seconds.
     const resolver = new Resolver({ timeout: Math.ceil(timeoutMs / 3), tries: 2 });
     if (servers !== undefined) resolver.setServers([...servers]);
-    const answer = ask(resolver);
+    const result = runQuery(resolver);
     try {
-      return await bounded(answer, signal);
+      return await bounded(result, signal);
     } catch (error) {
-      answer.catch(() => {});
+      result.catch(() => {});
       resolver.cancel();
       throw error;
     }
   }
 
-  const asked: DnsResolver = {
+  const dnsOnly: DnsResolver = {
     resolve4: (name, given) => query((resolver) => resolver.resolve4(name), given),
     resolve6: (name, given) => query((resolver) => resolver.resolve6(name), given),
     resolveSrv: (name, given) => query((resolver) => resolver.resolveSrv(name), given),
   };
-  if (options.lookup === false) return asked;
+  if (options.lookup === false) return dnsOnly;
   return {
-    ...asked,
+    ...dnsOnly,
     async lookup(name, { signal } = {}) {
       signal?.throwIfAborted();
       const { lookup } = await import("node:dns/promises");

@@ -19,7 +19,7 @@ export interface FilePeersOptions {
   /** The port of addresses without one, 1 to 65535. */
   readonly port?: number;
   /**
-   * Take only addresses of this family.
+   * Return only addresses of this family.
    *
    * @default {undefined} both
    */

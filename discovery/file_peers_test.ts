@@ -55,11 +55,11 @@ describe("filePeers()", needs("read", "write", "env"), () => {
 
   it("skips an invalid line, and reports its number", async () => {
     await writeFile(path, "10.0.0.1:1,\n10.0.0.2:99999\n10.0.0.3:1\n10.0.0.4\n");
-    const told: string[] = [];
-    const onFailure = ({ error }: DiscoveryFailure) => told.push((error as Error).message);
+    const reported: string[] = [];
+    const onFailure = ({ error }: DiscoveryFailure) => reported.push((error as Error).message);
     assertEquals(await filePeers({ path }).discover({ onFailure }), ["10.0.0.1:1", "10.0.0.3:1"]);
     const rule = "must be host:port with a port from 1 to 65535: current value is";
-    assertEquals(told, [
+    assertEquals(reported, [
       `Cannot read a peer as line 2 of ${path} ${rule} "10.0.0.2:99999"`,
       `Cannot read a peer as line 4 of ${path} ${rule} "10.0.0.4"`,
     ]);

@@ -39,7 +39,7 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
     async discover(given = {}) {
       const { signal, onFailure } = given;
       signal?.throwIfAborted();
-      const asked = sources.map(async (source) => {
+      const pending = sources.map(async (source) => {
         // A source that has reported its parts is not reported again when it throws.
         let reports = 0;
         const report = onFailure === undefined ? {} : {
@@ -57,15 +57,15 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
           throw error;
         }
       });
-      const answers = await untilAborted(Promise.allSettled(asked), signal);
+      const results = await untilAborted(Promise.allSettled(pending), signal);
       signal?.throwIfAborted();
-      const errors = answers.flatMap((answer) =>
-        answer.status === "rejected" ? [answer.reason as unknown] : []
+      const errors = results.flatMap((result) =>
+        result.status === "rejected" ? [result.reason as unknown] : []
       );
       if (sources.length > 0 && errors.length === sources.length) {
         throw allFailed(errors, "Cannot discover peers by any source");
       }
-      const found = answers.flatMap((answer) => answer.status === "fulfilled" ? answer.value : []);
+      const found = results.flatMap((result) => result.status === "fulfilled" ? result.value : []);
       return Object.freeze([...new Set(found)]);
     },
   });

@@ -7,27 +7,27 @@ import { resolveAll } from "./resolve_all.ts";
 const never = () => new Promise<never>(() => {});
 const none = () => Promise.reject(Object.assign(new Error("queryA ENODATA"), { code: "ENODATA" }));
 const silent: DnsResolver = { resolve4: never, resolve6: never, resolveSrv: never };
-const answering = (...addresses: string[]) => () => Promise.resolve(addresses);
+const resolvingTo = (...addresses: string[]) => () => Promise.resolve(addresses);
 
 describe("an unresponsive DNS server", { timeout: 10_000 }, () => {
   it("resolveAll() returns one family's addresses when the other query hangs", async () => {
-    const v4 = { ...silent, resolve4: answering("10.0.0.1") };
+    const v4 = { ...silent, resolve4: resolvingTo("10.0.0.1") };
     assertEquals(await resolveAll(["a.test:1"], { resolver: v4 }), ["10.0.0.1:1"]);
-    const v6 = { ...silent, resolve6: answering("2001:db8::1") };
+    const v6 = { ...silent, resolve6: resolvingTo("2001:db8::1") };
     assertEquals(await resolveAll(["a.test:1"], { resolver: v6 }), ["[2001:db8::1]:1"]);
   });
 
   it("resolveAll() waits for a late family when the other one has no address", async () => {
     const late = () =>
       new Promise<string[]>((resolve) => setTimeout(() => resolve(["2001:db8::1"]), 400));
-    for (const resolve4 of [none, answering()]) {
+    for (const resolve4 of [none, resolvingTo()]) {
       const resolver = { ...silent, resolve4, resolve6: late };
       assertEquals(await resolveAll(["a.test:1"], { resolver }), ["[2001:db8::1]:1"]);
     }
   });
 
   it("resolveAll() falls back to the hosts file", async () => {
-    const resolver = { ...silent, lookup: answering("10.0.0.9") };
+    const resolver = { ...silent, lookup: resolvingTo("10.0.0.9") };
     assertEquals(await resolveAll(["a.test:1"], { resolver }), ["10.0.0.9:1"]);
   });
 

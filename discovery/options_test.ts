@@ -14,12 +14,12 @@ describe("discovery option validation", () => {
     ["no port", () => dnsPeers({ name: "a.test" } as never), "'port' must be given"],
     ["port 0", () => dnsPeers({ name: "a.test", port: 0 }), "'port' must be an integer"],
     ["port 65536", () => staticPeers([], { port: 65_536 }), "'port' must be an integer"],
-    ["a port of text", () => staticPeers([], { port: "80" as never }), "'port' must be an integer"],
+    ["a string port", () => staticPeers([], { port: "80" as never }), "'port' must be an integer"],
     ["family 5", () => srvPeers({ name: "a.test", family: 5 as never }), "'family' must be 4 or 6"],
     ["a port for SRV", () => srvPeers({ name: "a.test", port: 80 } as never), "no option 'port'"],
     ["no list", () => staticPeers(undefined as never), "'addresses' must be a list"],
     ["sources in a list", () => joinedPeers([staticPeers([])] as never), "the method discover"],
-    ["a source that is none", () => joinedPeers(undefined as never), "the method discover"],
+    ["an undefined source", () => joinedPeers(undefined as never), "the method discover"],
     ["no path", () => filePeers({} as never), "'path' must be a path or a URL"],
   ];
   for (const [what, make, message] of cases) {

@@ -23,7 +23,7 @@ export interface ResolveAllOptions extends DiscoverOptions {
   /** Local addresses to exclude, as `ip:port`. */
   readonly self?: string | readonly string[];
   /**
-   * Take only addresses of this family.
+   * Return only addresses of this family.
    *
    * @default {undefined} both
    */
@@ -87,16 +87,16 @@ export async function resolveAll(
     );
   }
   const texts = [...new Set(addressTexts(listOf(addresses)))];
-  const answers = await Promise.allSettled(texts.map((text) => resolveOne(text, options)));
+  const results = await Promise.allSettled(texts.map((text) => resolveOne(text, options)));
   signal?.throwIfAborted();
   const found = new Set<string>();
   const errors: unknown[] = [];
-  for (const [at, answer] of answers.entries()) {
-    if (answer.status === "fulfilled") {
-      for (const address of answer.value) found.add(address);
+  for (const [at, result] of results.entries()) {
+    if (result.status === "fulfilled") {
+      for (const address of result.value) found.add(address);
     } else {
-      errors.push(answer.reason);
-      onFailure?.(Object.freeze({ source: String(texts[at]), error: answer.reason }));
+      errors.push(result.reason);
+      onFailure?.(Object.freeze({ source: String(texts[at]), error: result.reason }));
     }
   }
   if (texts.length > 0 && errors.length === texts.length) {

@@ -16,7 +16,7 @@ export interface SrvPeersOptions {
   /** The whole name: `_cluster._tcp.example.com`. */
   readonly name: string;
   /**
-   * Take only addresses of this family.
+   * Return only addresses of this family.
    *
    * @default {undefined} both
    */

@@ -53,11 +53,11 @@ export function memFetch(
     for (let redirects = 0;; redirects++) {
       signal.throwIfAborted();
       const again = repeatable(request, init?.body);
-      const answer = Promise.resolve(handler(request));
+      const pending = Promise.resolve(handler(request));
       // After an abort, no caller reads this body.
-      answer.then(({ body }) => signal.aborted ? body?.cancel(signal.reason) : undefined)
+      pending.then(({ body }) => signal.aborted ? body?.cancel(signal.reason) : undefined)
         .catch(() => {});
-      const response = await abortable(answer, signal);
+      const response = await abortable(pending, signal);
       const location = isRedirect(response.status) ? response.headers.get("location") : null;
       if (location === null || request.redirect === "manual") {
         await again.drop();

@@ -60,7 +60,7 @@ describe("memFetch", () => {
   });
 
   it("aborts a streaming body at both ends", async () => {
-    for (const asked of ["init", "request"]) {
+    for (const signalSource of ["init", "request"]) {
       const cancelled = Promise.withResolvers<unknown>();
       const fetch = memFetch(() =>
         new Response(
@@ -72,7 +72,7 @@ describe("memFetch", () => {
       );
       const abort = new AbortController();
       const { signal } = abort;
-      const response = await (asked === "init"
+      const response = await (signalSource === "init"
         ? fetch("/", { signal })
         : fetch(new Request("http://node.test/", { signal })));
       const reader = response.body!.getReader();
@@ -132,13 +132,13 @@ describe("memFetch", () => {
   });
 
   it("rejects endless redirects, and a redirect of a consumed stream", async () => {
-    let asked = 0;
+    let calls = 0;
     const fetch = memFetch(() => {
-      asked++;
+      calls++;
       return new Response(null, { status: 307, headers: { location: "/" } });
     });
     await assertRejects(() => fetch("/"), TypeError, "redirects to /");
-    assertEquals(asked, 21);
+    assertEquals(calls, 21);
     const body = new Response("x").body!;
     const init = { method: "POST", body, duplex: "half" } as RequestInit;
     await assertRejects(() => fetch("/", init), TypeError, "its body is a stream");

@@ -56,7 +56,7 @@ describe("memListener", () => {
     assertEquals((await staying)?.remoteAddr, "mem:0#0");
   });
 
-  it("options out of range are refused", () => {
+  it("rejects options out of range", () => {
     assertThrows(() => memListener({ maxBacklog: 0 }), RangeError, "'maxBacklog'");
   });
 });

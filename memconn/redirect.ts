@@ -16,7 +16,7 @@ export interface Repeatable {
 }
 
 /** Headers that describe a body, and are removed with it. */
-const OF_BODY = [
+const BODY_HEADERS = [
   "content-encoding",
   "content-language",
   "content-location",
@@ -25,7 +25,7 @@ const OF_BODY = [
 ];
 
 /** Headers that are for one origin only. */
-const OF_ORIGIN = ["authorization", "cookie", "proxy-authorization", "host"];
+const ORIGIN_HEADERS = ["authorization", "cookie", "proxy-authorization", "host"];
 
 /** Whether a status is a redirect. */
 export function isRedirect(status: number): boolean {
@@ -67,13 +67,13 @@ export async function redirected(
   const isPost = method === "POST" && (status === 301 || status === 302);
   if (isPost || status === 303 && method !== "GET" && method !== "HEAD") {
     method = "GET";
-    for (const name of OF_BODY) headers.delete(name);
+    for (const name of BODY_HEADERS) headers.delete(name);
     await again.drop();
   } else {
     body = again.take();
   }
   if (url.origin !== new URL(request.url).origin) {
-    for (const name of OF_ORIGIN) headers.delete(name);
+    for (const name of ORIGIN_HEADERS) headers.delete(name);
   }
   const { redirect, signal } = request;
   return new Request(

@@ -50,7 +50,7 @@ describe("eventLoopLag()", () => {
     await other[Symbol.asyncDispose]();
   });
 
-  it("refuses an interval outside its range", () => {
+  it("rejects an interval outside its range", () => {
     for (const intervalMs of [0, 9, 60_001, NaN]) {
       assertThrows(() => eventLoopLag({ intervalMs }), RangeError, "intervalMs");
     }

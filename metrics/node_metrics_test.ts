@@ -127,9 +127,9 @@ describe("nodeMetrics()", () => {
     const samples = await scrape(nodeMetrics(options).registry);
     assertEquals(samples.get("cluster_transport_stream_rx_packets_total"), undefined);
     const reads = { ...transport, connectionReads: 11, receivedQueue: 12 };
-    const told = await scrape(nodeMetrics({ ...options, transport: () => reads }).registry);
-    assertEquals(told.get("cluster_transport_stream_rx_packets_total"), 11);
-    assertEquals(told.get("cluster_transport_rx_packet_queue_length"), 12);
+    const reported = await scrape(nodeMetrics({ ...options, transport: () => reads }).registry);
+    assertEquals(reported.get("cluster_transport_stream_rx_packets_total"), 11);
+    assertEquals(reported.get("cluster_transport_rx_packet_queue_length"), 12);
   });
 
   it("reads its sources on every scrape", async () => {
@@ -254,7 +254,7 @@ describe("nodeMetrics()", () => {
   });
 
   it("omits a metric whose read fails, counts each failure, and reports the first", async () => {
-    const told: (readonly [string, unknown])[] = [];
+    const reported: (readonly [string, unknown])[] = [];
     const problem = new Error("closed");
     let broken = true;
     const metrics = nodeMetrics({
@@ -266,7 +266,7 @@ describe("nodeMetrics()", () => {
       // An untyped transport might return a non-number.
       transport: () => ({ ...transport, bytesSent: (broken ? "many" : 7) as number }),
       readFailed: (...failure) => {
-        told.push(failure);
+        reported.push(failure);
         throw new Error("a logger that throws");
       },
     });
@@ -282,11 +282,11 @@ describe("nodeMetrics()", () => {
       assertEquals(samples.get(failed("cluster_node_update_observers")), at + 1);
       assertEquals(samples.get(failed("cluster_transport_tx_bytes_total")), at + 1);
     }
-    assertEquals(told.map(([metric]) => metric).sort(), [
+    assertEquals(reported.map(([metric]) => metric).sort(), [
       "cluster_node_update_observers",
       "cluster_transport_tx_bytes_total",
     ]);
-    assertEquals(told.find(([metric]) => metric.endsWith("observers"))?.[1], problem);
+    assertEquals(reported.find(([metric]) => metric.endsWith("observers"))?.[1], problem);
     broken = false;
     const third = await scrape(metrics.registry);
     assertEquals([third.get(observers), third.get("cluster_transport_tx_bytes_total")], [2, 57]);

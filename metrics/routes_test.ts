@@ -45,9 +45,9 @@ describe("metricsRoutes()", () => {
           this.set(5);
         },
       });
-      const told: string[] = [];
+      const reported: string[] = [];
       const routes = metricsRoutes(registry, {
-        readFailed: (metric, error) => void told.push(`${metric}: ${error}`),
+        readFailed: (metric, error) => void reported.push(`${metric}: ${error}`),
       });
       const scrape = async () => {
         const response = await routes.request("/metrics");
@@ -63,7 +63,7 @@ describe("metricsRoutes()", () => {
       const second = await scrape();
       assertStringIncludes(second, 'cluster_metrics_failed_reads_total{metric="theirs"} 1\n');
       assertStringIncludes(second, 'failed_reads_total{metric="cluster_gossip_members"}');
-      assertEquals(told, ["theirs: Error: the database is gone"]);
+      assertEquals(reported, ["theirs: Error: the database is gone"]);
       broken = false;
       assertStringIncludes(await scrape(), "theirs 5\n");
     }

@@ -14,7 +14,7 @@ import { hostPort, splitHostPort } from "../kit/pure/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { ServerCertificates } from "../transport/tls/credentials.ts";
 import {
-  clientsAsked,
+  clientCertOptions,
   credentialsOf,
   hold,
   isAdmitted,
@@ -125,7 +125,7 @@ function http2Server(handler: MigrationHandler, tls: ServerTlsOptions | undefine
   if (tls === undefined) return createServer(serve);
   const certificates = new ServerCertificates(tls);
   const server = createTlsServer(
-    { ALPNProtocols: ["h2"], ...credentialsOf(certificates.current), ...clientsAsked(tls) },
+    { ALPNProtocols: ["h2"], ...credentialsOf(certificates.current), ...clientCertOptions(tls) },
     (socket) => isAdmitted(socket, tls) && serve(socket),
   );
   server.on(

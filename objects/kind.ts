@@ -1,4 +1,4 @@
-import { misuse, settle } from "../kit/pure/options.ts";
+import { misuse, withDefaults } from "../kit/pure/options.ts";
 import type { ObjectsOptions, Self } from "./types.ts";
 import { assertName } from "./values.ts";
 import { assertBoolean, assertFunction, assertRange } from "../kit/pure/arguments.ts";
@@ -13,7 +13,7 @@ export interface Kind extends Required<ObjectsOptions> {
 export function kindOf(name: string, make: Kind["make"], options: ObjectsOptions): Kind {
   const action = "declare objects";
   assertName(action, "kind", name);
-  const settings = settle<Required<ObjectsOptions>>(action, options, {
+  const settings = withDefaults<Required<ObjectsOptions>>(action, options, {
     storage: true,
     idleMs: 60_000,
     sockets: "close",

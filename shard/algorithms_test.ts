@@ -12,7 +12,7 @@ import { jump, maglev, multiprobe, rendezvous, ring } from "./mod.ts";
 const names = (count: number) => Array.from({ length: count }, (_, i) => `node-${i}`);
 
 describe("ring()", () => {
-  it("ring() refuses tokens and cache sizes out of range", () => {
+  it("ring() rejects tokens and cache sizes out of range", () => {
     for (const tokens of [0, -1, 1.5, NaN, 65_537]) {
       const error = assertThrows(() => ring({ tokens }), RangeError);
       assertEquals(
@@ -82,7 +82,7 @@ describe("rendezvous()", () => {
     }
   });
 
-  it("rendezvous() refuses weights out of range", () => {
+  it("rendezvous() rejects weights out of range", () => {
     for (const weight of [0, -1, NaN, Infinity, 1_001]) {
       assertThrows(() => rendezvous().place([{ name: "a", weight }]), RangeError, "'weight'");
       assertThrows(() => ring().place([{ name: "a", weight }]), RangeError, "'weight'");
@@ -150,7 +150,7 @@ describe("jump()", () => {
 });
 
 describe("maglev()", () => {
-  it("maglev() refuses sizes that are not prime or too large, and more nodes than entries", () => {
+  it("maglev() rejects sizes that are not prime or too large, and more nodes than entries", () => {
     for (const tableSize of [0, 1, 4, 65_536, 2.5, NaN, 1_048_583]) {
       assertThrows(() => maglev({ tableSize }), RangeError, "'tableSize' must be a prime");
     }

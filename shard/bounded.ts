@@ -1,5 +1,5 @@
 import { RosterPlacement } from "./internal/_base.ts";
-import { misuse, settle } from "../kit/pure/options.ts";
+import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { compareNames } from "../kit/pure/names.ts";
 import { Roster } from "./internal/_roster.ts";
 import { NotEnoughNodesError } from "./errors.ts";
@@ -98,7 +98,7 @@ export interface BoundedPlacement extends Placement {
  * @throws {RangeError} If a setting is out of range.
  */
 export function bounded(options: BoundedOptions = {}): Algorithm<BoundedPlacement> {
-  const { loadFactor, caps, ...settings } = settle("bound loads", options, {
+  const { loadFactor, caps, ...settings } = withDefaults("bound loads", options, {
     loadFactor: 1.25,
     caps: new Map<string, number>() as ReadonlyMap<string, number>,
     ...ringDefaults,
@@ -213,11 +213,11 @@ class Bounded extends RosterPlacement<BoundedPlacement> implements BoundedPlacem
     }
     const order = this.#ring.owners(key, have);
     let node = order[0]!;
-    let least = Infinity;
+    let minLoad = Infinity;
     for (const name of order) {
       const load = (loads.get(name) ?? 0) / this.#weight(name);
-      if (load < least) {
-        least = load;
+      if (load < minLoad) {
+        minLoad = load;
         node = name;
       }
     }

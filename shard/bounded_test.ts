@@ -135,7 +135,7 @@ describe("bounded()", () => {
     }
   });
 
-  it("bounded() refuses settings out of range", () => {
+  it("bounded() rejects settings out of range", () => {
     for (const loadFactor of [1, 0, -1, NaN, 1_001]) {
       assertThrows(() => bounded({ loadFactor }), RangeError, "'loadFactor' must be above 1");
     }

@@ -1,6 +1,6 @@
 import { RosterPlacement } from "./internal/_base.ts";
 import { compareNumbered } from "../kit/pure/names.ts";
-import { misuse, settle } from "../kit/pure/options.ts";
+import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { KeySpace } from "./internal/_key_space.ts";
 import { RankedLocator } from "./internal/_ranked.ts";
 import { Roster } from "./internal/_roster.ts";
@@ -52,7 +52,7 @@ export interface JumpOptions extends HashOptions {
  */
 export function jump(options: JumpOptions = {}): Algorithm {
   const action = "create jump hashing";
-  const { hash, order } = settle<Required<JumpOptions>>(action, options, {
+  const { hash, order } = withDefaults<Required<JumpOptions>>(action, options, {
     hash: xxh64,
     order: "bytes",
   });

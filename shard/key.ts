@@ -24,7 +24,7 @@ export type Key = bigint;
  * @throws {TypeError} If it is not a string.
  */
 export function stringKey(text: string): Key {
-  if (typeof text !== "string") throw noKey("a text", text);
+  if (typeof text !== "string") throw invalidKeyError("a string", text);
   const words = engine();
   return words.join(words.hashText(text));
 }
@@ -43,7 +43,7 @@ export interface KeyBuilder {
   reset(): KeyBuilder;
 }
 
-function noKey(rule: string, value: unknown): TypeError {
+function invalidKeyError(rule: string, value: unknown): TypeError {
   return new TypeError(misuse("make a key", `it must be made of ${rule}`, value));
 }
 
@@ -68,7 +68,7 @@ export function keyBuilder(): KeyBuilder {
   const builder: KeyBuilder = {
     write(chunk) {
       const bytes = typeof chunk === "string" ? encoder.encode(chunk) : chunk;
-      if (!(bytes instanceof Uint8Array)) throw noKey("bytes or a text", chunk);
+      if (!(bytes instanceof Uint8Array)) throw invalidKeyError("bytes or a string", chunk);
       stream.write(bytes);
       return builder;
     },

@@ -112,8 +112,8 @@ describe("keyBuilder()", () => {
   it("keyBuilder().write() and stringKey() reject input of the wrong type", () => {
     const builder = keyBuilder().write("tenant-");
     for (const chunk of [7, undefined, null, 7n, new ArrayBuffer(4), [1, 2]] as never[]) {
-      assertThrows(() => builder.write(chunk), TypeError, "made of bytes or a text");
-      assertThrows(() => stringKey(chunk), TypeError, "made of a text");
+      assertThrows(() => builder.write(chunk), TypeError, "made of bytes or a string");
+      assertThrows(() => stringKey(chunk), TypeError, "made of a string");
     }
     assertEquals(builder.write("7").key(), stringKey("tenant-7"));
   });

@@ -1,6 +1,6 @@
 import { RosterPlacement } from "./internal/_base.ts";
 import { KeySpace } from "./internal/_key_space.ts";
-import { misuse, settle } from "../kit/pure/options.ts";
+import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { RankedLocator } from "./internal/_ranked.ts";
 import { Roster } from "./internal/_roster.ts";
 import { xxh64 } from "./hash/xxh64.ts";
@@ -40,7 +40,7 @@ export interface MaglevOptions extends HashOptions {
  * @throws {RangeError} If `tableSize` is not a prime in its range.
  */
 export function maglev(options: MaglevOptions = {}): Algorithm {
-  const { hash, tableSize } = settle("create a maglev table", options, {
+  const { hash, tableSize } = withDefaults("create a maglev table", options, {
     hash: xxh64,
     tableSize: 65_537,
   });

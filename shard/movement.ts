@@ -1,4 +1,4 @@
-import { assertInteger, settle } from "../kit/pure/options.ts";
+import { assertInteger, withDefaults } from "../kit/pure/options.ts";
 import { Ring } from "./internal/_ring.ts";
 import { compareNames } from "../kit/pure/names.ts";
 import { engine } from "./hash/_engine.ts";
@@ -66,7 +66,7 @@ export function movement(
   options: MovementOptions = {},
 ): Movement {
   const action = "estimate movement";
-  const { samples } = settle(action, options, { samples: 16_384 });
+  const { samples } = withDefaults(action, options, { samples: 16_384 });
   assertInteger(action, "samples", samples, 16_777_216);
   const exact = before instanceof Ring && after instanceof Ring && before.hash === after.hash;
   const flows = new Map<string | undefined, Map<string | undefined, number>>();
@@ -168,7 +168,7 @@ function sample(before: Placement, after: Placement, { samples, add }: Sampling)
     placement.owners(key, Math.min(1, placement.nodes.length))[0];
   for (let i = 0; i < samples; i++) {
     const key = words.join(words.run.derive(i + 1, 0x9e3779b9) >>> 0);
-    const asked = texts || before.hash.bits === 32 ? key.toString(16) : key;
-    add(first(before, asked), first(after, asked), 1 / samples);
+    const sampleKey = texts || before.hash.bits === 32 ? key.toString(16) : key;
+    add(first(before, sampleKey), first(after, sampleKey), 1 / samples);
   }
 }

@@ -148,10 +148,10 @@ describe("balance", () => {
     [jump(), 0.9, 1.1],
     [maglev(), 0.9, 1.1],
   ];
-  for (const [algorithm, least, most] of bounds) {
-    it(`${algorithm.name}() every node has ${least} to ${most} times its fair share`, () => {
+  for (const [algorithm, minLoad, maxLoad] of bounds) {
+    it(`${algorithm.name}() every node has ${minLoad} to ${maxLoad} times its fair share`, () => {
       const { low, high } = extremes(algorithm);
-      assert(low >= least && high <= most, `from ${low} to ${high}`);
+      assert(low >= minLoad && high <= maxLoad, `from ${low} to ${high}`);
     });
   }
 });

@@ -124,7 +124,7 @@ class ProbeLocator<T> implements Locator<T> {
     const variant = spreads ? count + 8 : count;
     const number = winner + variant * 0x9e37;
     const tag = winner << 4 | variant;
-    return this.#lists.recall(number, tag) ??
+    return this.#lists.get(number, tag) ??
       this.#lists.keep(number, tag, this.#collect(winner, count, spreads));
   }
 

@@ -43,9 +43,9 @@ describe("options", () => {
 
     it(`${name}() rejects nodes and keys of the wrong type`, () => {
       for (const node of [null, undefined, 5, {}, { name: 5 }]) {
-        assertThrows(() => place(name, node), TypeError, "'name' must be a text");
+        assertThrows(() => place(name, node), TypeError, "'name' must be a string");
       }
-      assertThrows(() => place(name, { name: "a", zone: 1 }), TypeError, "'zone' must be a text");
+      assertThrows(() => place(name, { name: "a", zone: 1 }), TypeError, "'zone' must be a string");
       const one = (call(name)() as shard.Algorithm).place;
       assertThrows(() => one("10.0.0.1:80"), TypeError, "'nodes' must be a list");
       for (const weight of ["1", null, {}]) {

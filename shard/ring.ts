@@ -1,5 +1,5 @@
 import { assertFamily, KeySpace } from "./internal/_key_space.ts";
-import { assertInteger, settle } from "../kit/pure/options.ts";
+import { assertInteger, withDefaults } from "../kit/pure/options.ts";
 import { Ring, type RingPlacement } from "./internal/_ring.ts";
 import { Roster } from "./internal/_roster.ts";
 import type { HashFamily } from "./hash/family.ts";
@@ -59,7 +59,7 @@ export const ringDefaults: Required<RingOptions> = {
  */
 export function ring(options: RingOptions = {}): Algorithm<RingPlacement> {
   const action = "create a ring";
-  const { tokens, hash, cachedLists } = settle(action, options, ringDefaults);
+  const { tokens, hash, cachedLists } = withDefaults(action, options, ringDefaults);
   assertInteger(action, "tokens", tokens, 65_536);
   assertInteger(action, "cachedLists", cachedLists, 1_048_576);
   assertFamily(hash);

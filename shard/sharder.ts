@@ -1,4 +1,4 @@
-import { misuse, settle } from "../kit/pure/options.ts";
+import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { compareNames } from "../kit/pure/names.ts";
 import type { Key } from "./key.ts";
 import type { Node, NodeSpec } from "./node.ts";
@@ -81,7 +81,7 @@ export function sharder(
   peers: Iterable<Peer> = [],
   options: SharderOptions = {},
 ): Sharder {
-  settle("create a sharder", options, {
+  withDefaults("create a sharder", options, {
     describe: (_peer: Peer): Omit<NodeSpec, "name"> => ({}),
   });
   const nothing = algorithm.place([]);

@@ -13,23 +13,23 @@ export interface PacketQueueOptions {
 }
 
 /** The result of {@link PacketQueue.push}. */
-export interface Pushed {
+export interface PushResult {
   /** Packets dropped to make room, the new one included when it alone is too large. */
   readonly dropped: number;
   /** Whether a waiting packet was replaced. */
   readonly replaced: boolean;
 }
 
-interface Waiting {
+interface QueuedPacket {
   readonly order: number;
   readonly to: string;
   readonly key: string | undefined;
   bytes: Uint8Array;
 }
 
-interface Line {
-  readonly packets: Map<number, Waiting>;
-  readonly byKey: Map<string, Waiting>;
+interface AddressQueue {
+  readonly packets: Map<number, QueuedPacket>;
+  readonly byKey: Map<string, QueuedPacket>;
 }
 
 /** First in, first out per address; the oldest of all is dropped first. Every operation takes constant time per packet. */
@@ -37,8 +37,8 @@ export class PacketQueue {
   readonly #maxPackets: number;
   readonly #maxBytes: number;
   /** By order of arrival: the first is the oldest. */
-  readonly #all = new Map<number, Waiting>();
-  readonly #lines = new Map<string, Line>();
+  readonly #all = new Map<number, QueuedPacket>();
+  readonly #queues = new Map<string, AddressQueue>();
   #bytes = 0;
   #nextOrder = 0;
 
@@ -59,23 +59,23 @@ export class PacketQueue {
 
   /** Whether packets wait for `to`. */
   has(to: string): boolean {
-    return this.#lines.has(to);
+    return this.#queues.has(to);
   }
 
   /** Adds a packet, or replaces the queued packet with the same key in place. */
-  push(to: string, bytes: Uint8Array, key?: string): Pushed {
-    const line = this.#lines.get(to);
-    const known = key === undefined ? undefined : line?.byKey.get(key);
+  push(to: string, bytes: Uint8Array, key?: string): PushResult {
+    const queue = this.#queues.get(to);
+    const known = key === undefined ? undefined : queue?.byKey.get(key);
     if (known !== undefined) {
       this.#bytes += bytes.length - known.bytes.length;
       known.bytes = bytes;
       return { dropped: this.#shrink(), replaced: true };
     }
-    const packet: Waiting = { order: this.#nextOrder++, to, key, bytes };
+    const packet: QueuedPacket = { order: this.#nextOrder++, to, key, bytes };
     this.#all.set(packet.order, packet);
     this.#bytes += bytes.length;
-    const own = line ?? { packets: new Map(), byKey: new Map() };
-    if (line === undefined) this.#lines.set(to, own);
+    const own = queue ?? { packets: new Map(), byKey: new Map() };
+    if (queue === undefined) this.#queues.set(to, own);
     own.packets.set(packet.order, packet);
     if (key !== undefined) own.byKey.set(key, packet);
     return { dropped: this.#shrink(), replaced: false };
@@ -85,7 +85,7 @@ export class PacketQueue {
   take(to: string, maxPackets: number, maxBytes: number): Uint8Array[] {
     const taken: Uint8Array[] = [];
     let bytes = 0;
-    for (const packet of this.#lines.get(to)?.packets.values() ?? []) {
+    for (const packet of this.#queues.get(to)?.packets.values() ?? []) {
       if (taken.length === maxPackets) break;
       if (taken.length > 0 && bytes + packet.bytes.length > maxBytes) break;
       bytes += packet.bytes.length;
@@ -99,7 +99,7 @@ export class PacketQueue {
   clear(): number {
     const dropped = this.#all.size;
     this.#all.clear();
-    this.#lines.clear();
+    this.#queues.clear();
     this.#bytes = 0;
     return dropped;
   }
@@ -114,12 +114,12 @@ export class PacketQueue {
     return dropped;
   }
 
-  #remove(packet: Waiting): void {
+  #remove(packet: QueuedPacket): void {
     this.#all.delete(packet.order);
     this.#bytes -= packet.bytes.length;
-    const line = this.#lines.get(packet.to)!;
-    line.packets.delete(packet.order);
-    if (packet.key !== undefined) line.byKey.delete(packet.key);
-    if (line.packets.size === 0) this.#lines.delete(packet.to);
+    const queue = this.#queues.get(packet.to)!;
+    queue.packets.delete(packet.order);
+    if (packet.key !== undefined) queue.byKey.delete(packet.key);
+    if (queue.packets.size === 0) this.#queues.delete(packet.to);
   }
 }

@@ -82,15 +82,15 @@ export interface FaultyOptions {
 export function faulty(transport: Transport, options: FaultyOptions): Transport {
   const { random, drop = 0, duplicate = 0, delayMs = 0, refuse = 0, reset = 0 } = options;
   for (const [name, value] of Object.entries({ drop, duplicate, refuse, reset })) {
-    assertRange("make faults", name, value, { min: 0, max: 1 });
+    assertRange("inject faults", name, value, { min: 0, max: 1 });
   }
-  assertRange("make faults", "delayMs", delayMs, { min: 0 });
+  assertRange("inject faults", "delayMs", delayMs, { min: 0 });
   const timers = new Map<ReturnType<typeof setTimeout>, () => void>();
   let dropped = 0;
   let closed = false;
 
   const chance = (probability: number) => probability > 0 && random() < probability;
-  const cut = (to: string) => options.unreachable?.(to) === true;
+  const isPartitioned = (to: string) => options.unreachable?.(to) === true;
 
   function later(act: () => void, cancelled: () => void): void {
     const timer = setTimeout(() => {
@@ -102,7 +102,7 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
 
   function send(to: string, packet: Uint8Array, sendOptions?: SendOptions): void {
     if (closed) return;
-    if (cut(to) || chance(drop)) {
+    if (isPartitioned(to) || chance(drop)) {
       dropped++;
       return;
     }
@@ -113,7 +113,7 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
       const own = copy === 0 ? sendOptions : undefined;
       if (delayMs > 0) {
         later(() => {
-          if (cut(to)) dropped++;
+          if (isPartitioned(to)) dropped++;
           else transport.send(to, kept, own);
         }, () => dropped++);
       } else transport.send(to, kept, own);
@@ -122,11 +122,11 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
 
   async function dial(to: string, dialOptions: DialOptions = {}): Promise<Conn> {
     if (closed) throw new UnreachableError(to, "The transport is closed");
-    if (cut(to) || chance(refuse)) throw new UnreachableError(to, `${to} was made unreachable`);
+    if (isPartitioned(to) || chance(refuse)) throw new UnreachableError(to, `${to} is unreachable (injected fault)`);
     if (delayMs > 0) await dialDelay(to, dialOptions.signal);
-    if (cut(to)) throw new UnreachableError(to, `${to} was made unreachable`);
+    if (isPartitioned(to)) throw new UnreachableError(to, `${to} is unreachable (injected fault)`);
     const conn = await transport.dial(to, dialOptions);
-    return reset > 0 || options.unreachable !== undefined ? breaking(conn, to, reset) : conn;
+    return reset > 0 || options.unreachable !== undefined ? faultyConn(conn, to, reset) : conn;
   }
 
   function dialDelay(to: string, signal: AbortSignal | undefined): Promise<void> {
@@ -134,20 +134,20 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
     return new Promise<void>((resolve, reject) => {
       const abort = () => reject(signal?.reason);
       signal?.addEventListener("abort", abort, { once: true });
-      const settle = (act: () => void) => () => {
+      const withCleanup = (act: () => void) => () => {
         signal?.removeEventListener("abort", abort);
         act();
       };
       later(
-        settle(resolve),
-        settle(() => reject(new UnreachableError(to, "The transport is closed"))),
+        withCleanup(resolve),
+        withCleanup(() => reject(new UnreachableError(to, "The transport is closed"))),
       );
     });
   }
 
-  function breaking(conn: Conn, to: string, reset: number): Conn {
+  function faultyConn(conn: Conn, to: string, reset: number): Conn {
     const broken = () => {
-      const error = new ConnResetError("The connection was made to reset");
+      const error = new ConnResetError("The connection was reset (injected fault)");
       conn.abort(error);
       return error;
     };
@@ -155,10 +155,10 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
       remoteAddr: conn.remoteAddr,
       async read(): Promise<Uint8Array | undefined> {
         const bytes = await conn.read();
-        if (cut(to)) throw broken();
+        if (isPartitioned(to)) throw broken();
         return bytes;
       },
-      write: (bytes) => cut(to) || chance(reset) ? Promise.reject(broken()) : conn.write(bytes),
+      write: (bytes) => isPartitioned(to) || chance(reset) ? Promise.reject(broken()) : conn.write(bytes),
       setReadDeadline: (afterMs) => conn.setReadDeadline(afterMs),
       close: () => conn.close(),
       abort: (reason) => conn.abort(reason),
@@ -185,7 +185,7 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
       if (options.unreachable === undefined) return transport.serve(handlers);
       transport.serve({
         packet: (bytes, from) => handlers.packet(bytes, from),
-        connection: (conn) => handlers.connection(breaking(conn, conn.remoteAddr, 0)),
+        connection: (conn) => handlers.connection(faultyConn(conn, conn.remoteAddr, 0)),
       });
     },
     send,

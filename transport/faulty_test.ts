@@ -20,11 +20,11 @@ import { seeded } from "../kit/pure/_harness_seeded.ts";
 
 const deviations = {
   "send() keeps the order per destination": "delayed packets overtake each other",
-  "send() with replaces takes the waiting packet's place":
+  "send() with replaces overwrites the queued packet in place":
     "only packets in the inner queue can be replaced",
-  "send() drops the oldest of 1001 packets to a peer that hangs, and others go on":
+  "send() drops the oldest of 1001 packets to a stalled peer without blocking others":
     "packets are delayed before they reach the bounded queue",
-  "packet() hands over bytes that are the receiver's": "expects an order",
+  "packet() gives the receiver ownership of the bytes": "expects an order",
 };
 
 transportConformance("memory, delayed up to 3 ms", {
@@ -37,7 +37,7 @@ transportConformance("memory, delayed up to 3 ms", {
       a,
       b,
       addrB: "b:1",
-      nobody: "nobody:1",
+      unusedAddr: "nobody:1",
       hanging: "c:1",
       close: async () => {
         await a.close();
@@ -117,13 +117,13 @@ describe("faulty", () => {
   });
 
   it("unreachable creates and heals a network partition", async () => {
-    let cut = true;
-    const { a, b } = pair({ unreachable: (to) => cut && to === "b:1" });
+    let isPartitioned = true;
+    const { a, b } = pair({ unreachable: (to) => isPartitioned && to === "b:1" });
     const received: number[] = [];
     b.serve({ ...quiet, packet: (bytes) => received.push(bytes[0]!) });
     a.send("b:1", Uint8Array.of(1));
     await assertRejects(() => a.dial("b:1"), UnreachableError);
-    cut = false;
+    isPartitioned = false;
     a.send("b:1", Uint8Array.of(2));
     await Promise.resolve();
     assertEquals(received, [2]);
@@ -197,7 +197,7 @@ describe("faulty", () => {
     await b.close();
   });
 
-  it("options out of range are refused", () => {
+  it("rejects options out of range", () => {
     const transport = memoryNetwork().transport("a:1");
     assertThrows(() => faulty(transport, { random: Math.random, drop: 2 }), RangeError, "'drop'");
     assertThrows(

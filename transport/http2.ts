@@ -5,12 +5,12 @@
  */
 import type { Hono as App } from "hono";
 import { type Counters, counters } from "./_counters.ts";
-import { Dialled, type Life } from "./conn/dialled.ts";
+import { OutboundConns, type DialScope } from "./conn/dialled.ts";
 import { framed } from "./conn/framed.ts";
 import { Negotiator } from "./http1/negotiator.ts";
 import { Acceptor } from "./http2/acceptor.ts";
-import { suspicionOf } from "./tls/certificate_fault.ts";
-import type { Called } from "./http2/client.ts";
+import { rejectionHint } from "./tls/certificate_fault.ts";
+import type { StreamRequest } from "./http2/client.ts";
 import {
   type Http2Options,
   KEEP_ALIVE,
@@ -19,7 +19,7 @@ import {
 } from "./http2/options.ts";
 import { PacketSender } from "./http2/packet_sender.ts";
 import { STREAM_PATH } from "./http2/protocol.ts";
-import { silent, statusFailure, VersionError } from "./http2/connect_failure.ts";
+import { timeoutError, statusFailure, VersionError } from "./http2/connect_failure.ts";
 import { reasonOf } from "./http2/reason.ts";
 import type { Session } from "./http2/session.ts";
 import { SessionPool } from "./http2/session_pool.ts";
@@ -88,7 +88,7 @@ export function http2(options: Http2Options = {}): Http2Transport {
 /** A stream whose status 200 has arrived. */
 interface Opened {
   readonly session: Session;
-  readonly called: Called;
+  readonly request: StreamRequest;
 }
 
 class Http2 implements Http2Transport {
@@ -98,7 +98,7 @@ class Http2 implements Http2Transport {
   readonly #negotiator: Negotiator;
   readonly #sender: PacketSender;
   readonly #acceptor: Acceptor;
-  readonly #dialled: Dialled;
+  readonly #dialled: OutboundConns;
   #served = false;
   #closed = false;
   readonly fetch: (request: Request, env?: unknown) => Promise<Response>;
@@ -106,7 +106,7 @@ class Http2 implements Http2Transport {
   constructor(options: ResolvedHttp2Options) {
     const counters = this.#counters;
     this.#options = options;
-    this.#dialled = new Dialled(options.keepAlive);
+    this.#dialled = new OutboundConns(options.keepAlive);
     this.#pool = new SessionPool(options);
     const negotiator = this.#negotiator = new Negotiator(options, counters, this.#open.bind(this));
     this.#sender = new PacketSender({ pool: this.#pool, negotiator, counters, options });
@@ -144,65 +144,65 @@ class Http2 implements Http2Transport {
 
   dial(to: string, options: DialOptions = {}): Promise<Conn> {
     const prefersHttp1 = options.lowLatency === true || options.longLived === true;
-    return this.#dialled.dial(to, options, (life) => this.#negotiator.dial(to, life, prefersHttp1));
+    return this.#dialled.dial(to, options, (scope) => this.#negotiator.dial(to, scope, prefersHttp1));
   }
 
-  async #open(to: string, life: Life, cancel: AbortSignal): Promise<Conn> {
+  async #open(to: string, scope: DialScope, cancel: AbortSignal): Promise<Conn> {
     let opened = await this.#request(to, cancel);
     // The session was closing (GOAWAY) and the request was not processed, so a retry is safe.
     if (opened === "refused") opened = await this.#request(to, cancel);
-    if (opened === "refused") throw new UnreachableError(to, `${to} takes no more streams`);
-    return this.#conn(opened, life);
+    if (opened === "refused") throw new UnreachableError(to, `${to} accepts no more streams`);
+    return this.#conn(opened, scope);
   }
 
-  async #request(to: string, life: AbortSignal): Promise<Opened | "refused"> {
-    const session = await this.#pool.acquire(to, { signal: life });
-    let called: Called;
+  async #request(to: string, scope: AbortSignal): Promise<Opened | "refused"> {
+    const session = await this.#pool.acquire(to, { signal: scope });
+    let request: StreamRequest;
     try {
-      called = session.call(STREAM_PATH);
+      request = session.call(STREAM_PATH);
     } catch (cause) {
-      if (session.heard) return "refused";
-      throw new VersionError(to, `${to} hung up`, { cause });
+      if (session.hasResponded) return "refused";
+      throw new VersionError(to, `${to} closed the connection`, { cause });
     }
     const cancelled = Promise.withResolvers<never>();
     const abort = () => {
-      called.cancel();
-      cancelled.reject(life.reason);
+      request.cancel();
+      cancelled.reject(scope.reason);
     };
-    life.addEventListener("abort", abort, { once: true });
-    if (life.aborted) abort();
+    scope.addEventListener("abort", abort, { once: true });
+    if (scope.aborted) abort();
     try {
-      const { status, refused, unsent, unconnected, cause } = await Promise.race([
-        called.answer,
+      const { status, refused, unsent, connectError, cause } = await Promise.race([
+        request.result,
         cancelled.promise,
       ]);
-      if (status === 200) return { session, called };
-      called.cancel();
+      if (status === 200) return { session, request };
+      request.cancel();
       if (status > 0) throw statusFailure(to, status);
-      if (refused && session.heard || unsent) return "refused";
-      if (unconnected !== undefined) throw unconnected;
-      if (session.silentForMs !== undefined) throw silent(to, session.silentForMs);
+      if (refused && session.hasResponded || unsent) return "refused";
+      if (connectError !== undefined) throw connectError;
+      if (session.timedOutAfterMs !== undefined) throw timeoutError(to, session.timedOutAfterMs);
       const other = this.#options.tls === undefined
         ? "with TLS"
-        : suspicionOf(session.credentials?.cert);
-      const hint = session.heard ? "" : `, as a server without HTTP does, or one ${other}`;
+        : rejectionHint(session.credentials?.cert);
+      const hint = session.hasResponded ? "" : `, as a server without HTTP does, or one ${other}`;
       const reason = cause === undefined ? "" : `: ${reasonOf(cause)}`;
       const message = `${to} reset the connection at once${hint}${reason}`;
-      throw new (session.heard ? UnreachableError : VersionError)(to, message, { cause });
+      throw new (session.hasResponded ? UnreachableError : VersionError)(to, message, { cause });
     } finally {
-      life.removeEventListener("abort", abort);
+      scope.removeEventListener("abort", abort);
     }
   }
 
-  #conn({ session, called }: Opened, { signal, release }: Life): Conn {
+  #conn({ session, request }: Opened, { signal, release }: DialScope): Conn {
     this.#counters.connectionsOpened++;
     this.#counters.openConnections++;
     session.connections++;
-    const body = called.conn({
-      onHeard: () => {
-        session.lastHeardAt = performance.now();
+    const body = request.conn({
+      onActivity: () => {
+        session.lastActivityAt = performance.now();
       },
-      onGone: () => {
+      onClosed: () => {
         session.connections--;
         this.#counters.openConnections--;
         signal.removeEventListener("abort", end);

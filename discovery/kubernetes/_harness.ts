@@ -15,7 +15,7 @@ export const pem = (name: string): URL =>
   new URL(`../../tests/testdata/tls/${name}.pem`, import.meta.url);
 
 /** One request. */
-export interface Asked {
+export interface ApiRequest {
   readonly method: string;
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
@@ -52,9 +52,9 @@ export function list(version: number, items: readonly unknown[], more: object = 
 export class FakeApiServer {
   readonly accountDir: string = mkdtempSync(`${tmpdir()}/account-`);
   /** Requests that the test has not consumed yet. */
-  readonly asked: Asked[] = [];
+  readonly received: ApiRequest[] = [];
   /** Called for each request. */
-  heard: (asked: Asked) => void = (asked) => this.asked.push(asked);
+  onRequest: (received: ApiRequest) => void = (received) => this.received.push(received);
   port = 0;
   #server: Server | undefined;
 
@@ -70,7 +70,7 @@ export class FakeApiServer {
     const server = this.#server = createServer(tls, ({ method = "", url, headers }, response) => {
       const { pathname: path, searchParams } = new URL(url!, "https://localhost");
       const query = Object.fromEntries(searchParams);
-      this.heard({ method, path, query, authorization: headers.authorization, response });
+      this.onRequest({ method, path, query, authorization: headers.authorization, response });
     });
     await new Promise<void>((resolve) => server.listen(this.port, "127.0.0.1", resolve));
     this.port = (server.address() as AddressInfo).port;

@@ -32,8 +32,8 @@ class StatusError extends Error implements RequestFailure {
   readonly status: number;
   readonly retryAfterMs: number;
 
-  constructor(status: number, said: unknown, retryAfterMs = 0) {
-    super(`the API server says ${status} (${String(said).slice(0, 400)})${remedies[status] ?? ""}`);
+  constructor(status: number, detail: unknown, retryAfterMs = 0) {
+    super(`the API server responded with ${status} (${String(detail).slice(0, 400)})${remedies[status] ?? ""}`);
     this.status = status;
     this.retryAfterMs = retryAfterMs;
   }
@@ -54,7 +54,7 @@ export class ApiServer {
     for (let query = {};;) {
       const { items, metadata } = parsed(await textOf(await this.#get(query, signal)));
       const version = metadata?.resourceVersion;
-      if (typeof version !== "string") throw new StatusError(200, "no list of EndpointSlices");
+      if (typeof version !== "string") throw new StatusError(200, "not a list of EndpointSlices");
       slices.push(...objectsOf(items));
       if (!metadata?.continue) return { type: "listed", slices, version };
       query = { continue: metadata.continue };
@@ -80,7 +80,7 @@ export class ApiServer {
       rest = lines.pop()!;
       for (const line of lines.filter(Boolean)) {
         const { type, object } = parsed(line);
-        if (!object) throw new StatusError(200, "no event of a watch");
+        if (!object) throw new StatusError(200, "not a watch event");
         if (type === "ERROR") throw new StatusError(Number(object.code), object.message);
         yield { type: "event", kind: type, slice: object };
       }

@@ -27,8 +27,8 @@ export class Informer {
   }
 
   /** Returns the cached state, after waiting for a list if one is due. */
-  async ask(): Promise<Pick<Reflector, "slices" | "failure">> {
-    this.#feed({ type: "asked" });
+  async query(): Promise<Pick<Reflector, "slices" | "failure">> {
+    this.#feed({ type: "query" });
     if (this.#reflector.listing) await new Promise<void>((wake) => this.#waiting.push(wake));
     return this.#reflector;
   }

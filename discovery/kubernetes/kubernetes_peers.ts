@@ -101,11 +101,11 @@ export function kubernetesPeers(options: KubernetesPeersOptions): KubernetesPeer
     source,
     async discover(given = {}) {
       given.signal?.throwIfAborted();
-      if (closed) throw new StoppedError("look for peers");
+      if (closed) throw new StoppedError("discover peers");
       return await reported(source, given, async () => {
-        const { slices, failure } = await untilAborted(informer.ask(), given.signal);
+        const { slices, failure } = await untilAborted(informer.query(), given.signal);
         const error = failure && new Error(failure.message, { cause: failure });
-        if (slices === undefined) throw error ?? new StoppedError("look for peers");
+        if (slices === undefined) throw error ?? new StoppedError("discover peers");
         if (error !== undefined) given.onFailure?.(Object.freeze({ source, error }));
         const addrs = podsOf(slices, { port, portName, family })
           .filter((pod) => parseIp(pod.host) !== undefined && isPort(pod.port))

@@ -58,10 +58,10 @@ async function pod(options: Partial<KubernetesPeersOptions> = {}) {
     },
     /** Returns the next request, asserting a watch from `version`, or a list if there is none. */
     async next(version?: string) {
-      await until("a request", () => server.asked.length > 0);
-      const asked = server.asked.shift()!;
-      assertEquals([asked.query.resourceVersion, asked.query.watch], [version, version && "true"]);
-      return asked;
+      await until("a request", () => server.received.length > 0);
+      const received = server.received.shift()!;
+      assertEquals([received.query.resourceVersion, received.query.watch], [version, version && "true"]);
+      return received;
     },
     /** Lists one pod. @returns The response to the watch that follows. */
     async listed() {
@@ -74,10 +74,10 @@ async function pod(options: Partial<KubernetesPeersOptions> = {}) {
     /** Waits for a failure, during which the pod stays known. */
     fails: (why: RegExp) =>
       until(String(why), async () => {
-        let told: unknown;
-        const found = await peers.discover({ onFailure: ({ error }) => told = error });
+        let reported: unknown;
+        const found = await peers.discover({ onFailure: ({ error }) => reported = error });
         assert(found.includes("10.0.0.1:1"));
-        return told !== undefined && why.test(String(told));
+        return reported !== undefined && why.test(String(reported));
       }),
     async [Symbol.asyncDispose]() {
       await peers.close();
@@ -92,8 +92,8 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     it(`lists each pod once, ready or not, with IPv${family} first`, async () => {
       await using p = await pod({ portName: "members", family });
       const found = p.peers.discover();
-      const { response, ...asked } = await p.next();
-      assertEquals(asked, {
+      const { response, ...received } = await p.next();
+      assertEquals(received, {
         method: "GET",
         path: "/apis/discovery.k8s.io/v1/namespaces/prod/endpointslices",
         query: { labelSelector: "kubernetes.io/service-name=shop" },
@@ -163,7 +163,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
   for (
     const [code, body, why, version, leastMs] of [
       [200, "", /at once/, undefined, 800],
-      [200, "<html>\n", /no event/, undefined, 800],
+      [200, "<html>\n", /not a watch event/, undefined, 800],
       [200, event("ERROR", status(500, "internal")), /500 \(internal/, undefined, 800],
       [403, json(403, "cannot watch"), /cannot watch.*a Role/, undefined, 800],
       [429, "Too many requests, please try again later.\n", /Too many/, "10", 3_000],
@@ -209,7 +209,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     (await p.listed()).write(event("ADDED", slice("b", 11, ["10.0.0.2"])));
     await p.finds("10.0.0.1:1,10.0.0.2:1");
     await p.pass(35);
-    await p.fails(/silent/);
+    await p.fails(/does not respond/);
     p.wait();
     await p.next("11");
   });
@@ -241,7 +241,7 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
   it("names the remedy when listing is forbidden, and backs off", async () => {
     await using p = await pod();
     let count = 0;
-    p.server.heard = ({ response }) => response.writeHead(403).end(json(403, `no ${++count}`));
+    p.server.onRequest = ({ response }) => response.writeHead(403).end(json(403, `no ${++count}`));
     for (const _ of [1, 2]) await assertRejects(p.peers.discover, AggregateError, "(no 1): bind");
   });
 
@@ -252,14 +252,14 @@ describe("kubernetesPeers()", needs("net", "read", "write", "env", "sys"), () =>
     copyFileSync(pem("faulty-ca"), `${p.server.accountDir}/ca.crt`);
     p.wait();
     await assertRejects(p.peers.discover, AggregateError, "certificate");
-    assertEquals(p.server.asked, []);
+    assertEquals(p.server.received, []);
   });
 
-  it("refuses names that would change the query", () => {
-    const sound = { service: "shop", port: 1, apiServer: "127.0.0.1:1" };
+  it("rejects names that would change the query", () => {
+    const valid = { service: "shop", port: 1, apiServer: "127.0.0.1:1" };
     for (const wrong of [{ service: "a,b=c" }, { namespace: "../x" }, { port: 0 }]) {
-      assertThrows(() => kubernetesPeers({ ...sound, ...wrong }), RangeError);
+      assertThrows(() => kubernetesPeers({ ...valid, ...wrong }), RangeError);
     }
-    assertThrows(() => kubernetesPeers({ ...sound, apiServer: "api" }), TypeError, "host:port");
+    assertThrows(() => kubernetesPeers({ ...valid, apiServer: "api" }), TypeError, "host:port");
   });
 });

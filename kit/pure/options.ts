@@ -9,7 +9,7 @@ export function misuse(action: string, rule: string, value: unknown): string {
  *
  * @param action What cannot be done otherwise, such as `create a ring`.
  */
-export function settle<T extends object>(
+export function withDefaults<T extends object>(
   action: string,
   options: { readonly [K in keyof T]?: T[K] | undefined },
   defaults: T,

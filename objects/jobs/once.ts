@@ -1,7 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { assertInteger, misuse, settle } from "../../kit/pure/options.ts";
+import { assertInteger, misuse, withDefaults } from "../../kit/pure/options.ts";
 import { declare, requestLeaderOf } from "./access.ts";
 import { cronProblem, normalizeCron, zoneProblem } from "../../jobs/core/cron_syntax.ts";
 import type { Plan } from "../../jobs/core/declarations.ts";
@@ -93,7 +93,7 @@ export function once(
   job: (run: JobRun) => unknown,
   options: OnceOptions = {},
 ): Job {
-  const { timeoutMs, ...settings } = settle(ACTION, options, DEFAULTS);
+  const { timeoutMs, ...settings } = withDefaults(ACTION, options, DEFAULTS);
   if (timeoutMs !== undefined) assertInteger(ACTION, "timeoutMs", timeoutMs, 2 ** 31);
   const plan = planOf(cron, settings);
   assertFunction(ACTION, "job", job);

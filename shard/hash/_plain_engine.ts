@@ -27,7 +27,7 @@ const JUMP = new Word(0x27bb2ee6, 0x87b0b0fd);
 const ZERO = new Word();
 const ONE = new Word(0, 1);
 /** Each lane's rotation in the final merge. */
-const TURNS = [1, 7, 12, 18];
+const ROTATIONS = [1, 7, 12, 18];
 
 /** xorshift64*. */
 function mix(word: Word): Word {
@@ -62,7 +62,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   }
 
   hash(length: number): number {
-    return this.#answer(this.#xxh64(0, length));
+    return this.#storeResult(this.#xxh64(0, length));
   }
 
   reset(): void {
@@ -76,7 +76,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   }
 
   digest(): number {
-    return this.#answer(this.#finish(this.#start(), TAIL));
+    return this.#storeResult(this.#finish(this.#start(), TAIL));
   }
 
   tokens(from: number, count: number): void {
@@ -171,7 +171,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   }
 
   derive(high: number, low: number): number {
-    return this.#answer(mix(new Word(high, low)));
+    return this.#storeResult(mix(new Word(high, low)));
   }
 
   get #length(): number {
@@ -191,7 +191,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
     this.#words[at / 4 + 1] = high;
   }
 
-  #answer(result: Word): number {
+  #storeResult(result: Word): number {
     this.#store(RESULT, result);
     return result.high;
   }
@@ -233,7 +233,7 @@ export class PlainEngine implements EngineFunctions, EngineMemory {
   #start(): Word {
     if (this.#length < 32) return P5;
     const lanes = [0, 8, 16, 24].map((lane) => this.#load(STATE + lane));
-    const sum = lanes.reduce((sum, lane, i) => sum.plus(lane.rotate(TURNS[i]!)), ZERO);
+    const sum = lanes.reduce((sum, lane, i) => sum.plus(lane.rotate(ROTATIONS[i]!)), ZERO);
     return lanes.reduce((hash, lane) => hash.xor(round(ZERO, lane)).times(P1).plus(P4), sum);
   }
 

@@ -43,8 +43,8 @@ const skip = fast.run.hashAscii("") === -1 && "no js-string builtins in this run
 const shapes: readonly (readonly [string, (text: string) => string])[] = [
   ["flat", (text) => JSON.parse(JSON.stringify(text))],
   ["joined", (text) => text.slice(0, text.length / 2) + text.slice(text.length / 2)],
-  ["cut out", (text) => `((((((((((((${text}))))))))))))`.slice(12, 12 + text.length)],
-  ["cut out of wide text", (text) => `京京京京京京${text}京京京京京京`.slice(6, 6 + text.length)],
+  ["sliced", (text) => `((((((((((((${text}))))))))))))`.slice(12, 12 + text.length)],
+  ["sliced from a two-byte string", (text) => `京京京京京京${text}京京京京京京`.slice(6, 6 + text.length)],
   ["wide and joined", (text) => `京${text}`.slice(1, 14) + text.slice(13)],
 ];
 

@@ -1,4 +1,4 @@
-import { misuse, settle } from "../../kit/pure/options.ts";
+import { misuse, withDefaults } from "../../kit/pure/options.ts";
 import { type Engine, engine } from "../hash/_engine.ts";
 import type { HashFamily } from "../hash/family.ts";
 import { xxh64 } from "../hash/xxh64.ts";
@@ -33,7 +33,7 @@ export class KeySpace {
     }
     if (typeof key !== "bigint") {
       throw new TypeError(
-        misuse("look up owners", "'key' must be a bigint or a text", key),
+        misuse("look up owners", "'key' must be a bigint or a string", key),
       );
     }
     const high = this.split(key);
@@ -96,7 +96,7 @@ export function hashOption(
   action: string,
   options: { readonly hash?: HashFamily },
 ): KeySpace {
-  return new KeySpace(settle(action, options, { hash: xxh64 }).hash);
+  return new KeySpace(withDefaults(action, options, { hash: xxh64 }).hash);
 }
 
 /** Returns the number of owners for a lookup among `have` nodes; throws if there are too few. */

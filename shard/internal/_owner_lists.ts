@@ -30,7 +30,7 @@ export class OwnerLists<T> {
   }
 
   /** Returns a slot's list if its tag, a non-negative 31-bit integer, matches. */
-  recall(number: number, tag: number): readonly T[] | undefined {
+  get(number: number, tag: number): readonly T[] | undefined {
     const slot = (number & this.#mask) << 1;
     const slots = this.#slots;
     return slots[slot] === tag ? slots[slot + 1] as readonly T[] : undefined;

@@ -60,7 +60,7 @@ export class Ring extends RosterPlacement<RingPlacement> implements RingPlacemen
   }
 
   static build(settings: RingSettings, roster: Roster): Ring {
-    return new Ring(settings, roster, layOut(settings, roster));
+    return new Ring(settings, roster, buildLayout(settings, roster));
   }
 
   get tokens(): number {
@@ -115,7 +115,7 @@ export class Ring extends RosterPlacement<RingPlacement> implements RingPlacemen
     return new Ring(
       this.#settings,
       roster,
-      relay(this.#settings, { table: this.#table, slots: this.#slots }, {
+      updateLayout(this.#settings, { table: this.#table, slots: this.#slots }, {
         free,
         removed,
         added,
@@ -131,7 +131,7 @@ interface Layout {
 }
 
 /** Builds a ring from scratch. */
-function layOut({ keys, tokens }: RingSettings, roster: Roster): Layout {
+function buildLayout({ keys, tokens }: RingSettings, roster: Roster): Layout {
   const { names } = roster;
   const counts = tokenCounts(roster, names, tokens);
   const { high, low } = makeTokens(keys, names, counts);
@@ -151,7 +151,7 @@ interface Change {
 }
 
 /** Builds a ring incrementally from an existing one. */
-function relay({ keys }: RingSettings, before: Layout, change: Change): Layout {
+function updateLayout({ keys }: RingSettings, before: Layout, change: Change): Layout {
   const names = [...before.slots.names];
   const counts = [...before.slots.counts];
   let { table } = before;
@@ -254,7 +254,7 @@ class RingLocator<T> implements Locator<T> {
     } else at = this.#find(high);
     const number = (this.#byKey ? high >>> this.#listShift : at) + count * 0x9e37;
     const tag = at << 4 | count;
-    return this.#lists.recall(number, tag) ??
+    return this.#lists.get(number, tag) ??
       this.#lists.keep(number, tag, this.#collect(at, count));
   }
 
@@ -270,7 +270,7 @@ class RingLocator<T> implements Locator<T> {
     const variant = spreads ? count + 8 : count;
     const number = (this.#byKey ? high >>> this.#listShift : at) + variant * 0x9e37;
     const tag = at << 4 | variant;
-    return this.#lists.recall(number, tag) ??
+    return this.#lists.get(number, tag) ??
       this.#lists.keep(
         number,
         tag,

@@ -8,7 +8,7 @@ import { timeout } from "../../kit/timeout.ts";
 import { type Conn, type DialOptions, UnreachableError } from "../transport.ts";
 
 /** The cancellation scope of one connection. */
-export interface Life {
+export interface DialScope {
   /** Aborts on the caller's signal, on timeout, or when the transport closes. */
   readonly signal: AbortSignal;
   /** Removes the listener from the caller's signal and clears the timer. */
@@ -16,8 +16,8 @@ export interface Life {
 }
 
 /** The dialled connections of one transport. */
-export class Dialled {
-  readonly #lives = new Set<AbortController>();
+export class OutboundConns {
+  readonly #scopes = new Set<AbortController>();
   readonly #keepAlive: KeepAlive | undefined;
   #closed = false;
 
@@ -29,26 +29,26 @@ export class Dialled {
   async dial(
     to: string,
     { signal, timeoutMs = Infinity }: DialOptions,
-    open: (life: Life) => Promise<Conn>,
+    open: (scope: DialScope) => Promise<Conn>,
   ): Promise<Conn> {
     if (this.#closed) throw new UnreachableError(to, "The transport is closed");
     signal?.throwIfAborted();
-    const life = new AbortController();
-    const abort = () => life.abort(signal?.reason);
+    const scope = new AbortController();
+    const abort = () => scope.abort(signal?.reason);
     signal?.addEventListener("abort", abort, { once: true });
-    this.#lives.add(life);
-    const late = () =>
-      life.abort(new UnreachableError(to, `${to} was not done within ${timeoutMs} ms`));
-    const timer = timeoutMs === Infinity ? undefined : timeout(timeoutMs, late);
+    this.#scopes.add(scope);
+    const onTimeout = () =>
+      scope.abort(new UnreachableError(to, `The connection to ${to} did not finish within ${timeoutMs} ms`));
+    const timer = timeoutMs === Infinity ? undefined : timeout(timeoutMs, onTimeout);
     const untrack = typeof timer === "object" ? this.#keepAlive?.add(timer) : undefined;
     const release = () => {
       untrack?.();
       clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
-      this.#lives.delete(life);
+      this.#scopes.delete(scope);
     };
     try {
-      return await open({ signal: life.signal, release });
+      return await open({ signal: scope.signal, release });
     } catch (error) {
       release();
       if (this.#closed) throw new UnreachableError(to, "The transport is closed");
@@ -63,6 +63,6 @@ export class Dialled {
   }
 
   abortAll(reason: Error): void {
-    for (const life of [...this.#lives]) life.abort(reason);
+    for (const scope of [...this.#scopes]) scope.abort(reason);
   }
 }

@@ -14,7 +14,7 @@ export interface FramedOptions {
   /** Maximum frame size in both directions, since the peer probably has the same limit. */
   readonly maxFrameBytes: number;
   /** Whether to acknowledge incoming data with an empty frame. @default {false} */
-  readonly answers?: boolean;
+  readonly acknowledges?: boolean;
   /** Called with the number of payload bytes sent. */
   readonly onSent?: (bytes: number) => void;
   /** Called with the number of payload bytes received. */
@@ -26,12 +26,12 @@ export function framed(body: Conn, options: FramedOptions): Conn {
   const { maxFrameBytes } = options;
   const reader = new FrameReader({ maxFrameBytes });
   let payloads: Uint8Array[] = [];
-  let answering = false;
+  let isAckPending = false;
 
-  function answer(): void {
-    if (answering) return;
-    answering = true; // At most one acknowledgement is pending.
-    body.write(EMPTY_FRAME).then(() => answering = false, () => {});
+  function acknowledge(): void {
+    if (isAckPending) return;
+    isAckPending = true; // At most one acknowledgement is pending.
+    body.write(EMPTY_FRAME).then(() => isAckPending = false, () => {});
   }
 
   async function read(): Promise<Uint8Array | undefined> {
@@ -47,7 +47,7 @@ export function framed(body: Conn, options: FramedOptions): Conn {
         if (!reader.end()) throw malformed(new SyntaxError("The body ended inside a frame"));
         return undefined;
       }
-      if (options.answers) answer();
+      if (options.acknowledges) acknowledge();
       try {
         payloads = reader.push(chunk).filter((payload) => payload.length > 0);
       } catch (error) {

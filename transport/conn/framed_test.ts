@@ -36,16 +36,16 @@ describe("framed", () => {
   });
 
   it("optionally acknowledges each chunk, even a partial frame, with an empty frame", async () => {
-    for (const answers of [true, false]) {
+    for (const acknowledges of [true, false]) {
       const [raw, far] = memConnPair();
-      const conn = framed(far, { maxFrameBytes: 100, answers });
+      const conn = framed(far, { maxFrameBytes: 100, acknowledges });
       const read = conn.read();
       await raw.write(Uint8Array.of(0xcc, 0));
-      if (answers) assertEquals(await raw.read(), Uint8Array.of(0xcc, 0, 0));
+      if (acknowledges) assertEquals(await raw.read(), Uint8Array.of(0xcc, 0, 0));
       await raw.write(Uint8Array.of(1, 7));
       assertEquals(await read, Uint8Array.of(7));
       await conn.write(Uint8Array.of(8));
-      if (answers) assertEquals(await raw.read(), Uint8Array.of(0xcc, 0, 0));
+      if (acknowledges) assertEquals(await raw.read(), Uint8Array.of(0xcc, 0, 0));
       assertEquals(await raw.read(), Uint8Array.of(0xcc, 0, 1, 8));
     }
   });

@@ -75,7 +75,7 @@ export class Inbox {
   /** The next chunk, or `undefined` at the end. */
   read(): Promise<Uint8Array | undefined> {
     if (this.#reader !== undefined) {
-      return Promise.reject(new Error("Cannot read as another read is under way"));
+      return Promise.reject(new Error("Cannot read as another read is in progress"));
     }
     return new Promise((resolve, reject) => {
       this.#reader = { resolve, reject };

@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { hostPort } from "../../kit/pure/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { connectorFor } from "../conn/connector.ts";
-import { Dialled, type Life } from "../conn/dialled.ts";
+import { OutboundConns, type Life } from "../conn/dialled.ts";
 import { handOver } from "../conn/hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
 import type { Conn, Transport, TransportHandlers } from "../transport.ts";
@@ -26,14 +26,14 @@ const MAX_ACCEPTED = 4_096;
 export class DirectStreams {
   readonly #tls: ClientTlsOptions | undefined;
   readonly #keepAlive: KeepAlive | undefined;
-  readonly #dialled: Dialled;
+  readonly #dialled: OutboundConns;
   readonly #accepted = new Set<Socket>();
   readonly #fallbackUntilMs = new Map<string, number>();
   #handlers: TransportHandlers | undefined;
 
   constructor(tls: ClientTlsOptions | undefined, keepAlive?: KeepAlive) {
     this.#keepAlive = keepAlive;
-    this.#dialled = new Dialled(keepAlive);
+    this.#dialled = new OutboundConns(keepAlive);
     this.#tls = tls;
   }
 

@@ -1,8 +1,8 @@
 import { timeout, unref } from "../../kit/timeout.ts";
 import { connectorFor } from "../conn/connector.ts";
 import type { Counters } from "../_counters.ts";
-import type { Life } from "../conn/dialled.ts";
-import { silent, statusFailure } from "../http2/connect_failure.ts";
+import type { DialScope } from "../conn/dialled.ts";
+import { timeoutError, statusFailure } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import type { Conn } from "../transport.ts";
 import { HEARTBEAT_MS, ID_HEADER, OPEN_PATH, PACKETS_PATH } from "./protocol.ts";
@@ -41,7 +41,7 @@ export class Http1Client {
   }
 
   /** Rejects with an `UnreachableError`, or with another error if the peer may lack HTTP/1.1. */
-  dial(to: string, { signal, release }: Life): Promise<Conn> {
+  dial(to: string, { signal, release }: DialScope): Promise<Conn> {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       const { pingAfterMs, pingTimeoutMs, settingsTimeoutMs } = this.#options;
@@ -50,7 +50,7 @@ export class Http1Client {
       let timer: ReturnType<typeof setTimeout> | undefined;
       let hasReceived = true;
       const checkSilence = () => {
-        if (!hasReceived) return conn!.disconnect(silent(to, silenceMs));
+        if (!hasReceived) return conn!.disconnect(timeoutError(to, silenceMs));
         hasReceived = false;
         timer = timeout(silenceMs, checkSilence);
         unref(timer);

@@ -8,7 +8,7 @@ import { timeout } from "hono/timeout";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { transportConformance } from "../tests/_conformance.ts";
-import { nobody } from "../tests/_harness.ts";
+import { unusedAddr } from "../tests/_harness.ts";
 import { http2 } from "../http2.ts";
 import { defaultServer } from "./_harness.ts";
 
@@ -32,7 +32,7 @@ async function fixture(app, hasTls) {
     a,
     b,
     addrB: server.addr,
-    nobody: await nobody(),
+    unusedAddr: await unusedAddr(),
     hanging: `127.0.0.1:${hanging.address().port}`,
     async close() {
       try {

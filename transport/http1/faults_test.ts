@@ -98,11 +98,11 @@ describe("the transport behind middleware", needs("net"), () => {
     ));
 
   it("uses HTTP/2 with an earlier release, and tries HTTP/1.1 only once", () => {
-    let asked = 0;
-    const earlier = (c, next) => c.req.path === OPEN_PATH ? (asked++, c.notFound()) : next();
+    let calls = 0;
+    const earlier = (c, next) => c.req.path === OPEN_PATH ? (calls++, c.notFound()) : next();
     return behind(earlier, async ({ connect }) => {
       for (const length of [1, 2]) await exchange(await connect(), [length]);
-      assertEquals(asked, 1);
+      assertEquals(calls, 1);
     }, withHttp2);
   });
 

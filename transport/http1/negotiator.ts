@@ -7,7 +7,7 @@
  */
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Counters } from "../_counters.ts";
-import type { Life } from "../conn/dialled.ts";
+import type { DialScope } from "../conn/dialled.ts";
 import { mayLackHttp2, VersionError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
@@ -23,7 +23,7 @@ const MAX_PEERS = 4_096;
 type Choice = "everything" | "connections" | number;
 
 /** Opens a connection over HTTP/2. `cancel` ends only the dialling. */
-export type Http2Dial = (to: string, life: Life, cancel: AbortSignal) => Promise<Conn>;
+export type Http2Dial = (to: string, scope: DialScope, cancel: AbortSignal) => Promise<Conn>;
 
 /** Tracks each peer's HTTP version and falls back to the other on failure. */
 export class Negotiator {
@@ -53,11 +53,11 @@ export class Negotiator {
     return status === 200;
   }
 
-  dial(to: string, life: Life, prefersHttp1: boolean): Promise<Conn> {
+  dial(to: string, scope: DialScope, prefersHttp1: boolean): Promise<Conn> {
     const choice = this.#choices.get(to) ?? 0;
     return typeof choice === "string" || (prefersHttp1 && performance.now() >= choice)
-      ? this.#http1First(to, life)
-      : this.#http2First(to, life);
+      ? this.#http1First(to, scope)
+      : this.#http2First(to, scope);
   }
 
   close(): void {
@@ -65,14 +65,14 @@ export class Negotiator {
     this.#client?.then((client) => client.close(), () => {});
   }
 
-  async #http1First(to: string, life: Life): Promise<Conn> {
+  async #http1First(to: string, scope: DialScope): Promise<Conn> {
     try {
-      return await this.#dialHttp1(to, life);
+      return await this.#dialHttp1(to, scope);
     } catch (error) {
       const status = statusOf(error);
       const isDown = error instanceof UnreachableError && status === undefined;
-      if (life.signal.aborted || isDown || status === 503) throw error;
-      const conn = await this.#dialHttp2(to, life, life.signal).catch((second) => {
+      if (scope.signal.aborted || isDown || status === 503) throw error;
+      const conn = await this.#dialHttp2(to, scope, scope.signal).catch((second) => {
         throw status !== undefined && mayLackHttp2(second) ? error : second;
       });
       this.#choose(to, performance.now() + HTTP2_ONLY_MS);
@@ -80,10 +80,10 @@ export class Negotiator {
     }
   }
 
-  async #http2First(to: string, life: Life): Promise<Conn> {
+  async #http2First(to: string, scope: DialScope): Promise<Conn> {
     const attempt = new AbortController();
-    const abort = () => attempt.abort(life.signal.reason);
-    life.signal.addEventListener("abort", abort);
+    const abort = () => attempt.abort(scope.signal.reason);
+    scope.signal.addEventListener("abort", abort);
     let isSettled = false;
     let timer = setTimeout(async () => {
       // A peer that is only busy responds to both at about the same time.
@@ -95,25 +95,25 @@ export class Negotiator {
       timer = setTimeout(() => attempt.abort(new VersionError(to, stalled)), STALL_MS);
     }, STALL_MS);
     try {
-      return await this.#dialHttp2(to, life, attempt.signal).finally(() => {
+      return await this.#dialHttp2(to, scope, attempt.signal).finally(() => {
         isSettled = true;
         clearTimeout(timer);
-        life.signal.removeEventListener("abort", abort);
+        scope.signal.removeEventListener("abort", abort);
       });
     } catch (error) {
-      if (life.signal.aborted || !mayLackHttp2(error)) throw error;
+      if (scope.signal.aborted || !mayLackHttp2(error)) throw error;
       const choice = attempt.signal.aborted ? "connections" : "everything";
-      const conn = await this.#dialHttp1(to, life).catch((second) => {
+      const conn = await this.#dialHttp1(to, scope).catch((second) => {
         if (statusOf(second) === 503) this.#choose(to, choice);
-        throw life.signal.aborted || statusOf(second) !== undefined ? second : error;
+        throw scope.signal.aborted || statusOf(second) !== undefined ? second : error;
       });
       this.#choose(to, choice);
       return conn;
     }
   }
 
-  async #dialHttp1(to: string, life: Life): Promise<Conn> {
-    return await (await this.#load(to)).dial(to, life);
+  async #dialHttp1(to: string, scope: DialScope): Promise<Conn> {
+    return await (await this.#load(to)).dial(to, scope);
   }
 
   #post(to: string, body: Uint8Array): Promise<number> {

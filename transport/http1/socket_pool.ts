@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { timeout, unref } from "../../kit/timeout.ts";
 import type { Connector } from "../conn/connector.ts";
-import { connectFailure, silent } from "../http2/connect_failure.ts";
+import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
 import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "../http2/options.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
@@ -78,7 +78,7 @@ export class SocketPool {
       else socket.destroy();
       if (outcome !== undefined) request.end(outcome);
     };
-    const timer = timeout(timeoutMs, () => finish(silent(to, timeoutMs)));
+    const timer = timeout(timeoutMs, () => finish(timeoutError(to, timeoutMs)));
     unref(timer);
     socket.ref();
     const untrack = this.#options.keepAlive?.add(socket);
@@ -132,7 +132,7 @@ export class SocketPool {
     const { connectTimeoutMs, tls } = this.#options;
     const socket = this.#connect(to, credentials);
     const pooled: Pooled = { socket, credentials, idleSinceMs: 0, onData() {}, onClose() {} };
-    const timer = timeout(connectTimeoutMs, () => pooled.onClose(silent(to, connectTimeoutMs)));
+    const timer = timeout(connectTimeoutMs, () => pooled.onClose(timeoutError(to, connectTimeoutMs)));
     let isConnected = false;
     let cause: Error | undefined;
     this.#open.add(socket);

@@ -19,7 +19,7 @@ interface Upload {
   readonly planned: PlannedUpload;
   /** The body so far. It is kept until the response, to be sent again after a failure. */
   readonly chunks: Uint8Array[];
-  roomBytes: number;
+  remainingBytes: number;
   completedMs: number;
   post?: Post;
   timer?: ReturnType<typeof setTimeout>;
@@ -31,7 +31,7 @@ export class Uploader {
   readonly #plan = new UploadPlan();
   #queue = new Queue<Uint8Array>();
   /** The bytes in the queue and in the current upload. */
-  #unconfirmedBytes = 0;
+  #unacknowledgedBytes = 0;
   #offset = 0;
   #failures = 0;
   #upload: Upload | undefined;
@@ -57,7 +57,7 @@ export class Uploader {
 
   onProgress(probe: number): void {
     const upload = this.#upload;
-    if (upload?.planned.probe === probe && upload.roomBytes > 0) this.#plan.recordStreaming();
+    if (upload?.planned.probe === probe && upload.remainingBytes > 0) this.#plan.recordStreaming();
   }
 
   close(): void {
@@ -69,35 +69,35 @@ export class Uploader {
 
   #append(bytes: Uint8Array): void {
     this.#queue.push(bytes);
-    this.#unconfirmedBytes += bytes.length;
+    this.#unacknowledgedBytes += bytes.length;
     if (this.#upload === undefined) this.#start();
     else this.#fill(this.#upload);
   }
 
   /** An upload has room only while the queue is empty, so padding never falls inside a record. */
   #pad(): void {
-    if (this.#upload?.roomBytes) this.#append(new Uint8Array(this.#upload.roomBytes));
+    if (this.#upload?.remainingBytes) this.#append(new Uint8Array(this.#upload.remainingBytes));
   }
 
   #fill(upload: Upload): void {
     const queue = this.#queue;
-    while (upload.roomBytes > 0 && queue.size > 0) {
+    while (upload.remainingBytes > 0 && queue.size > 0) {
       let bytes = queue.at(0)!;
-      if (bytes.length > upload.roomBytes) {
-        queue.set(0, bytes.subarray(upload.roomBytes));
-        bytes = bytes.subarray(0, upload.roomBytes);
+      if (bytes.length > upload.remainingBytes) {
+        queue.set(0, bytes.subarray(upload.remainingBytes));
+        bytes = bytes.subarray(0, upload.remainingBytes);
       } else queue.shift();
       upload.chunks.push(bytes);
       upload.post?.write(bytes);
-      if ((upload.roomBytes -= bytes.length) === 0) upload.completedMs = performance.now();
+      if ((upload.remainingBytes -= bytes.length) === 0) upload.completedMs = performance.now();
     }
   }
 
   #start(): void {
     const { id, timeoutMs, post, onFailure } = this.#options;
-    const planned = this.#plan.next(this.#unconfirmedBytes, performance.now());
+    const planned = this.#plan.next(this.#unacknowledgedBytes, performance.now());
     const { length, holdMs, probe } = planned;
-    const upload: Upload = { planned, chunks: [], roomBytes: length, completedMs: 0 };
+    const upload: Upload = { planned, chunks: [], remainingBytes: length, completedMs: 0 };
     this.#fill(this.#upload = upload);
     const headers = `${ID_HEADER}: ${id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n` +
       (probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
@@ -109,7 +109,7 @@ export class Uploader {
       return onFailure(error);
     }
     if (this.#flushed !== undefined) this.#pad();
-    if (upload.roomBytes > 0) upload.timer = setTimeout(() => this.#pad(), holdMs);
+    if (upload.remainingBytes > 0) upload.timer = setTimeout(() => this.#pad(), holdMs);
   }
 
   #end(upload: Upload, outcome: number | Error): void {
@@ -117,10 +117,10 @@ export class Uploader {
     this.#upload = undefined;
     // The acceptor has ended its response, whose last records may still be on their way.
     if (outcome === GONE) return this.close();
-    if (outcome !== 200 || upload.roomBytes > 0) return this.#retry(upload, outcome);
+    if (outcome !== 200 || upload.remainingBytes > 0) return this.#retry(upload, outcome);
     this.#failures = 0;
     this.#offset += upload.planned.length;
-    this.#unconfirmedBytes -= upload.planned.length;
+    this.#unacknowledgedBytes -= upload.planned.length;
     this.#plan.recordRoundTrip(performance.now() - upload.completedMs);
     if (this.#queue.size > 0) return this.#start();
     this.#flushed?.resolve();

@@ -13,18 +13,18 @@ import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import { httpVersionMajor, isNodeEnv, remoteAddrOf } from "./http_version.ts";
-import { Intake } from "./intake.ts";
+import { PacketReceiver } from "./intake.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
 import {
-  ANSWER_HEADER,
+  ACK_HEADER,
   BASE_PATH,
   CONTENT_TYPE,
   EMPTY_FRAME,
   LINGER_MS,
   MESSAGE_PATH,
   STREAM_PATH,
-  TORN_FRAME,
+  TRUNCATED_FRAME,
 } from "./protocol.ts";
 
 /** Timeout for receiving a packet request. ckit's clients give up after 5 s. */
@@ -114,7 +114,7 @@ export class Acceptor {
     const status = refusal ?? (this.#requests >= this.#options.maxRequests ? 503 : undefined);
     if (status !== undefined) return this.#refuse(status);
     const from = remoteAddrOf(c.req.raw, c.env);
-    const intake = new Intake({
+    const receiver = new PacketReceiver({
       maxPacketBytes: this.#options.maxPacketBytes,
       maxBodyBytes: this.#options.maxBodyBytes,
       maxReceivingBytes: this.#options.maxReceivingBytes,
@@ -126,15 +126,15 @@ export class Acceptor {
     try {
       const stream = nodeStream(c);
       if (stream !== undefined) {
-        if (await receiveFromNode(stream, intake) !== 200) this.#counters.requestsRefused++;
+        if (await receiveFromNode(stream, receiver) !== 200) this.#counters.requestsRefused++;
         return alreadySent();
       }
       // Hono keeps a body that middleware has read.
       const { body } = c.req.raw.bodyUsed ? new Response(await c.req.arrayBuffer()) : c.req.raw;
-      const status = await receiveFromFetch(body, intake);
+      const status = await receiveFromFetch(body, receiver);
       return status === 200 ? new Response(null, { status }) : this.#refuse(status);
     } finally {
-      intake.release();
+      receiver.release();
       this.#requests--;
     }
   }
@@ -156,11 +156,11 @@ export class Acceptor {
   #stream(c: Context): Response | Promise<Response> {
     const status = this.#refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
-    const gone = Promise.withResolvers<void>();
-    const onGone = () => {
+    const closed = Promise.withResolvers<void>();
+    const onClosed = () => {
       this.#conns.delete(body);
       this.#counters.openConnections--;
-      gone.resolve();
+      closed.resolve();
     };
     const remoteAddr = remoteAddrOf(c.req.raw, c.env);
     const stream = nodeStream(c);
@@ -169,14 +169,14 @@ export class Acceptor {
         remoteAddr,
         lingerCode: 0,
         lingerMs: LINGER_MS,
-        torn: TORN_FRAME,
-        onGone,
+        abortBytes: TRUNCATED_FRAME,
+        onClosed,
       })
       : new FetchConn(c.req.raw.body, {
         remoteAddr,
         lingerMs: LINGER_MS,
-        onGone,
-        torn: TORN_FRAME,
+        onClosed,
+        abortBytes: TRUNCATED_FRAME,
         // Bun.serve holds the response headers back until the first byte.
         ...("Bun" in globalThis && { preamble: EMPTY_FRAME }),
       });
@@ -187,7 +187,7 @@ export class Acceptor {
     if (stream !== undefined) respond(stream, 200, false);
     const conn = framed(body, {
       maxFrameBytes: this.#options.maxFrameBytes,
-      answers: c.req.header(ANSWER_HEADER) !== undefined,
+      acknowledges: c.req.header(ACK_HEADER) !== undefined,
       onSent: (bytes) => this.#counters.connectionBytesSent += bytes,
       onReceived: (bytes) => this.#counters.connectionBytesReceived += bytes,
     });
@@ -197,7 +197,7 @@ export class Acceptor {
       return new Response(body.response, { headers: { etag: '"stream"' } });
     }
     // Once the handler returns, node-server destroys a request that was not fully read.
-    return gone.promise.then(alreadySent);
+    return closed.promise.then(alreadySent);
   }
 }
 
@@ -228,29 +228,29 @@ function respond(stream: ServerHttp2Stream, status: number, endStream: boolean):
 }
 
 /** Reads the body, responds and returns the status. */
-function receiveFromNode(stream: ServerHttp2Stream, intake: Intake): Promise<number> {
+function receiveFromNode(stream: ServerHttp2Stream, receiver: PacketReceiver): Promise<number> {
   return new Promise((resolve) => {
-    let answered = false;
-    const answer = (status: number) => {
-      if (answered) return;
-      answered = true;
+    let hasResponded = false;
+    const finish = (status: number) => {
+      if (hasResponded) return;
+      hasResponded = true;
       clearTimeout(timer);
       respond(stream, status, true);
       // Deferred, or Node 22 would send the reset without the response.
       if (status !== 200) setTimeout(() => stream.close(0), 0);
       resolve(status);
     };
-    const timer = setTimeout(() => answer(400), RECEIVE_TIMEOUT_MS);
+    const timer = setTimeout(() => finish(400), RECEIVE_TIMEOUT_MS);
     stream.on("data", (chunk: Uint8Array) => {
-      if (answered) return;
-      const refused = intake.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
-      if (refused !== undefined) answer(refused);
+      if (hasResponded) return;
+      const refused = receiver.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+      if (refused !== undefined) finish(refused);
     });
-    stream.on("end", () => answer(stream.aborted ? 400 : intake.end()));
+    stream.on("end", () => finish(stream.aborted ? 400 : receiver.end()));
     stream.on("error", () => {});
-    stream.on("close", () => answer(400));
+    stream.on("close", () => finish(400));
     // If headers and reset arrived in one segment, the events have already fired.
-    if (stream.destroyed) answer(400);
+    if (stream.destroyed) finish(400);
     else stream.resume();
   });
 }
@@ -258,20 +258,20 @@ function receiveFromNode(stream: ServerHttp2Stream, intake: Intake): Promise<num
 /** Reads the body and returns the response status. */
 async function receiveFromFetch(
   body: ReadableStream<Uint8Array> | null,
-  intake: Intake,
+  receiver: PacketReceiver,
 ): Promise<number> {
-  if (body === null) return intake.end();
+  if (body === null) return receiver.end();
   const reader = body.getReader();
-  let late = false;
+  let timedOut = false;
   const timer = setTimeout(() => {
-    late = true;
+    timedOut = true;
     reader.cancel().catch(() => {});
   }, RECEIVE_TIMEOUT_MS);
   try {
     for (;;) {
       const { done, value } = await reader.read();
-      if (done) return late ? 400 : intake.end();
-      const refused = intake.push(value);
+      if (done) return timedOut ? 400 : receiver.end();
+      const refused = receiver.push(value);
       if (refused !== undefined) {
         reader.cancel().catch(() => {});
         return refused;

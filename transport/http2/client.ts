@@ -16,7 +16,7 @@ export const MAX_SKIPPED_BYTES: number = 64 * 1024;
 export const SESSION_MEMORY_MB = 256;
 
 /** The outcome of a request. */
-export interface Answer {
+export interface RequestResult {
   /** HTTP status; 0 when the stream ended without one. */
   readonly status: number;
   /** Without a status: the peer did not process the request, so a retry is safe. */
@@ -26,7 +26,7 @@ export interface Answer {
   /** Without a status: the link is unusable. */
   readonly lost: boolean;
   /** Without a status: connecting failed. Lazy links only; others fail in `connect()`. */
-  readonly unconnected?: UnreachableError;
+  readonly connectError?: UnreachableError;
   /** Without a status: the request that was connecting was cancelled. Lazy links only. */
   readonly unsent?: boolean;
   /** Without a status: the underlying error. */
@@ -34,37 +34,37 @@ export interface Answer {
 }
 
 /** One POST of packets. */
-export interface Posted {
+export interface PacketRequest {
   /** Settles when the stream is closed. Never rejects. */
-  readonly answer: Promise<Answer>;
+  readonly result: Promise<RequestResult>;
   /** Resets the stream. */
   cancel(): void;
 }
 
 /** One POST that becomes a connection. */
-export interface Called {
+export interface StreamRequest {
   /** Settles with the status. Never rejects. */
-  readonly answer: Promise<Answer>;
+  readonly result: Promise<RequestResult>;
   /** Settles when the stream is closed, with whether it was reset. Never rejects. */
   readonly closed: Promise<boolean>;
   /** Resets the stream. */
   cancel(): void;
   /** Wraps the request and response bodies as a connection. Call once, after status 200. */
-  conn(options: CalledConnOptions): Conn;
+  conn(options: StreamConnOptions): Conn;
 }
 
-/** Options of {@link Called.conn}. */
-export interface CalledConnOptions {
-  /** Called whenever something arrives. */
-  readonly onHeard: () => void;
-  /** Called once, when the stream is gone. */
-  readonly onGone: () => void;
+/** Options of {@link StreamRequest.conn}. */
+export interface StreamConnOptions {
+  /** Called whenever data arrives. */
+  readonly onActivity: () => void;
+  /** Called once, when the stream has closed. */
+  readonly onClosed: () => void;
 }
 
 /** Callbacks from a link to its session. */
 export interface LinkEvents {
   /** Data arrived from the peer. */
-  readonly onHeard: () => void;
+  readonly onActivity: () => void;
   /** The peer accepts no more requests (GOAWAY). */
   readonly onRetired: () => void;
   /** Called once, when the link has closed. */
@@ -86,13 +86,13 @@ export interface Link {
    *
    * @throws {Error} When the link ended; nothing was sent.
    */
-  post(path: string, body: Uint8Array): Posted;
+  post(path: string, body: Uint8Array): PacketRequest;
   /**
    * Opens a stream.
    *
    * @throws {Error} When the link ended; nothing was sent.
    */
-  call(path: string): Called;
+  call(path: string): StreamRequest;
   /** Resolves with whether the peer responded. May never settle, and never rejects. */
   ping(): Promise<boolean>;
   /** Closes after the open streams finish. */

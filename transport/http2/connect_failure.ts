@@ -53,8 +53,8 @@ export function statusFailure(address: string, status: number): UnreachableError
 }
 
 /** Creates the error for a peer that timed out. */
-export function silent(address: string, forMs: number): UnreachableError {
-  return new UnreachableError(address, `${address} did not answer within ${forMs} ms`);
+export function timeoutError(address: string, forMs: number): UnreachableError {
+  return new UnreachableError(address, `${address} did not respond within ${forMs} ms`);
 }
 
 /** Whether the remote host refused the connection. */
@@ -83,15 +83,15 @@ async function refusesEverywhere(address: string, lookup: Lookup | undefined): P
   for (const { address: host } of found) {
     const refuses = await new Promise<boolean>((resolve) => {
       const socket = connect({ host, port });
-      const settle = (refuses: boolean) => {
-        signal.removeEventListener("abort", late);
+      const finish = (refuses: boolean) => {
+        signal.removeEventListener("abort", onTimeout);
         resolve(refuses);
         socket.destroy();
       };
-      const late = () => settle(false);
-      signal.addEventListener("abort", late, { once: true });
-      socket.on("connect", () => settle(false));
-      socket.on("error", (error) => settle(isRefused(error)));
+      const onTimeout = () => finish(false);
+      signal.addEventListener("abort", onTimeout, { once: true });
+      socket.on("connect", () => finish(false));
+      socket.on("error", (error) => finish(isRefused(error)));
     });
     if (!refuses) return false;
   }

@@ -56,7 +56,7 @@ describe("dialling", needs("net"), () => {
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", () => resolve()));
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const error = await assertRejects(() => transport.dial(address), UnreachableError);
-    assertEquals(error.message, `${address} did not answer within 300 ms`);
+    assertEquals(error.message, `${address} did not respond within 300 ms`);
     assertEquals(error.refused, false);
     server.close();
   });

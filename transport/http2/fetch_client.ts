@@ -9,19 +9,19 @@
  */
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
-  type Answer,
-  type Called,
-  type CalledConnOptions,
+  type RequestResult,
+  type StreamRequest,
+  type StreamConnOptions,
   type Client,
   type Link,
   type LinkEvents,
   MAX_SKIPPED_BYTES,
-  type Posted,
+  type PacketRequest,
 } from "./client.ts";
 import { connectFailure } from "./connect_failure.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
-import { ANSWER_HEADER, CONTENT_TYPE, LINGER_MS, PING_PATH, TORN_FRAME } from "./protocol.ts";
+import { ACK_HEADER, CONTENT_TYPE, LINGER_MS, PING_PATH, TRUNCATED_FRAME } from "./protocol.ts";
 import { type Tunnel, tunnel } from "./tunnel.ts";
 
 /**
@@ -46,7 +46,7 @@ const REFUSED =
   /refused stream|connection error received: not a result of an error|operation was canceled/;
 
 /** hyper's message for requests that waited on another request's connection attempt. */
-const GIVEN_UP = "request was canceled";
+const CONNECT_CANCELLED = "request was canceled";
 
 const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
 
@@ -134,9 +134,9 @@ class FetchLink implements Link {
   readonly #options: FetchLinkOptions;
   readonly #open = new Set<AbortController>();
   /** The request that connects. If it fails, waiting requests see only a cancellation. */
-  #first: { readonly stream: AbortController; readonly answer: Promise<Answer> } | undefined;
+  #first: { readonly stream: AbortController; readonly result: Promise<RequestResult> } | undefined;
   /** The connection error, kept for requests that are aborted when the link is destroyed. */
-  #unconnected: Answer["unconnected"];
+  #connectError: RequestResult["connectError"];
   #events: LinkEvents | undefined;
   #ended = false;
   #closed = false;
@@ -154,66 +154,66 @@ class FetchLink implements Link {
     this.#events = events;
   }
 
-  post(path: string, body: Uint8Array): Posted {
+  post(path: string, body: Uint8Array): PacketRequest {
     const stream = this.#begin();
-    const exchange = async (): Promise<Answer> => {
+    const exchange = async (): Promise<RequestResult> => {
       try {
         const response = await this.#fetch(path, { body: body as BodyInit, signal: stream.signal });
         await skip(response);
-        return answered(response.status);
+        return statusResult(response.status);
       } catch (cause) {
-        return await this.#unanswered(cause, stream);
+        return await this.#failureResult(cause, stream);
       } finally {
         this.#done(stream);
       }
     };
-    return { answer: this.#noted(stream, exchange()), cancel: () => stream.abort() };
+    return { result: this.#trackFirst(stream, exchange()), cancel: () => stream.abort() };
   }
 
-  call(path: string): Called {
+  call(path: string): StreamRequest {
     const stream = this.#begin();
     const closed = Promise.withResolvers<boolean>();
-    let told: CalledConnOptions | undefined;
-    let isGone = false;
-    const gone = (reset: boolean) => {
-      isGone = true;
+    let callbacks: StreamConnOptions | undefined;
+    let isReleased = false;
+    const release = (reset: boolean) => {
+      isReleased = true;
       this.#done(stream);
       closed.resolve(reset);
-      told?.onGone();
+      callbacks?.onClosed();
     };
     const conn = new FetchConn(undefined, {
       remoteAddr: this.#options.address,
       lingerMs: LINGER_MS,
-      torn: TORN_FRAME,
-      onHeard: () => told?.onHeard(),
-      onGone: gone,
+      abortBytes: TRUNCATED_FRAME,
+      onActivity: () => callbacks?.onActivity(),
+      onClosed: release,
       reset: () => stream.abort(),
     });
     let response: Response | undefined;
-    const exchange = async (): Promise<Answer> => {
+    const exchange = async (): Promise<RequestResult> => {
       try {
         response = await this.#fetch(path, {
-          headers: { ...HEADERS, [ANSWER_HEADER]: "1" },
+          headers: { ...HEADERS, [ACK_HEADER]: "1" },
           body: conn.response,
           signal: stream.signal,
         });
-        return answered(response.status);
+        return statusResult(response.status);
       } catch (cause) {
         conn.abort();
-        return await this.#unanswered(cause, stream);
+        return await this.#failureResult(cause, stream);
       }
     };
     return {
-      answer: this.#noted(stream, exchange()),
+      result: this.#trackFirst(stream, exchange()),
       closed: closed.promise,
       cancel: () => {
         stream.abort();
         response?.body?.cancel().catch(() => {});
         conn.abort();
       },
-      conn: (options: CalledConnOptions): Conn => {
-        if (isGone) setTimeout(options.onGone, 0); // Reset right after the status.
-        else told = options;
+      conn: (options: StreamConnOptions): Conn => {
+        if (isReleased) setTimeout(options.onClosed, 0); // Reset right after the status.
+        else callbacks = options;
         conn.receive(response?.body ?? null);
         return conn;
       },
@@ -237,7 +237,7 @@ class FetchLink implements Link {
     if (this.#ended) return;
     this.#ended = true;
     this.#client.close(); // Sends GOAWAY; open streams continue.
-    this.#settle();
+    this.#finishIfDrained();
   }
 
   destroy(): void {
@@ -246,11 +246,11 @@ class FetchLink implements Link {
       stream.abort();
       this.#open.delete(stream);
     }
-    this.#settle();
+    this.#finishIfDrained();
   }
 
   #begin(): AbortController {
-    if (this.#ended) throw new Error(`${this.#options.address} hung up`);
+    if (this.#ended) throw new Error(`${this.#options.address} closed the connection`);
     const stream = new AbortController();
     this.#open.add(stream);
     return stream;
@@ -258,10 +258,10 @@ class FetchLink implements Link {
 
   #done(stream: AbortController): void {
     this.#open.delete(stream);
-    this.#settle();
+    this.#finishIfDrained();
   }
 
-  #settle(): void {
+  #finishIfDrained(): void {
     if (!this.#ended || this.#closed || this.#open.size > 0) return;
     this.#closed = true;
     this.#options.through?.close();
@@ -277,22 +277,22 @@ class FetchLink implements Link {
       duplex: "half",
       ...init,
     } as RequestInit);
-    this.#unconnected = undefined;
-    this.#events?.onHeard();
+    this.#connectError = undefined;
+    this.#events?.onActivity();
     return response;
   }
 
-  #noted(stream: AbortController, answer: Promise<Answer>): Promise<Answer> {
-    this.#first ??= { stream, answer };
-    return answer;
+  #trackFirst(stream: AbortController, result: Promise<RequestResult>): Promise<RequestResult> {
+    this.#first ??= { stream, result };
+    return result;
   }
 
-  async #unanswered(cause: unknown, stream: AbortController): Promise<Answer> {
+  async #failureResult(cause: unknown, stream: AbortController): Promise<RequestResult> {
     const cancelled = stream.signal.aborted;
     const reason = String((cause as Error).cause ?? "");
     // RST_STREAM and GOAWAY prove that the peer is alive.
-    if (reason.includes("error received")) this.#events?.onHeard();
-    const answer = {
+    if (reason.includes("error received")) this.#events?.onActivity();
+    const result = {
       status: 0,
       refused: REFUSED.test(reason),
       cancelled,
@@ -300,19 +300,19 @@ class FetchLink implements Link {
       lost: !cancelled && !reason.includes("stream error"),
       cause,
     };
-    if (cancelled && this.#unconnected) return { ...answer, unconnected: this.#unconnected };
-    if (!reason.includes("client error (Connect)")) return answer;
+    if (cancelled && this.#connectError) return { ...result, connectError: this.#connectError };
+    if (!reason.includes("client error (Connect)")) return result;
     const { address, through } = this.#options;
-    if (reason.includes(GIVEN_UP) && this.#first !== undefined && this.#first.stream !== stream) {
-      const { unconnected } = await this.#first.answer;
-      return unconnected === undefined ? { ...answer, unsent: true } : { ...answer, unconnected };
+    if (reason.includes(CONNECT_CANCELLED) && this.#first !== undefined && this.#first.stream !== stream) {
+      const { connectError } = await this.#first.result;
+      return connectError === undefined ? { ...result, unsent: true } : { ...result, connectError };
     }
-    this.#unconnected = await connectFailure(address, through?.failure ?? cause);
-    return { ...answer, unconnected: this.#unconnected };
+    this.#connectError = await connectFailure(address, through?.failure ?? cause);
+    return { ...result, connectError: this.#connectError };
   }
 }
 
-function answered(status: number): Answer {
+function statusResult(status: number): RequestResult {
   return { status, refused: false, cancelled: false, lost: false };
 }
 

@@ -22,13 +22,13 @@ export interface FetchConnOptions {
   /** Time after {@link FetchConn.close} that the peer may neither read nor close. */
   readonly lingerMs: number;
   /** Called once when the stream closes, with whether it was reset. */
-  readonly onGone: (reset: boolean) => void;
+  readonly onClosed: (reset: boolean) => void;
   /** Sent before anything else. */
   readonly preamble?: Uint8Array;
   /** Final bytes sent by {@link FetchConn.abort}, which readers see as a truncated body. */
-  readonly torn: Uint8Array;
-  /** Called whenever something arrives. */
-  readonly onHeard?: () => void;
+  readonly abortBytes: Uint8Array;
+  /** Called whenever data arrives. */
+  readonly onActivity?: () => void;
   /** Resets the stream explicitly. Without it, the bodies are only cancelled. */
   readonly reset?: () => void;
 }
@@ -43,14 +43,14 @@ export class FetchConn implements Conn {
   #request: ReadableStreamDefaultReader<Uint8Array> | undefined;
   #controller!: ReadableStreamDefaultController<Uint8Array>;
   #taken: (() => void) | undefined;
-  #room: PromiseWithResolvers<void> | undefined;
+  #drained: PromiseWithResolvers<void> | undefined;
   #linger: ReturnType<typeof setTimeout> | undefined;
   #closed = false;
   #reset = false;
   /** Client side only: whether the server has stopped reading the request. */
-  #unheard = false;
+  #peerStoppedReading = false;
   #requestDone = false;
-  #gone = false;
+  #isReleased = false;
 
   /** If `body` is `undefined`, supply it later with {@link receive}. */
   constructor(body: ReadableStream<Uint8Array> | null | undefined, options: FetchConnOptions) {
@@ -63,14 +63,14 @@ export class FetchConn implements Conn {
         if (options.preamble !== undefined) controller.enqueue(options.preamble);
       },
       pull: () => {
-        this.#room?.resolve();
-        this.#room = undefined;
+        this.#drained?.resolve();
+        this.#drained = undefined;
       },
       cancel: () => {
         // After a complete response a server may stop the request with NO_ERROR (RFC 9113 §8.1), as
         // ckit does. The response remains valid.
         if (options.reset === undefined) return this.#lost();
-        this.#unheard = true;
+        this.#peerStoppedReading = true;
         this.#failWriter();
       },
     }, { highWaterMark: WRITE_AHEAD_BYTES, size: (chunk) => chunk?.byteLength ?? 0 });
@@ -79,7 +79,7 @@ export class FetchConn implements Conn {
 
   /** Starts reading the incoming body. Call once. */
   receive(body: ReadableStream<Uint8Array> | null): void {
-    if (this.#gone) {
+    if (this.#isReleased) {
       body?.cancel().catch(() => {});
       return;
     }
@@ -93,15 +93,15 @@ export class FetchConn implements Conn {
 
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#closed) throw new ConnResetError("The local end closed the stream");
-    if (this.#reset || this.#unheard) {
+    if (this.#reset || this.#peerStoppedReading) {
       throw new ConnResetError("The other end reset the stream");
     }
     for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
       this.#controller.enqueue(bytes.subarray(at, at + CHUNK_BYTES));
     }
     if ((this.#controller.desiredSize ?? 0) > 0) return;
-    this.#room ??= Promise.withResolvers();
-    await this.#room.promise;
+    this.#drained ??= Promise.withResolvers();
+    await this.#drained.promise;
   }
 
   setReadDeadline(afterMs: number | undefined): void {
@@ -114,14 +114,14 @@ export class FetchConn implements Conn {
     this.#inbox.shut(new ConnResetError("The local end closed the stream"));
     this.#taken?.();
     this.#failWriter();
-    if (!this.#unheard) this.#controller.close();
+    if (!this.#peerStoppedReading) this.#controller.close();
     if (this.#requestDone) this.#finish();
     else this.#awaitEnd();
     return Promise.resolve();
   }
 
   abort(reason?: unknown): void {
-    if (this.#gone || this.#reset) return;
+    if (this.#isReleased || this.#reset) return;
     this.#closed = true;
     this.#reset = true;
     const error = new ConnResetError("The local end reset the stream", { cause: reason });
@@ -131,7 +131,7 @@ export class FetchConn implements Conn {
       // An error resets the stream, but both runtimes also print it. Use one only to discard a full
       // write buffer.
       if ((this.#controller.desiredSize ?? 0) > 0) {
-        this.#controller.enqueue(this.#options.torn);
+        this.#controller.enqueue(this.#options.abortBytes);
         this.#controller.close();
       } else {
         this.#controller.error(error);
@@ -161,7 +161,7 @@ export class FetchConn implements Conn {
       while (request !== undefined) {
         const { done, value } = await request.read();
         if (done) break;
-        this.#options.onHeard?.();
+        this.#options.onActivity?.();
         if (!this.#closed) this.#inbox.push(value);
         while (this.#inbox.bufferedBytes > READ_AHEAD_BYTES) {
           await new Promise<void>((resolve) => this.#taken = resolve);
@@ -189,26 +189,26 @@ export class FetchConn implements Conn {
   }
 
   #failWriter(): void {
-    this.#room?.reject(new ConnResetError("The stream ended while writing"));
-    this.#room = undefined;
+    this.#drained?.reject(new ConnResetError("The stream ended while writing"));
+    this.#drained = undefined;
   }
 
   #finish(): void {
-    if (this.#gone) return;
-    this.#gone = true;
+    if (this.#isReleased) return;
+    this.#isReleased = true;
     clearTimeout(this.#linger);
     this.#taken?.();
-    const { reset, onGone } = this.#options;
+    const { reset, onClosed } = this.#options;
     const clean = this.#requestDone && !this.#reset;
     if (reset !== undefined) {
       const timer = setTimeout(() => {
         reset();
         // An unfinished or unread body would leak the socket (Deno 2.9.6).
-        this.#controller.error(new ConnResetError("The stream is gone"));
+        this.#controller.error(new ConnResetError("The stream has closed"));
       }, clean ? RELEASE_MS : 0);
       unref(timer);
     }
     if (!this.#requestDone) this.#request?.cancel().catch(() => {});
-    onGone(!clean);
+    onClosed(!clean);
   }
 }

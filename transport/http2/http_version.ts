@@ -45,14 +45,14 @@ export function httpVersionMajor(request: Request, env: unknown): number {
 export function remoteAddrOf(request: Request, env: unknown): string {
   if (isNodeEnv(env)) {
     const { remoteAddress, remotePort } = env.incoming.socket ?? {};
-    return placeOf(remoteAddress, remotePort);
+    return formatAddr(remoteAddress, remotePort);
   }
   const remote = (env as DenoInfo | undefined)?.remoteAddr;
-  if (remote !== undefined) return placeOf(remote.hostname, remote.port);
+  if (remote !== undefined) return formatAddr(remote.hostname, remote.port);
   const bun = env as BunServer | undefined;
   if (typeof bun?.requestIP === "function") {
     const from = bun.requestIP(request);
-    return placeOf(from?.address, from?.port);
+    return formatAddr(from?.address, from?.port);
   }
   return "unknown";
 }
@@ -67,6 +67,6 @@ interface BunServer {
   ): { readonly address: string; readonly port: number } | null | undefined;
 }
 
-function placeOf(host: string | undefined, port: number | undefined): string {
+function formatAddr(host: string | undefined, port: number | undefined): string {
   return host === undefined || port === undefined ? "unknown" : hostPort(host, port);
 }

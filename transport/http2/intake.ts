@@ -6,8 +6,8 @@
 import type { Counters } from "../_counters.ts";
 import { FrameReader } from "../frame.ts";
 
-/** Options of {@link Intake}. */
-export interface IntakeOptions {
+/** Options of {@link PacketReceiver}. */
+export interface PacketReceiverOptions {
   readonly maxPacketBytes: number;
   readonly maxBodyBytes: number;
   readonly counters: Counters;
@@ -20,12 +20,12 @@ export interface IntakeOptions {
 }
 
 /** Delivers each packet as soon as it is complete, even if the rest of the body is malformed. */
-export class Intake {
-  readonly #options: IntakeOptions;
+export class PacketReceiver {
+  readonly #options: PacketReceiverOptions;
   readonly #reader: FrameReader;
   #bytes = 0;
 
-  constructor(options: IntakeOptions) {
+  constructor(options: PacketReceiverOptions) {
     this.#options = options;
     this.#reader = new FrameReader({ maxFrameBytes: options.maxPacketBytes });
   }

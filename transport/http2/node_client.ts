@@ -10,20 +10,20 @@ import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
-  type Answer,
-  type Called,
-  type CalledConnOptions,
+  type RequestResult,
+  type StreamRequest,
+  type StreamConnOptions,
   type Client,
   type Link,
   type LinkEvents,
   MAX_SKIPPED_BYTES,
-  type Posted,
+  type PacketRequest,
   SESSION_MEMORY_MB,
 } from "./client.ts";
-import { connectFailure, silent } from "./connect_failure.ts";
+import { connectFailure, timeoutError } from "./connect_failure.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 import type { ClientTlsOptions, ResolvedHttp2Options, TlsCredentials } from "./options.ts";
-import { CANCEL, CONTENT_TYPE, LINGER_MS, REFUSED_STREAM, TORN_FRAME } from "./protocol.ts";
+import { CANCEL, CONTENT_TYPE, LINGER_MS, REFUSED_STREAM, TRUNCATED_FRAME } from "./protocol.ts";
 
 /** Connects with `node:http2`. */
 export class NodeClient implements Client {
@@ -55,7 +55,7 @@ export class NodeClient implements Client {
     const { keepAlive } = this.#options;
     if (keepAlive !== undefined) h2.once("close", keepAlive.add(h2));
     const timer = timeout(connectTimeoutMs, () => {
-      reject(silent(address, connectTimeoutMs));
+      reject(timeoutError(address, connectTimeoutMs));
       attempt.abort();
     });
     // Never removed: an error without a listener would crash the process.
@@ -65,7 +65,7 @@ export class NodeClient implements Client {
     });
     const link = new NodeLink(h2, address);
     h2.once("close", () => {
-      if (failure === undefined) reject(new UnreachableError(address, `${address} closed at once`));
+      if (failure === undefined) reject(new UnreachableError(address, `${address} closed the connection immediately`));
     });
     let connected = false;
     h2.once("connect", () => {
@@ -87,7 +87,7 @@ class NodeLink implements Link {
   readonly lazy = false;
   readonly #h2: ClientHttp2Session;
   readonly #address: string;
-  #heard = false;
+  #hasResponded = false;
   #retired = false;
   #closed = false;
   #events: LinkEvents | undefined;
@@ -98,8 +98,8 @@ class NodeLink implements Link {
     // Listen immediately: the first segment's events may fire before the connect promise's
     // continuation.
     h2.once("remoteSettings", () => {
-      this.#heard = true;
-      this.#events?.onHeard();
+      this.#hasResponded = true;
+      this.#events?.onActivity();
     });
     h2.on("goaway", () => {
       this.#retired = true;
@@ -121,16 +121,16 @@ class NodeLink implements Link {
 
   listen(events: LinkEvents): void {
     this.#events = events;
-    if (this.#heard) events.onHeard();
+    if (this.#hasResponded) events.onActivity();
     if (this.#retired) events.onRetired();
     if (this.#closed) queueMicrotask(events.onClosed);
   }
 
-  post(path: string, body: Uint8Array): Posted {
+  post(path: string, body: Uint8Array): PacketRequest {
     const stream = this.#request(path);
     let status = 0;
     let skippedBytes = 0;
-    const answer = new Promise<Answer>((resolve) => {
+    const result = new Promise<RequestResult>((resolve) => {
       let cause: Error | undefined;
       stream.on("response", (headers) => {
         status = headers[":status"] ?? 0;
@@ -140,40 +140,40 @@ class NodeLink implements Link {
         if (skippedBytes > MAX_SKIPPED_BYTES) stream.close(CANCEL);
       });
       stream.on("error", (error: Error) => cause = error); // "close" follows.
-      stream.on("close", () => resolve(answerOf(stream, status, cause)));
+      stream.on("close", () => resolve(resultOf(stream, status, cause)));
     });
     stream.end(body);
-    return { answer, cancel: () => stream.close(CANCEL) };
+    return { result, cancel: () => stream.close(CANCEL) };
   }
 
-  call(path: string): Called {
+  call(path: string): StreamRequest {
     const stream = this.#request(path);
     const closed = new Promise<boolean>((resolve) => {
       stream.once("close", () => resolve((stream.rstCode ?? 0) !== 0));
     });
-    const answer = new Promise<Answer>((resolve) => {
+    const result = new Promise<RequestResult>((resolve) => {
       let cause: Error | undefined;
       stream.on("error", (error: Error) => cause = error);
-      stream.once("close", () => resolve(answerOf(stream, 0, cause)));
+      stream.once("close", () => resolve(resultOf(stream, 0, cause)));
       stream.once(
         "response",
-        (headers) => resolve(answerOf(stream, headers[":status"] ?? 0, undefined)),
+        (headers) => resolve(resultOf(stream, headers[":status"] ?? 0, undefined)),
       );
     });
     return {
-      answer,
+      result,
       closed,
       cancel: () => {
         stream.resume();
         stream.close(CANCEL);
       },
-      conn: (options: CalledConnOptions): Conn =>
+      conn: (options: StreamConnOptions): Conn =>
         new NodeStreamConn(stream, {
           remoteAddr: this.#address,
           lingerCode: CANCEL,
           lingerMs: LINGER_MS,
-          torn: TORN_FRAME,
-          answered: true,
+          abortBytes: TRUNCATED_FRAME,
+          isClient: true,
           ...options,
         }),
     };
@@ -208,14 +208,14 @@ class NodeLink implements Link {
   }
 }
 
-function answerOf(stream: ClientHttp2Stream, status: number, cause: unknown): Answer {
+function resultOf(stream: ClientHttp2Stream, status: number, cause: unknown): RequestResult {
   // Stream ids run out after a billion streams, but the session stays open.
-  const isSpent = (cause as { code?: unknown } | undefined)?.code === "ERR_HTTP2_OUT_OF_STREAMS";
+  const isExhausted = (cause as { code?: unknown } | undefined)?.code === "ERR_HTTP2_OUT_OF_STREAMS";
   return {
     status,
-    refused: status === 0 && (isSpent || stream.rstCode === REFUSED_STREAM),
+    refused: status === 0 && (isExhausted || stream.rstCode === REFUSED_STREAM),
     cancelled: status === 0 && stream.rstCode === CANCEL,
-    lost: isSpent, // The session reports other failures itself.
+    lost: isExhausted, // The session reports other failures itself.
     ...(cause !== undefined && { cause }),
   };
 }

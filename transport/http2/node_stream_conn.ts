@@ -21,18 +21,18 @@ export interface NodeStreamConnOptions {
   /** Time that the peer may stall while data is pending, or stay open after receiving it all. */
   readonly lingerMs: number;
   /** Final bytes sent by {@link NodeStreamConn.abort}, which readers see as a truncated body. */
-  readonly torn: Uint8Array;
+  readonly abortBytes: Uint8Array;
   /**
    * Whether the peer is the server. After a complete response a server may stop the request with
    * NO_ERROR (RFC 9113 §8.1), as `Bun.serve` does. Unread response data remains valid.
    *
    * @default {false}
    */
-  readonly answered?: boolean;
-  /** Called once, when the stream is gone. */
-  readonly onGone: () => void;
-  /** Called whenever something arrives. */
-  readonly onHeard?: () => void;
+  readonly isClient?: boolean;
+  /** Called once, when the stream has closed. */
+  readonly onClosed: () => void;
+  /** Called whenever data arrives. */
+  readonly onActivity?: () => void;
 }
 
 /** Carries a raw body in each direction. */
@@ -44,7 +44,7 @@ export class NodeStreamConn implements Conn {
   #writers: PromiseWithResolvers<void>[] = [];
   #closing: Promise<void> | undefined;
   #linger: ReturnType<typeof setTimeout> | undefined;
-  #gone = false;
+  #isReleased = false;
 
   constructor(stream: Http2Stream, options: NodeStreamConnOptions) {
     this.#stream = stream;
@@ -57,27 +57,27 @@ export class NodeStreamConn implements Conn {
     });
     const { session } = stream; // Unset once the stream closes.
     stream.on("data", (chunk: Uint8Array) => {
-      options.onHeard?.();
+      options.onActivity?.();
       // A Buffer's slice() shares memory; a Uint8Array's copies.
       this.#inbox.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
       if (this.#inbox.bufferedBytes > READ_AHEAD_BYTES) stream.pause();
     });
     stream.on("end", () => {
-      const isStopped = stream.aborted && !isAnswered;
+      const isStopped = stream.aborted && !isResponseComplete;
       if (isStopped || (stream.rstCode ?? NO_ERROR) !== NO_ERROR) this.#lost();
       else this.#inbox.end();
     });
-    stream.on("drain", () => this.#settleWriters());
-    let isAnswered = false;
+    stream.on("drain", () => this.#resumeWriters());
+    let isResponseComplete = false;
     stream.on("aborted", () => {
       // Streams of a destroyed session also report NO_ERROR.
-      isAnswered = options.answered === true && session?.destroyed === false;
+      isResponseComplete = options.isClient === true && session?.destroyed === false;
       this.#failWriters();
     });
     stream.on("error", (cause: Error) => this.#lost(cause));
-    const gone = () => {
-      if (this.#gone) return;
-      this.#gone = true;
+    const onClose = () => {
+      if (this.#isReleased) return;
+      this.#isReleased = true;
       clearTimeout(this.#linger);
       // Bun emits no "end" when a server resets with NO_ERROR after a complete response (RFC 9113
       // §8.1). A lost socket has a different code.
@@ -86,11 +86,11 @@ export class NodeStreamConn implements Conn {
         this.#inbox.end();
       }
       this.#lost();
-      options.onGone();
+      options.onClosed();
     };
-    stream.on("close", gone);
+    stream.on("close", onClose);
     // If headers and reset arrived in one segment, "close" may have already fired.
-    if (stream.destroyed) setTimeout(gone, 0);
+    if (stream.destroyed) setTimeout(onClose, 0);
     else stream.resume();
   }
 
@@ -100,13 +100,13 @@ export class NodeStreamConn implements Conn {
 
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#closing !== undefined) throw new ConnResetError("The local end closed the stream");
-    if (this.#gone || !this.#stream.writable) {
+    if (this.#isReleased || !this.#stream.writable) {
       throw new ConnResetError("The other end reset the stream");
     }
     if (this.#stream.write(bytes)) return;
-    const room = Promise.withResolvers<void>();
-    this.#writers.push(room);
-    await room.promise;
+    const drained = Promise.withResolvers<void>();
+    this.#writers.push(drained);
+    await drained.promise;
   }
 
   setReadDeadline(afterMs: number | undefined): void {
@@ -122,9 +122,9 @@ export class NodeStreamConn implements Conn {
     this.#closing ??= Promise.resolve();
     this.#inbox.shut(new ConnResetError("The local end reset the stream"));
     this.#failWriters();
-    if (this.#gone) return;
+    if (this.#isReleased) return;
     // node:http2 ends a stream before it resets it, so the reset alone could be taken for a clean end.
-    if (this.#stream.writable) this.#stream.write(this.#options.torn);
+    if (this.#stream.writable) this.#stream.write(this.#options.abortBytes);
     this.#stream.close(CANCEL);
   }
 
@@ -135,7 +135,7 @@ export class NodeStreamConn implements Conn {
   #close(): Promise<void> {
     this.#inbox.shut(new ConnResetError("The local end closed the stream"));
     this.#failWriters();
-    if (this.#gone) return Promise.resolve();
+    if (this.#isReleased) return Promise.resolve();
     const stream = this.#stream;
     return new Promise((resolve) => {
       stream.once("close", resolve);
@@ -149,7 +149,7 @@ export class NodeStreamConn implements Conn {
       stream.once("close", () => session?.off("timeout", release));
       stream.end(() => {
         resolve();
-        if (this.#gone) return;
+        if (this.#isReleased) return;
         // A peer cannot keep a closed stream open by sending.
         this.#linger = setTimeout(release, lingerMs);
       });
@@ -163,7 +163,7 @@ export class NodeStreamConn implements Conn {
     this.#failWriters();
   }
 
-  #settleWriters(): void {
+  #resumeWriters(): void {
     for (const writer of this.#writers.splice(0)) writer.resolve();
   }
 

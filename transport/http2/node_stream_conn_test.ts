@@ -19,18 +19,18 @@ describe("a connection over node:http2", needs("net"), () => {
     const listening = () => session.listenerCount("timeout");
     const before = listening();
     for (let i = 0; i < 3; i++) {
-      const gone = Promise.withResolvers<void>();
+      const onClose = Promise.withResolvers<void>();
       const stream = session.request({ ":method": "POST" }, { endStream: false });
       await new Promise((resolve) => stream.once("response", resolve));
       const conn = new NodeStreamConn(stream, {
         remoteAddr: "",
         lingerCode: 0,
         lingerMs: 30_000,
-        torn: new Uint8Array(1),
-        onGone: gone.resolve,
+        abortBytes: new Uint8Array(1),
+        onClosed: onClose.resolve,
       });
       await conn.close();
-      await gone.promise;
+      await onClose.promise;
     }
     await new Promise((resolve) => setImmediate(resolve)); // lets all close listeners run
     assertEquals(listening(), before);
@@ -53,9 +53,9 @@ describe("a connection over node:http2", needs("net"), () => {
       remoteAddr: "",
       lingerCode: 0,
       lingerMs: 30_000,
-      torn: new Uint8Array(1),
-      answered: true,
-      onGone: () => {},
+      abortBytes: new Uint8Array(1),
+      isClient: true,
+      onClosed: () => {},
     });
     await stopped;
     assertEquals((await readAll(conn)).length, 100_000);

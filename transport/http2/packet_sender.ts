@@ -12,7 +12,7 @@ import { encodeFrame, payloadBytes } from "../frame.ts";
 import type { Negotiator } from "../http1/negotiator.ts";
 import { mayLackHttp2 } from "./connect_failure.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
-import type { Posted } from "./client.ts";
+import type { PacketRequest } from "./client.ts";
 import { MESSAGE_PATH } from "./protocol.ts";
 import type { Session } from "./session.ts";
 import type { SessionPool } from "./session_pool.ts";
@@ -75,7 +75,7 @@ export class PacketSender {
       let session: Session | undefined;
       try {
         if (!this.#negotiator.needsHttp1(to)) {
-          session = await this.#pool.acquire(to, { heedBackoff: true });
+          session = await this.#pool.acquire(to, { respectBackoff: true });
         }
       } catch (error) {
         if (!mayLackHttp2(error)) this.#failed(this.#queue.take(to, Infinity, Infinity));
@@ -99,7 +99,7 @@ export class PacketSender {
     let outcome = session === undefined ? "noHttp2" : await this.#post(session, body);
     if (outcome === "refused" && !this.#closed) {
       try {
-        outcome = await this.#post(await this.#pool.acquire(to, { heedBackoff: true }), body);
+        outcome = await this.#post(await this.#pool.acquire(to, { respectBackoff: true }), body);
       } catch {
         outcome = "failed";
       }
@@ -120,11 +120,11 @@ export class PacketSender {
     session: Session,
     body: Uint8Array,
   ): Promise<"delivered" | "refused" | "noHttp2" | "failed"> {
-    let posted: Posted;
+    let posted: PacketRequest;
     try {
       posted = session.post(MESSAGE_PATH, body);
     } catch {
-      return session.heard ? "refused" : "noHttp2";
+      return session.hasResponded ? "refused" : "noHttp2";
     }
     const late = Promise.withResolvers<undefined>();
     const timer = timeout(this.#options.packetTimeoutMs, () => {
@@ -132,14 +132,14 @@ export class PacketSender {
       session.ping();
       late.resolve(undefined);
     });
-    const answer = await Promise.race([posted.answer, late.promise]);
+    const result = await Promise.race([posted.result, late.promise]);
     clearTimeout(timer);
-    if (answer === undefined) return "failed";
-    const { status, refused, unsent, unconnected } = answer;
+    if (result === undefined) return "failed";
+    const { status, refused, unsent, connectError } = result;
     if (status === 200) return "delivered";
-    if (refused && session.heard || unsent) return "refused";
-    if (unconnected !== undefined) return mayLackHttp2(unconnected) ? "noHttp2" : "failed";
-    const hasHungUp = !session.heard && session.silentForMs === undefined;
+    if (refused && session.hasResponded || unsent) return "refused";
+    if (connectError !== undefined) return mayLackHttp2(connectError) ? "noHttp2" : "failed";
+    const hasHungUp = !session.hasResponded && session.timedOutAfterMs === undefined;
     return status === 505 || hasHungUp ? "noHttp2" : "failed";
   }
 }

@@ -26,13 +26,13 @@ export const CONTENT_TYPE = "application/x.ckit";
  * Deno's `fetch` leaves Nagle's algorithm on (RFC 896), so a small write waits for the previous
  * one's ACK. A peer with nothing to send delays that ACK by up to 40 ms (RFC 1122 §4.2.3.2).
  */
-export const ANSWER_HEADER = "x-ck-answer";
+export const ACK_HEADER = "x-ck-answer";
 
 /** A frame without payload. All readers skip it, including ckit's. */
 export const EMPTY_FRAME: Uint8Array = Uint8Array.of(0xcc, 0, 0);
 
 /** A truncated frame header. All readers fail on it, including ckit's. */
-export const TORN_FRAME: Uint8Array = Uint8Array.of(0xcc);
+export const TRUNCATED_FRAME: Uint8Array = Uint8Array.of(0xcc);
 
 /** RFC 9113 §7: "the stream is no longer needed". */
 export const CANCEL = 0x8;
@@ -59,7 +59,7 @@ export function hintOf(status: number): string {
       return ": middleware redirects the request. Mount routes() before it";
     case 401:
     case 403:
-      return ": something before the node's routes asks for credentials. Mount routes() before the login";
+      return ": middleware requires credentials. Mount routes() before the login";
     case 404:
       return `: no node's routes are mounted there. Mount routes() at "/" of an app without a basePath`;
     case 421:
@@ -67,7 +67,7 @@ export function hintOf(status: number): string {
     case 503:
       return ": the node there is not started, or stopped, or overloaded";
     case 505:
-      return ": something between speaks HTTP/1.1";
+      return ": a proxy or the server uses HTTP/1.1";
     default:
       return ": middleware or a proxy may refuse the request. Mount routes() before middleware";
   }

@@ -9,13 +9,13 @@
  */
 
 /** The burst limit, slightly below nghttp2's 1,000. */
-const MAX_AT_ONCE = 800;
+const MAX_BURST = 800;
 
 /** The sustained rate; nghttp2 allows 33. */
 const PER_SECOND = 30;
 
 /** A leaky bucket of stream resets. */
-export class Resets {
+export class ResetBudget {
   #level = 0;
   #at = 0;
 
@@ -28,7 +28,7 @@ export class Resets {
   /** Whether the budget allows resetting this many streams now. */
   allow(streams: number, now: number): boolean {
     this.#drain(now);
-    return this.#level + streams <= MAX_AT_ONCE;
+    return this.#level + streams <= MAX_BURST;
   }
 
   #drain(now: number): void {

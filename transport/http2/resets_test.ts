@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { needs } from "../../tests/_needs.ts";
 import { rawServer } from "../tests/_harness.ts";
 import { http2 } from "../http2.ts";
-import { Resets } from "./resets.ts";
+import { ResetBudget } from "./resets.ts";
 
 describe("http2()", needs("net"), () => {
   it("spreads resets across sessions so that the server terminates none", async () => {
@@ -21,7 +21,7 @@ describe("http2()", needs("net"), () => {
 
 describe("Resets", () => {
   it("stays within nghttp2's limits of 1,000 per burst and 33 per second", () => {
-    const resets = new Resets();
+    const resets = new ResetBudget();
     let [allowed, tokens, at] = [0, 1_000, 0];
     for (let now = 0; now < 600_000; now += 5) {
       tokens = Math.min(1_000, tokens + Math.floor(now / 1_000 - at) * 33);
@@ -35,7 +35,7 @@ describe("Resets", () => {
   });
 
   it("reserves budget for open streams", () => {
-    const resets = new Resets();
+    const resets = new ResetBudget();
     assertEquals([resets.allow(800, 0), resets.allow(801, 0)], [true, false]);
     for (let i = 0; i < 300; i++) resets.add(0);
     assertEquals([resets.allow(500, 0), resets.allow(501, 0)], [true, false]);

@@ -4,8 +4,8 @@
  * @module
  */
 import { timeout } from "../../kit/timeout.ts";
-import type { Called, Link, Posted } from "./client.ts";
-import { Resets } from "./resets.ts";
+import type { StreamRequest, Link, PacketRequest } from "./client.ts";
+import { ResetBudget } from "./resets.ts";
 import type { TlsCredentials } from "./options.ts";
 
 const DRAIN_TIMEOUT_MS = 30_000;
@@ -20,8 +20,8 @@ export interface SessionOptions {
   /** Timeout for the peer's first frame, from connecting or from a lazy link's first request. */
   readonly firstFrameTimeoutMs: number;
   /** Called once, when the session has closed. */
-  readonly onGone: () => void;
-  /** Called once, before `onGone`, if the session failed before the peer sent anything. */
+  readonly onClosed: () => void;
+  /** Called once, before `onClosed`, if the session failed before the peer sent anything. */
   readonly onFailed: () => void;
   /** Called once, when the session stops accepting requests and starts draining. */
   readonly onRetired: () => void;
@@ -32,21 +32,21 @@ export class Session {
   /** `performance.now()` when it last carried a request. */
   lastUsedAt: number = performance.now();
   /** `performance.now()` when data last arrived from the peer. */
-  lastHeardAt: number = performance.now();
+  lastActivityAt: number = performance.now();
   /** Whether the peer has sent anything. An accepted socket alone does not prove liveness. */
-  heard = false;
+  hasResponded = false;
   /** Open connections, without POSTs of packets. */
   connections = 0;
   /** The timeout that ended the session, if any. */
-  silentForMs: number | undefined;
+  timedOutAfterMs: number | undefined;
   readonly #link: Link;
   readonly #options: SessionOptions;
-  readonly #resets = new Resets();
+  readonly #resets = new ResetBudget();
   #active = 0;
   #retired = false;
   #pinging = false;
   #failed = false;
-  #gone = false;
+  #isReleased = false;
   #opening: ReturnType<typeof setTimeout> | undefined;
   readonly #timers = new Set<ReturnType<typeof setTimeout>>();
 
@@ -58,15 +58,15 @@ export class Session {
   /** Subscribes to the link's events. Call once, after the pool has registered the session. */
   start(): void {
     this.#link.listen({
-      onHeard: () => this.sawPeer(),
+      onActivity: () => this.recordActivity(),
       onRetired: () => this.retire(),
       onClosed: () => {
-        this.#gone = true;
+        this.#isReleased = true;
         for (const timer of this.#timers) clearTimeout(timer);
         this.#timers.clear();
         this.retire();
-        if (!this.heard && !this.#link.lazy) this.#fail();
-        this.#options.onGone();
+        if (!this.hasResponded && !this.#link.lazy) this.#fail();
+        this.#options.onClosed();
       },
     });
     if (!this.#link.lazy) this.#awaitFirstFrame();
@@ -89,9 +89,9 @@ export class Session {
   }
 
   /** Records that the peer is alive. */
-  sawPeer(): void {
-    this.heard = true;
-    this.lastHeardAt = performance.now();
+  recordActivity(): void {
+    this.hasResponded = true;
+    this.lastActivityAt = performance.now();
     clearTimeout(this.#opening);
   }
 
@@ -100,9 +100,9 @@ export class Session {
    *
    * @throws {Error} When the session ended since it was acquired; nothing was sent.
    */
-  post(path: string, body: Uint8Array): Posted {
+  post(path: string, body: Uint8Array): PacketRequest {
     const posted = this.#begin(() => this.#link.post(path, body));
-    posted.answer.then(({ status, cancelled, lost }) => {
+    posted.result.then(({ status, cancelled, lost }) => {
       this.#done(status, cancelled, lost, cancelled);
     });
     return posted;
@@ -113,29 +113,29 @@ export class Session {
    *
    * @throws {Error} When the session ended since it was acquired; nothing was sent.
    */
-  call(path: string): Called {
-    const called = this.#begin(() => this.#link.call(path));
-    Promise.all([called.answer, called.closed]).then(([{ status, cancelled, lost }, reset]) => {
+  call(path: string): StreamRequest {
+    const request = this.#begin(() => this.#link.call(path));
+    Promise.all([request.result, request.closed]).then(([{ status, cancelled, lost }, reset]) => {
       this.#done(status, cancelled, lost, reset);
     });
-    called.answer.then(({ status }) => status > 0 && this.sawPeer());
-    return called;
+    request.result.then(({ status }) => status > 0 && this.recordActivity());
+    return request;
   }
 
   /** Sends a PING and destroys the session if it times out. */
   ping(): void {
     // A separate timeout applies until the peer's first frame.
-    if (this.#pinging || this.#link.ended || !this.heard) return;
+    if (this.#pinging || this.#link.ended || !this.hasResponded) return;
     this.#pinging = true;
     const timer = this.#later(this.#options.pingTimeoutMs, () => {
-      this.silentForMs = this.#options.pingTimeoutMs;
+      this.timedOutAfterMs = this.#options.pingTimeoutMs;
       this.destroy();
     });
     this.#link.ping().then((alive) => {
       clearTimeout(timer);
       this.#timers.delete(timer);
       this.#pinging = false;
-      if (alive) this.sawPeer();
+      if (alive) this.recordActivity();
       else this.destroy();
     });
   }
@@ -145,7 +145,7 @@ export class Session {
     if (this.#retired) return;
     this.#retired = true;
     this.#options.onRetired();
-    if (this.#gone) return;
+    if (this.#isReleased) return;
     if (this.#active === 0) this.#end();
     else this.#later(DRAIN_TIMEOUT_MS, () => this.destroy());
   }
@@ -161,7 +161,7 @@ export class Session {
     try {
       opened = open();
     } catch (error) {
-      if (!this.heard) this.#fail();
+      if (!this.hasResponded) this.#fail();
       throw error;
     }
     this.#active++;
@@ -171,9 +171,9 @@ export class Session {
   }
 
   #awaitFirstFrame(): void {
-    if (this.heard || this.#gone) return;
+    if (this.hasResponded || this.#isReleased) return;
     this.#opening ??= this.#later(this.#options.firstFrameTimeoutMs, () => {
-      this.silentForMs = this.#options.firstFrameTimeoutMs;
+      this.timedOutAfterMs = this.#options.firstFrameTimeoutMs;
       this.#fail();
     });
   }
@@ -181,8 +181,8 @@ export class Session {
   #done(status: number, cancelled: boolean, lost: boolean, reset: boolean): void {
     if (reset) this.#resets.add(performance.now());
     this.#active--;
-    if (status > 0) this.sawPeer();
-    else if (!this.heard && !cancelled) this.#fail();
+    if (status > 0) this.recordActivity();
+    else if (!this.hasResponded && !cancelled) this.#fail();
     else if (lost) this.retire();
     if (this.#retired && this.#active === 0) this.#end();
   }
@@ -195,7 +195,7 @@ export class Session {
   }
 
   #end(): void {
-    if (this.#gone) return;
+    if (this.#isReleased) return;
     this.#link.close();
     this.#later(GRACE_MS, () => this.#link.destroy());
   }

@@ -17,7 +17,7 @@ export interface AcquireOptions {
   /** Cancels this wait. The connection attempt continues for other callers. */
   readonly signal?: AbortSignal;
   /** Whether to fail immediately during backoff. */
-  readonly heedBackoff?: boolean;
+  readonly respectBackoff?: boolean;
 }
 
 interface Entry {
@@ -59,12 +59,12 @@ export class SessionPool {
     const entry = this.#entry(address);
     const credentials = this.#credentials();
     for (const session of [...entry.sessions]) {
-      if (session.heard) entry.failures = 0;
+      if (session.hasResponded) entry.failures = 0;
       if (!sameCredentials(session.credentials, credentials)) session.retire();
       else if (session.available) return session;
     }
-    if (options.heedBackoff && performance.now() < entry.retryAt) {
-      throw new UnreachableError(address, `${address} did not answer a moment ago`);
+    if (options.respectBackoff && performance.now() < entry.retryAt) {
+      throw new UnreachableError(address, `${address} is in backoff after a failed connection attempt`);
     }
     entry.connecting ??= this.#connect(address, entry, credentials).finally(() => {
       entry.connecting = undefined;
@@ -129,7 +129,7 @@ export class SessionPool {
         entry.sessions.delete(session);
         this.#failed(entry);
       },
-      onGone: () => {
+      onClosed: () => {
         this.#open.delete(session);
       },
     });
@@ -165,7 +165,7 @@ export class SessionPool {
       if (session.active === 0 && now - session.lastUsedAt >= this.#options.idleTimeoutMs) {
         session.retire();
       } else if (
-        session.connections > 0 && now - session.lastHeardAt >= this.#options.pingAfterMs
+        session.connections > 0 && now - session.lastActivityAt >= this.#options.pingAfterMs
       ) {
         session.ping();
       }

@@ -1,14 +1,14 @@
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
 import { needs } from "../../tests/_needs.ts";
-import { nobody, until } from "../tests/_harness.ts";
+import { unusedAddr, until } from "../tests/_harness.ts";
 import { resolveHttp2Options } from "./options.ts";
 import { SessionPool } from "./session_pool.ts";
 
 describe("SessionPool", needs("net"), () => {
   it("evicts unreachable addresses even when no session is open", async () => {
     const pool = new SessionPool(resolveHttp2Options({ pingAfterMs: 40 }));
-    const address = await nobody();
+    const address = await unusedAddr();
     const { now } = performance;
     try {
       // On Deno a session connects with its first request.

@@ -6,7 +6,7 @@
  */
 import { memConnPair } from "./memory_conn.ts";
 import { type Counters, counters } from "../_counters.ts";
-import { Dialled, type Life } from "../conn/dialled.ts";
+import { OutboundConns, type DialScope } from "../conn/dialled.ts";
 import { framed } from "../conn/framed.ts";
 import { handOver } from "../conn/hand_over.ts";
 import { PacketQueue } from "../_packet_queue.ts";
@@ -121,7 +121,7 @@ class MemoryTransport implements Transport {
   readonly #sending = new Set<string>();
   readonly #counters: Counters = counters();
   readonly #conns = new Set<Conn>();
-  readonly #dialled = new Dialled();
+  readonly #dialled = new OutboundConns();
   #closed = false;
   #handlers: TransportHandlers | undefined;
   #accepted = 0;
@@ -202,29 +202,29 @@ class MemoryTransport implements Transport {
   }
 
   dial(to: string, options: DialOptions = {}): Promise<Conn> {
-    return this.#dialled.dial(to, options, async (life) => {
-      await this.#answered(to, life.signal);
-      return this.#open(to, life);
+    return this.#dialled.dial(to, options, async (scope) => {
+      await this.#waitUntilReleased(to, scope.signal);
+      return this.#open(to, scope);
     });
   }
 
   /** Waits as long as the address is held. */
-  async #answered(to: string, life: AbortSignal): Promise<void> {
+  async #waitUntilReleased(to: string, scope: AbortSignal): Promise<void> {
     await Promise.resolve();
-    while (this.#net.held.has(to) && !life.aborted) {
+    while (this.#net.held.has(to) && !scope.aborted) {
       await new Promise<void>((resolve, reject) => {
-        const abort = () => reject(life.reason);
-        life.addEventListener("abort", abort, { once: true });
+        const abort = () => reject(scope.reason);
+        scope.addEventListener("abort", abort, { once: true });
         this.#net.waiting.push(() => {
-          life.removeEventListener("abort", abort);
+          scope.removeEventListener("abort", abort);
           resolve();
         });
       });
     }
-    life.throwIfAborted();
+    scope.throwIfAborted();
   }
 
-  #open(to: string, { signal, release }: Life): Conn {
+  #open(to: string, { signal, release }: DialScope): Conn {
     const peer = this.#net.transports.get(to);
     if (peer === undefined) {
       throw new UnreachableError(to, `Cannot connect to ${to}: connection refused`, {
@@ -235,7 +235,7 @@ class MemoryTransport implements Transport {
       maxBufferBytes: this.#options.maxBufferBytes,
       addrs: [this.#address, to],
     });
-    if (!peer.accept(other)) throw new UnreachableError(to, `${to} takes no connections`);
+    if (!peer.accept(other)) throw new UnreachableError(to, `${to} is not accepting connections`);
     const end = () => own.abort(signal.reason);
     signal.addEventListener("abort", end, { once: true });
     this.#counters.connectionsOpened++;

@@ -74,13 +74,13 @@ class MemoryConn implements MemConn {
   #closed = false;
   #aborted = false;
   #writers: PromiseWithResolvers<void>[] = [];
-  #late = false;
+  #writeExpired = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(remoteAddr: string, maxBufferBytes: number) {
     this.remoteAddr = remoteAddr;
     this.#maxBufferBytes = maxBufferBytes;
-    this.#inbox = new Inbox({ onTaken: () => this.#other.#settleWriters() });
+    this.#inbox = new Inbox({ onTaken: () => this.#other.#resumeWriters() });
   }
 
   join(other: MemoryConn): void {
@@ -94,12 +94,12 @@ class MemoryConn implements MemConn {
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#closed) throw new ConnResetError("The local end closed the stream");
     if (this.#other.#closed) throw new ConnResetError("The other end closed the stream");
-    if (this.#late) throw tooLate();
+    if (this.#writeExpired) throw writeTimeoutError();
     this.#other.#inbox.push(Uint8Array.from(bytes));
     if (this.#other.#inbox.bufferedBytes < this.#maxBufferBytes) return;
-    const room = Promise.withResolvers<void>();
-    this.#writers.push(room);
-    await room.promise;
+    const drained = Promise.withResolvers<void>();
+    this.#writers.push(drained);
+    await drained.promise;
   }
 
   setReadDeadline(afterMs: number | undefined): void {
@@ -108,7 +108,7 @@ class MemoryConn implements MemConn {
 
   setWriteDeadline(afterMs: number | undefined): void {
     clearTimeout(this.#timer);
-    this.#late = false;
+    this.#writeExpired = false;
     if (this.#closed || this.#other.#closed || afterMs === undefined || afterMs === Infinity) {
       return;
     }
@@ -147,14 +147,14 @@ class MemoryConn implements MemConn {
     return this.close();
   }
 
-  #settleWriters(): void {
+  #resumeWriters(): void {
     if (this.#other.#inbox.bufferedBytes >= this.#maxBufferBytes) return;
     for (const writer of this.#writers.splice(0)) writer.resolve();
   }
 
   #expire(): void {
-    this.#late = true;
-    for (const writer of this.#writers.splice(0)) writer.reject(tooLate());
+    this.#writeExpired = true;
+    for (const writer of this.#writers.splice(0)) writer.reject(writeTimeoutError());
   }
 
   #failWriters(): void {
@@ -165,6 +165,6 @@ class MemoryConn implements MemConn {
   }
 }
 
-function tooLate(): DOMException {
+function writeTimeoutError(): DOMException {
   return new DOMException("The write deadline passed", "TimeoutError");
 }

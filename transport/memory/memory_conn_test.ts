@@ -121,12 +121,12 @@ describe("memConnPair", () => {
   it("read() rejects a concurrent read", async () => {
     const [a, b] = memConnPair();
     const first = b.read();
-    await assertRejects(() => b.read(), Error, "another read is under way");
+    await assertRejects(() => b.read(), Error, "another read is in progress");
     await a.write(Uint8Array.of(1));
     assertEquals(await first, Uint8Array.of(1));
   });
 
-  it("options out of range are refused", () => {
+  it("rejects options out of range", () => {
     assertThrows(() => memConnPair({ maxBufferBytes: 0 }), RangeError, "'maxBufferBytes'");
   });
 });

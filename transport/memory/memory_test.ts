@@ -13,7 +13,7 @@ transportConformance("memory", {
       a,
       b,
       addrB: "b:1",
-      nobody: "nobody:1",
+      unusedAddr: "nobody:1",
       hanging: "c:1",
       close: async () => {
         await a.close();

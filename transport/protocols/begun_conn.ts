@@ -6,7 +6,7 @@
 import type { Conn } from "../transport.ts";
 
 /** Replays the bytes already read, then continues with the stream. */
-export class BegunConn implements Conn {
+export class PrefixedConn implements Conn {
   readonly remoteAddr: string;
   readonly #conn: Conn;
   readonly #onDone: () => void;

@@ -14,7 +14,7 @@ const NAMED = 0xcf;
 const HEADER_BYTES = 2;
 
 /** Timeout for each side of the negotiation. */
-const GREETING_TIMEOUT_MS = 5_000;
+const NEGOTIATION_TIMEOUT_MS = 5_000;
 
 /** The response when the protocol has a handler. */
 export const SERVED: Uint8Array = Uint8Array.of(0);
@@ -39,7 +39,7 @@ export function isNotServed(error: unknown): boolean {
 }
 
 /** The protocol name, if any, and the payload that follows it. */
-export interface Begun<Bytes> {
+export interface ProtocolPayload<Bytes> {
   readonly protocol: string | undefined;
   readonly bytes: Bytes;
 }
@@ -55,7 +55,7 @@ export function named(protocol: string, bytes: Uint8Array = new Uint8Array()): U
 }
 
 /** Splits off the protocol name, if there is one. */
-export function beginningOf(bytes: Uint8Array): Begun<Uint8Array> {
+export function splitProtocol(bytes: Uint8Array): ProtocolPayload<Uint8Array> {
   if (bytes[0] !== NAMED || bytes.length < lengthOf(bytes)) return { protocol: undefined, bytes };
   const end = lengthOf(bytes);
   const protocol = String.fromCharCode(...bytes.subarray(HEADER_BYTES, end));
@@ -67,8 +67,8 @@ export function beginningOf(bytes: Uint8Array): Begun<Uint8Array> {
  *
  * @throws {Error} When the read times out, or the name is truncated.
  */
-export async function greeted(conn: Conn, names: boolean): Promise<Begun<Uint8Array | undefined>> {
-  conn.setReadDeadline(GREETING_TIMEOUT_MS);
+export async function readProtocol(conn: Conn, names: boolean): Promise<ProtocolPayload<Uint8Array | undefined>> {
+  conn.setReadDeadline(NEGOTIATION_TIMEOUT_MS);
   let bytes = await conn.read();
   if (names && bytes?.[0] === NAMED) {
     while (bytes.length < lengthOf(bytes)) {
@@ -78,7 +78,7 @@ export async function greeted(conn: Conn, names: boolean): Promise<Begun<Uint8Ar
     }
   }
   conn.setReadDeadline(undefined);
-  return names && bytes !== undefined ? beginningOf(bytes) : { protocol: undefined, bytes };
+  return names && bytes !== undefined ? splitProtocol(bytes) : { protocol: undefined, bytes };
 }
 
 /**
@@ -88,21 +88,21 @@ export async function greeted(conn: Conn, names: boolean): Promise<Begun<Uint8Ar
  * @throws {NotServedError} When the peer is not serving the protocol.
  * @throws {UnreachableError} When the peer does not respond.
  */
-export async function greet(conn: Conn, to: string, protocol: string): Promise<Uint8Array> {
-  let answer: Uint8Array | undefined;
+export async function negotiate(conn: Conn, to: string, protocol: string): Promise<Uint8Array> {
+  let response: Uint8Array | undefined;
   try {
-    conn.setReadDeadline(GREETING_TIMEOUT_MS);
+    conn.setReadDeadline(NEGOTIATION_TIMEOUT_MS);
     await conn.write(named(protocol));
-    answer = await conn.read();
+    response = await conn.read();
     conn.setReadDeadline(undefined);
   } catch (cause) {
-    throw new UnreachableError(to, `${to} did not say whether it serves '${protocol}'`, { cause });
+    throw new UnreachableError(to, `${to} did not complete protocol negotiation for '${protocol}'`, { cause });
   }
-  if (answer?.[0] === NOT_SERVED[0]) throw new NotServedError(to, protocol);
-  if (answer === undefined || answer[0] !== SERVED[0]) {
-    throw new UnreachableError(to, `${to} knows no protocols by name, such as '${protocol}'`);
+  if (response?.[0] === NOT_SERVED[0]) throw new NotServedError(to, protocol);
+  if (response === undefined || response[0] !== SERVED[0]) {
+    throw new UnreachableError(to, `${to} does not support named protocols, such as '${protocol}'`);
   }
-  return answer.subarray(1);
+  return response.subarray(1);
 }
 
 function lengthOf(bytes: Uint8Array): number {

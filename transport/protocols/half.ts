@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Dialled } from "../conn/dialled.ts";
+import { OutboundConns } from "../conn/dialled.ts";
 import type {
   Conn,
   DialOptions,
@@ -12,15 +12,15 @@ import type {
   TransportHandlers,
   TransportStats,
 } from "../transport.ts";
-import { BegunConn } from "./begun_conn.ts";
-import { greet, named } from "./greeting.ts";
+import { PrefixedConn } from "./begun_conn.ts";
+import { negotiate, named } from "./greeting.ts";
 
 /** A protocol's handlers and open connections. */
 export class Service {
   /** Set only while the protocol is served. */
   handlers: TransportHandlers | undefined;
   /** Connections that the local end opened. */
-  readonly dialled: Dialled = new Dialled();
+  readonly dialled: OutboundConns = new OutboundConns();
   readonly #accepted = new Set<Conn>();
   readonly #onClosed: () => Promise<void>;
   #closed: Promise<void> | undefined;
@@ -36,7 +36,7 @@ export class Service {
 
   /** Passes an inbound connection to the handler. */
   async accept(conn: Conn, first: Uint8Array | undefined): Promise<void> {
-    const accepted = new BegunConn(conn, first, () => this.#accepted.delete(accepted));
+    const accepted = new PrefixedConn(conn, first, () => this.#accepted.delete(accepted));
     this.#accepted.add(accepted);
     try {
       await this.handlers?.connection(accepted);
@@ -56,8 +56,8 @@ export class Service {
   }
 }
 
-/** Options of {@link Half}. */
-export interface HalfOptions {
+/** Options of {@link ProtocolTransport}. */
+export interface ProtocolTransportOptions {
   readonly service: Service;
   /** The name that prefixes streams and packets, if any. */
   readonly name: string | undefined;
@@ -70,11 +70,11 @@ export interface HalfOptions {
  * One protocol's {@link Transport}. It must have no other public members, because `shareTransport`
  * overlays it on the underlying transport with a proxy.
  */
-export class Half implements Transport {
+export class ProtocolTransport implements Transport {
   readonly #transport: Transport;
-  readonly #options: HalfOptions;
+  readonly #options: ProtocolTransportOptions;
 
-  constructor(transport: Transport, options: HalfOptions) {
+  constructor(transport: Transport, options: ProtocolTransportOptions) {
     this.#transport = transport;
     this.#options = options;
   }
@@ -105,13 +105,13 @@ export class Half implements Transport {
 
   dial(to: string, options: DialOptions = {}): Promise<Conn> {
     const { service, name } = this.#options;
-    const { signal: asked, ...rest } = options;
-    const own = asked === undefined ? {} : { signal: asked };
+    const { signal: callerSignal, ...rest } = options;
+    const own = callerSignal === undefined ? {} : { signal: callerSignal };
     return service.dialled.dial(to, own, async ({ signal, release }) => {
       const conn = await this.#transport.dial(to, { ...rest, signal });
       try {
-        const first = name === undefined ? undefined : await greet(conn, to, name);
-        return new BegunConn(conn, first, release);
+        const first = name === undefined ? undefined : await negotiate(conn, to, name);
+        return new PrefixedConn(conn, first, release);
       } catch (error) {
         conn.abort(error);
         throw signal.aborted ? signal.reason : error;

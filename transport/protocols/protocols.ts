@@ -4,8 +4,8 @@
  * @module
  */
 import type { Conn, Transport } from "../transport.ts";
-import { beginningOf, greeted, NOT_SERVED, SERVED } from "./greeting.ts";
-import { Half, Service } from "./half.ts";
+import { splitProtocol, readProtocol, NOT_SERVED, SERVED } from "./greeting.ts";
+import { ProtocolTransport, Service } from "./half.ts";
 
 export { NotServedError } from "./greeting.ts";
 
@@ -72,12 +72,12 @@ export class Protocols implements AsyncDisposable {
         `Cannot use a protocol as its name must match ${NAME}: current value is ${name}`,
       );
     }
-    return this.#half(name, name);
+    return this.#open(name, name);
   }
 
   /** Like {@link transport}, but without a name prefix, for compatibility with earlier releases. */
   unnamed(protocol: Unnamed): Transport {
-    return this.#half(`:${protocol}`, undefined);
+    return this.#open(`:${protocol}`, undefined);
   }
 
   /** Closes the transport, and so all protocols. */
@@ -91,7 +91,7 @@ export class Protocols implements AsyncDisposable {
     return this.close();
   }
 
-  #half(key: string, name: string | undefined): Transport {
+  #open(key: string, name: string | undefined): Transport {
     if (this.#closed) throw new Error("Cannot use a protocol as the transport is closed");
     if (this.#services.has(key)) {
       throw new Error(
@@ -103,7 +103,7 @@ export class Protocols implements AsyncDisposable {
       if (this.#closesWithLast && this.#services.size === 0) await this.close();
     });
     this.#services.set(key, service);
-    return new Half(this.#transport, {
+    return new ProtocolTransport(this.#transport, {
       service,
       name,
       sendsPackets: key !== ":raft",
@@ -117,7 +117,7 @@ export class Protocols implements AsyncDisposable {
     this.#transport.serve({
       packet: (packet, from) => {
         const { protocol = ":gossip", bytes } = this.#names
-          ? beginningOf(packet)
+          ? splitProtocol(packet)
           : { bytes: packet };
         this.#services.get(protocol)?.handlers?.packet(bytes, from);
       },
@@ -128,12 +128,12 @@ export class Protocols implements AsyncDisposable {
 
   /** The underlying transport catches errors, as when it is not shared. */
   async #accept(conn: Conn): Promise<void> {
-    const { protocol, bytes } = await greeted(conn, this.#names);
+    const { protocol, bytes } = await readProtocol(conn, this.#names);
     const service = this.#services.get(
       protocol ?? (bytes?.[0] === RAFT_MAGIC ? ":raft" : ":gossip"),
     );
     if (service?.handlers === undefined) {
-      if (protocol === undefined) throw new Error("Nobody here speaks this protocol");
+      if (protocol === undefined) throw new Error("No handler is registered for this protocol");
       await conn.write(NOT_SERVED);
       return await conn.close();
     }

@@ -7,7 +7,7 @@ import { http2Fixture } from "../tests/_harness.ts";
 import {
   Arrivals,
   type Fixture,
-  PATIENCE_MS,
+  STEP_TIMEOUT_MS,
   pattern,
   readAll,
   readExactly,
@@ -28,7 +28,7 @@ function memoryFixture(): Promise<Fixture> {
     a,
     b,
     addrB: "b:1",
-    nobody: "nobody:1",
+    unusedAddr: "nobody:1",
     hanging: "c:1",
     close: async () => {
       await a.close();
@@ -49,10 +49,10 @@ transportConformance("a multiplexed protocol", {
     return { ...fixture, a: a.transport("test"), b: b.transport("test"), close };
   },
   deviations: {
-    "stats count packets and their bytes": "the name counts",
-    "send() to nobody fails unheard": "the name counts",
+    "stats count packets and their bytes": "byte counts include the name prefix",
+    "send() to an unreachable address fails without throwing": "byte counts include the name prefix",
     "close() refuses everything": alone,
-    "close() drops what waits and ends what is dialled": alone,
+    "close() drops queued packets and aborts dials": alone,
   },
 });
 
@@ -62,14 +62,14 @@ const fixtures: readonly (readonly [string, () => Promise<Fixture>, ReturnType<t
 ];
 for (const [place, create, needed] of fixtures) {
   describe(`protocols over ${place}`, needed, () => {
-    const criterion = (title: string, check: (fixture: Fixture) => Promise<void>) =>
+    const conformanceTest = (title: string, check: (fixture: Fixture) => Promise<void>) =>
       it(title, async () => {
         const fixture = await create();
         await check(fixture);
         await fixture.close();
       });
 
-    criterion("share streams and packets by name, beside gossip and Raft", async (fixture) => {
+    conformanceTest("share streams and packets by name, beside gossip and Raft", async (fixture) => {
       const [one, two] = [new Protocols(fixture.a), new Protocols(fixture.b)];
       const ends: readonly (readonly [Transport, Transport, number])[] = [
         [one.transport("hello"), two.transport("hello"), 1],
@@ -98,7 +98,7 @@ for (const [place, create, needed] of fixtures) {
       await two.close();
     });
 
-    criterion(
+    conformanceTest(
       "report a protocol as not served until it is reopened",
       async (fixture) => {
         const [one, two] = [new Protocols(fixture.a), new Protocols(fixture.b)];
@@ -106,14 +106,14 @@ for (const [place, create, needed] of fixtures) {
         const own = one.transport("raft");
         const refused = async () => {
           const error = await assertRejects(
-            () => deadline(own.dial(fixture.addrB), PATIENCE_MS),
+            () => deadline(own.dial(fixture.addrB), STEP_TIMEOUT_MS),
             NotServedError,
             "does not serve 'raft' now",
           );
           assertEquals([error.address, error.protocol], [fixture.addrB, "raft"]);
         };
         await refused();
-        for (let life = 0; life < 3; life++) {
+        for (let incarnation = 0; incarnation < 3; incarnation++) {
           const raft = two.transport("raft");
           await refused();
           const arrivals = new Arrivals(raft);
@@ -122,20 +122,20 @@ for (const [place, create, needed] of fixtures) {
           const back = await raft.dial(fixture.addrB); // to itself
           await raft.close();
           for (const conn of [dialled, accepted, back]) {
-            await assertRejects(() => deadline(conn.read(), PATIENCE_MS), ConnResetError);
+            await assertRejects(() => deadline(conn.read(), STEP_TIMEOUT_MS), ConnResetError);
           }
           assertThrows(() => new Arrivals(raft), Error, "is closed");
           await refused();
         }
         // An unreachable address gives a different error.
-        const error = await assertRejects(() => own.dial(fixture.nobody), UnreachableError);
+        const error = await assertRejects(() => own.dial(fixture.unusedAddr), UnreachableError);
         assertEquals(error instanceof NotServedError, false);
         await one.close();
         await two.close();
       },
     );
 
-    criterion("fail to dial a release that predates protocol names", async (fixture) => {
+    conformanceTest("fail to dial a release that predates protocol names", async (fixture) => {
       const { gossip } = shareTransport(fixture.b);
       const arrivals = new Arrivals(gossip);
       const hello = new Protocols(fixture.a).transport("hello");

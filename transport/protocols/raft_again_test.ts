@@ -24,9 +24,9 @@ const ways: Readonly<Record<string, Halves>> = {
     const shared = shareTransport(transport);
     let first: Transport | undefined = shared.raft;
     return () => {
-      const half = first ?? shared.reopenRaft();
+      const raftTransport = first ?? shared.reopenRaft();
       first = undefined;
-      return half;
+      return raftTransport;
     };
   },
 };
@@ -37,7 +37,7 @@ async function check(
   other: readonly [Transport, string],
   way: Halves,
 ) {
-  const [halfOfA, halfOfB] = [way(own[0]), way(other[0])];
+  const [transportOfA, transportOfB] = [way(own[0]), way(other[0])];
   const open = (id: string, address: string, transport: Transport, stateMachine: Journal) =>
     RaftNode.open<number>({
       id,
@@ -53,11 +53,11 @@ async function check(
       enqueueTimeoutMs: 30_000,
       ...(id === "a" && { bootstrap: [{ id, address }] }),
     });
-  const a = await open("a", own[1], halfOfA(), new Journal());
+  const a = await open("a", own[1], transportOfA(), new Journal());
   a.campaign();
   for (const id of ["b", "b~2", "b~3"]) {
     const journal = new Journal();
-    const b = await open(id, other[1], halfOfB(), journal);
+    const b = await open(id, other[1], transportOfB(), journal);
     await a.addLearner(id, other[1]);
     await a.propose(line(id));
     await until(() => journal.lines.at(-1) === id);

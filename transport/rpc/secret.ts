@@ -10,7 +10,7 @@
  * @module
  */
 import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { BegunConn } from "../../transport/protocols/begun_conn.ts";
+import { PrefixedConn } from "../../transport/protocols/begun_conn.ts";
 import {
   type Conn,
   type DialOptions,
@@ -201,6 +201,6 @@ class Reader {
 
   /** The stream from here on. */
   rest(): Conn {
-    return new BegunConn(this.conn, this.#bytes, () => {});
+    return new PrefixedConn(this.conn, this.#bytes, () => {});
   }
 }

@@ -110,18 +110,18 @@ function check(options: ListenOptions): void {
 }
 
 /** {@link ListenOptions} with an address to listen on. */
-type Placed = ListenOptions & { readonly hostname: string };
+type BindOptions = ListenOptions & { readonly hostname: string };
 
-async function listenHere(options: Placed, member: MemberPort | undefined): Promise<Listener> {
+async function listenHere(options: BindOptions, member: MemberPort | undefined): Promise<Listener> {
   const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
   if (Deno === undefined && (Bun === undefined || options.tls !== undefined)) {
     const { listenNode } = await import("./node_server.ts");
     return await listenNode(options, member);
   }
-  const native = (placed: Placed) =>
+  const native = (bindOptions: BindOptions) =>
     Deno === undefined
-      ? listenBun(Bun!, placed, member?.keepAlive)
-      : listenDeno(Deno, placed, member?.keepAlive);
+      ? listenBun(Bun!, bindOptions, member?.keepAlive)
+      : listenDeno(Deno, bindOptions, member?.keepAlive);
   const mayRelay = Deno === undefined ||
     Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
   // `Deno.serve` has no timeouts.
@@ -138,7 +138,7 @@ async function listenHere(options: Placed, member: MemberPort | undefined): Prom
 
 function listenDeno(
   runtime: DenoServe,
-  options: Placed,
+  options: BindOptions,
   keepAlive: KeepAlive | undefined,
 ): Listener {
   const abort = new AbortController();
@@ -161,7 +161,7 @@ function bunSeconds(ms: number): number {
   return ms === 0 ? 0 : Math.ceil(ms / 1_000) + 4;
 }
 
-function listenBun(runtime: BunServe, options: Placed, keepAlive: KeepAlive | undefined): Listener {
+function listenBun(runtime: BunServe, options: BindOptions, keepAlive: KeepAlive | undefined): Listener {
   const { headersMs, idleMs } = timeoutsOf(options);
   const fetch = deferringUpgrades(options.fetch);
   const server = runtime.serve({

@@ -28,12 +28,12 @@ import { timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
 import { sniff } from "../direct/sniff.ts";
 import { upgrade } from "../websocket/node.ts";
-import { withOwnFault } from "../tls/certificate_fault.ts";
+import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
 import { plainGet, realRequest } from "./node_request.ts";
 import { send } from "./node_response.ts";
 import { BASE_PATH } from "../http2/protocol.ts";
-import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
 /**
  * MB a session may hold before Node resets new streams with ENHANCE_YOUR_CALM. Its default of 10 is less than one large state exchange
@@ -57,16 +57,16 @@ export async function listenNode(
 ): Promise<Listener> {
   options.signal?.throwIfAborted();
   const respond = getRequestListener(
-    (request, env) => options.fetch(isPeers(env) ? request : realRequest(request, env), env),
+    (request, env) => options.fetch(isPeerRequest(env) ? request : realRequest(request, env), env),
     { overrideGlobalObjects: false },
   );
-  const answer: RequestListener = (incoming, outgoing) => {
+  const handle: RequestListener = (incoming, outgoing) => {
     const env = { incoming, outgoing } as HttpBindings;
     if (member !== undefined && incoming.httpVersionMajor === 1) {
-      if (isPeers(env)) env.incoming.socket.allowHalfOpen = false;
+      if (isPeerRequest(env)) env.incoming.socket.allowHalfOpen = false;
       else respondAfterFin(env.incoming.socket, env.outgoing);
     }
-    const request = isPeers(env) ? undefined : plainGet(env);
+    const request = isPeerRequest(env) ? undefined : plainGet(env);
     // `respond` rejects when Node refuses a header, because it sends its error response with the same headers.
     const sent = request === undefined
       ? respond(incoming, outgoing)
@@ -78,8 +78,8 @@ export async function listenNode(
   };
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
-    ? cleartext(answer, options, member)
-    : upgrading(configured(secure(answer, options.tls), options, member), options);
+    ? cleartext(handle, options, member)
+    : upgrading(configured(secure(handle, options.tls), options, member), options);
   server.on("connection", (socket: Socket) => hold(socket, sockets));
   await bind(server, options, member);
   const { address, port } = server.address() as AddressInfo;
@@ -104,7 +104,7 @@ export async function listenNode(
 }
 
 /** Whether a request is for the transport's routes, which read the underlying stream directly. */
-function isPeers(env: { readonly incoming: { readonly url?: string | undefined } }): boolean {
+function isPeerRequest(env: { readonly incoming: { readonly url?: string | undefined } }): boolean {
   return env.incoming.url?.startsWith(BASE_PATH) === true;
 }
 
@@ -140,13 +140,13 @@ function upgrading<S extends Server>(server: S, options: ListenOptions): S {
 
 /** `node:http2` hangs up on HTTP/1 without TLS, so the first bytes decide which of two servers gets the socket. */
 function cleartext(
-  answer: RequestListener,
+  handle: RequestListener,
   options: ListenOptions,
   member?: MemberPort,
 ): Server {
-  const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, answer);
+  const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, handle);
   const http1: Http1Server = upgrading(
-    configured(createHttp1Server(answer), options, member),
+    configured(createHttp1Server(handle), options, member),
     options,
   );
   http2.setTimeout(timeoutsOf(options).idleMs);
@@ -162,17 +162,17 @@ function cleartext(
   return server;
 }
 
-function secure(answer: RequestListener, tls: ServerTlsOptions): Http2SecureServer {
+function secure(handle: RequestListener, tls: ServerTlsOptions): Http2SecureServer {
   const certificates = new ServerCertificates(tls);
   const server = createSecureServer({
     allowHTTP1: true,
     maxSessionMemory: SESSION_MEMORY_MB,
     ...credentialsOf(certificates.current),
-    ...clientsAsked(tls),
-  }, answer);
+    ...clientCertOptions(tls),
+  }, handle);
   server.on("sessionError", () => {});
   server.on("tlsClientError", (error: Error) => {
-    reportHandshake(tls, withOwnFault(error, certificates.current.cert));
+    reportHandshake(tls, withLocalFault(error, certificates.current.cert));
   });
   if (tls.requestClientCert) {
     // Node's built-in listeners start reading requests, so they must run after authorization.

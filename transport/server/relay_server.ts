@@ -15,10 +15,10 @@ import { pipeDelayingFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
 import { sniff } from "../direct/sniff.ts";
-import { withOwnFault } from "../tls/certificate_fault.ts";
+import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
-import { bind, clientsAsked, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
@@ -28,10 +28,10 @@ async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void
     ALPNProtocols: ["h2", "http/1.1"],
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     ...credentialsOf(certificates.current),
-    ...clientsAsked(tls),
+    ...clientCertOptions(tls),
   }, (socket) => void (isAdmitted(socket, tls) && accept(socket)));
   server.on("tlsClientError", (error: Error) => {
-    reportHandshake(tls, withOwnFault(error, certificates.current.cert));
+    reportHandshake(tls, withLocalFault(error, certificates.current.cert));
   });
   return server.prependListener("connection", () => {
     certificates.renew((next) => server.setSecureContext(credentialsOf(next)));

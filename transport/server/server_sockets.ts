@@ -47,7 +47,7 @@ export function credentialsOf({ ca, cert, key }: TlsCredentials): Partial<TlsCre
  * Options for requesting client certificates. The runtime's own rejection gives no reason, so it is
  * disabled: check every client with {@link isAdmitted} before reading from it.
  */
-export function clientsAsked(tls: ServerTlsOptions): Record<string, boolean> {
+export function clientCertOptions(tls: ServerTlsOptions): Record<string, boolean> {
   return tls.requestClientCert ? { requestCert: true, rejectUnauthorized: false } : {};
 }
 

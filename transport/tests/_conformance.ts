@@ -13,7 +13,7 @@ import {
 } from "@std/assert";
 import { deadline } from "@std/async";
 import { needs, type Permission } from "../../tests/_needs.ts";
-import { Arrivals, type Fixture, PATIENCE_MS, pattern, until } from "./_harness_conformance.ts";
+import { Arrivals, type Fixture, STEP_TIMEOUT_MS, pattern, until } from "./_harness_conformance.ts";
 import { connectionCriteria } from "./_harness_conns.ts";
 import { ConnResetError, UnreachableError } from "../transport.ts";
 
@@ -21,18 +21,18 @@ import { ConnResetError, UnreachableError } from "../transport.ts";
 export interface ConformanceOptions {
   /** Creates a fixture with fresh transports. */
   readonly create: () => Promise<Fixture>;
-  /** Criteria that do not hold, each with its reason. */
+  /** Tests that do not apply, each with its reason. */
   readonly deviations?: Readonly<Record<string, string>>;
   /** The transport's requirements. Default: nothing. */
   readonly permissions?: readonly Permission[];
 }
 
-/** Registers the criteria as tests. */
+/** Registers the conformance tests. */
 export function transportConformance(name: string, options: ConformanceOptions): void {
   const { create, deviations = {}, permissions = [] } = options;
   const needed = needs(...permissions);
 
-  function criterion(title: string, check: (fixture: Fixture) => Promise<void>): void {
+  function conformanceTest(title: string, check: (fixture: Fixture) => Promise<void>): void {
     const skip = deviations[title];
     it(title, skip === undefined ? {} : { skip }, async () => {
       const fixture = await create();
@@ -45,7 +45,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
   }
 
   describe(`${name}: packets`, needed, () => {
-    criterion("send() delivers packets of any size, whole", async ({ a, b, addrB }) => {
+    conformanceTest("send() delivers packets of any size, whole", async ({ a, b, addrB }) => {
       const arrivals = new Arrivals(b);
       for (const length of [0, 1, 65_535, 65_536, 1_048_576]) {
         a.send(addrB, pattern(length));
@@ -53,14 +53,14 @@ export function transportConformance(name: string, options: ConformanceOptions):
       }
     });
 
-    criterion("send() keeps the order per destination", async ({ a, b, addrB }) => {
+    conformanceTest("send() keeps the order per destination", async ({ a, b, addrB }) => {
       const arrivals = new Arrivals(b);
       const lengths = Array.from({ length: 200 }, (_, i) => i % 50 === 49 ? 70_000 + i : i);
       for (const length of lengths) a.send(addrB, pattern(length));
       for (const length of lengths) assertEquals((await arrivals.packet()).length, length);
     });
 
-    criterion("send() copies: the sender may reuse its bytes", async ({ a, b, addrB }) => {
+    conformanceTest("send() copies: the sender may reuse its bytes", async ({ a, b, addrB }) => {
       const arrivals = new Arrivals(b);
       const bytes = pattern(100);
       a.send(addrB, bytes);
@@ -68,7 +68,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
       assertEquals(await arrivals.packet(), pattern(100));
     });
 
-    criterion("packet() hands over bytes that are the receiver's", async ({ a, b, addrB }) => {
+    conformanceTest("packet() gives the receiver ownership of the bytes", async ({ a, b, addrB }) => {
       const arrivals = new Arrivals(b);
       a.send(addrB, pattern(10));
       a.send(addrB, pattern(11));
@@ -78,7 +78,7 @@ export function transportConformance(name: string, options: ConformanceOptions):
       assertEquals(await arrivals.packet(), pattern(11));
     });
 
-    criterion("send() with replaces takes the waiting packet's place", async ({ a, b, addrB }) => {
+    conformanceTest("send() with replaces overwrites the queued packet in place", async ({ a, b, addrB }) => {
       const arrivals = new Arrivals(b);
       a.send(addrB, Uint8Array.of(1), { replaces: "state" });
       a.send(addrB, Uint8Array.of(2));
@@ -88,15 +88,15 @@ export function transportConformance(name: string, options: ConformanceOptions):
       assertEquals(a.stats.packetsReplaced, 1);
     });
 
-    criterion("send() to nobody fails unheard", async ({ a, nobody }) => {
-      a.send(nobody, Uint8Array.of(1));
+    conformanceTest("send() to an unreachable address fails without throwing", async ({ a, unusedAddr }) => {
+      a.send(unusedAddr, Uint8Array.of(1));
       a.send("no address at all", Uint8Array.of(1));
       await until(() => a.stats.packetsFailed === 2);
       assertEquals([a.stats.packetsSent, a.stats.bytesSent, a.stats.bytesFailed], [0, 0, 2]);
     });
 
-    criterion(
-      "send() drops the oldest of 1001 packets to a peer that hangs, and others go on",
+    conformanceTest(
+      "send() drops the oldest of 1001 packets to a stalled peer without blocking others",
       async ({ a, b, addrB, hanging }) => {
         const arrivals = new Arrivals(b);
         for (let i = 0; i < 1_001; i++) a.send(hanging, Uint8Array.of(i));
@@ -108,13 +108,13 @@ export function transportConformance(name: string, options: ConformanceOptions):
       },
     );
 
-    criterion("send() fails if the peer is not serving", async ({ a, b, addrB }) => {
+    conformanceTest("send() fails if the peer is not serving", async ({ a, b, addrB }) => {
       a.send(addrB, Uint8Array.of(1));
       await until(() => a.stats.packetsFailed === 1);
       assertEquals(b.stats.requestsRefused, 1);
     });
 
-    criterion("stats count packets and their bytes", async ({ a, b, addrB }) => {
+    conformanceTest("stats count packets and their bytes", async ({ a, b, addrB }) => {
       const arrivals = new Arrivals(b);
       for (const length of [10, 20, 70_000]) {
         a.send(addrB, pattern(length));
@@ -128,22 +128,22 @@ export function transportConformance(name: string, options: ConformanceOptions):
     });
   });
 
-  describe(`${name}: connections`, needed, () => connectionCriteria(criterion));
+  describe(`${name}: connections`, needed, () => connectionCriteria(conformanceTest));
 
-  describe(`${name}: life`, needed, () => {
-    criterion("serve() throws on a second call", async ({ b }) => {
+  describe(`${name}: lifecycle`, needed, () => {
+    conformanceTest("serve() throws on a second call", async ({ b }) => {
       new Arrivals(b);
       assertThrows(() => new Arrivals(b), Error, "Cannot serve");
       await b.close();
     });
 
-    criterion("close() refuses everything", async ({ a, b, addrB }) => {
+    conformanceTest("close() refuses everything", async ({ a, b, addrB }) => {
       new Arrivals(b);
       const dialled = await a.dial(addrB);
       await b.close();
       await b.close();
-      await assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
-      await assertRejects(() => deadline(a.dial(addrB), PATIENCE_MS), UnreachableError);
+      await assertRejects(() => deadline(dialled.read(), STEP_TIMEOUT_MS), ConnResetError);
+      await assertRejects(() => deadline(a.dial(addrB), STEP_TIMEOUT_MS), UnreachableError);
       a.send(addrB, Uint8Array.of(1));
       await until(() => a.stats.packetsFailed === 1);
       b.send(addrB, Uint8Array.of(1));
@@ -151,17 +151,17 @@ export function transportConformance(name: string, options: ConformanceOptions):
       assertEquals(b.stats.packetsReceived, 0);
     });
 
-    criterion(
-      "close() drops what waits and ends what is dialled",
+    conformanceTest(
+      "close() drops queued packets and aborts dials",
       async ({ a, b, addrB, hanging }) => {
         new Arrivals(b);
         const dialled = await a.dial(addrB);
         const dialling = assertRejects(() => a.dial(hanging), UnreachableError);
         for (let i = 0; i < 10; i++) a.send(hanging, Uint8Array.of(i));
         await a.close();
-        await deadline(dialling, PATIENCE_MS);
+        await deadline(dialling, STEP_TIMEOUT_MS);
         assertInstanceOf(
-          await assertRejects(() => deadline(dialled.read(), PATIENCE_MS)),
+          await assertRejects(() => deadline(dialled.read(), STEP_TIMEOUT_MS)),
           ConnResetError,
         );
         assertEquals(a.stats.queuedPackets, 0);

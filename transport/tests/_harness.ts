@@ -25,8 +25,8 @@ export const STREAM = "/api/v1/ckit/transport/stream";
 /** The content type. */
 export const CKIT = "application/x.ckit";
 
-/** The result of {@link RawClient.ask}. */
-export interface Answer {
+/** The result of {@link RawClient.exchange}. */
+export interface RawResponse {
   readonly status: number;
   readonly body: Uint8Array;
 }
@@ -53,18 +53,18 @@ export class RawClient {
   }
 
   /** Sends a request with one DATA frame per chunk, and reads the response. */
-  async ask(
+  async exchange(
     path: string,
     parts: readonly (readonly number[])[] = [],
     headers: Record<string, string> = { "content-type": CKIT },
-  ): Promise<Answer> {
+  ): Promise<RawResponse> {
     const stream = this.open(path, headers);
-    const answer = answered(stream);
+    const pendingResponse = readResponse(stream);
     for (const part of parts) {
       await new Promise<void>((resolve) => stream.write(Uint8Array.from(part), () => resolve()));
     }
     stream.end();
-    return await answer;
+    return await pendingResponse;
   }
 
   close(): void {
@@ -73,7 +73,7 @@ export class RawClient {
 }
 
 /** Reads a response's status and body. The status is 0 if there was no response. */
-export function answered(stream: ClientHttp2Stream): Promise<Answer> {
+export function readResponse(stream: ClientHttp2Stream): Promise<RawResponse> {
   return new Promise((resolve) => {
     let status = 0;
     const body: number[] = [];
@@ -165,7 +165,7 @@ export function http1(addr: string, request: string): Promise<string> {
 }
 
 /** Returns a just-released address with no listener. */
-export async function nobody(): Promise<string> {
+export async function unusedAddr(): Promise<string> {
   const server = createTcpServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
@@ -187,7 +187,7 @@ export async function http2Fixture(
     a,
     b,
     addrB: listener.addr,
-    nobody: await nobody(),
+    unusedAddr: await unusedAddr(),
     hanging: hanging.addr,
     close: async () => {
       await a.close();

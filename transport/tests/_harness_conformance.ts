@@ -15,7 +15,7 @@ export interface Fixture {
   /** The address of `b`. */
   readonly addrB: string;
   /** An address with no listener. */
-  readonly nobody: string;
+  readonly unusedAddr: string;
   /** An address that accepts traffic and never responds. */
   readonly hanging: string;
   /** Releases all resources, including the transports. */
@@ -23,10 +23,10 @@ export interface Fixture {
 }
 
 /** Registers one conformance test. */
-export type Criterion = (title: string, check: (fixture: Fixture) => Promise<void>) => void;
+export type ConformanceTest = (title: string, check: (fixture: Fixture) => Promise<void>) => void;
 
 /** The timeout of each test step. */
-export const PATIENCE_MS: number = 10_000;
+export const STEP_TIMEOUT_MS: number = 10_000;
 
 /** A queue of a transport's incoming traffic. */
 export class Arrivals {
@@ -48,11 +48,11 @@ export class Arrivals {
   }
 
   packet(): Promise<Uint8Array> {
-    return deadline(this.#next(this.#packets), PATIENCE_MS);
+    return deadline(this.#next(this.#packets), STEP_TIMEOUT_MS);
   }
 
   conn(): Promise<Conn> {
-    return deadline(this.#next(this.#conns), PATIENCE_MS);
+    return deadline(this.#next(this.#conns), STEP_TIMEOUT_MS);
   }
 
   async #next<T>(arrived: T[]): Promise<T> {
@@ -66,7 +66,7 @@ export class Arrivals {
 
 /** Polls until a condition holds, or fails on timeout. */
 export async function until(condition: () => boolean): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + STEP_TIMEOUT_MS;
   while (!condition()) {
     assertLess(performance.now(), end, "The condition did not come true in time");
     await delay(5);
@@ -82,7 +82,7 @@ export function pattern(length: number): Uint8Array {
 export async function readAll(conn: Conn): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for (;;) {
-    const chunk = await deadline(conn.read(), PATIENCE_MS);
+    const chunk = await deadline(conn.read(), STEP_TIMEOUT_MS);
     if (chunk === undefined) break;
     chunks.push(chunk);
   }
@@ -94,7 +94,7 @@ export async function readExactly(conn: Conn, length: number): Promise<Uint8Arra
   const all = new Uint8Array(length);
   let at = 0;
   while (at < length) {
-    const chunk = await deadline(conn.read(), PATIENCE_MS);
+    const chunk = await deadline(conn.read(), STEP_TIMEOUT_MS);
     assert(chunk !== undefined, `The stream ended after ${at} of ${length} bytes`);
     all.set(chunk, at);
     at += chunk.length;

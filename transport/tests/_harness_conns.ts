@@ -7,9 +7,9 @@ import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { deadline, delay } from "@std/async";
 import {
   Arrivals,
-  type Criterion,
+  type ConformanceTest,
   type Fixture,
-  PATIENCE_MS,
+  STEP_TIMEOUT_MS,
   pattern,
   readAll,
   readExactly,
@@ -23,13 +23,13 @@ async function connected(
   dialOptions = {},
 ): Promise<readonly [Conn, Conn]> {
   const arrivals = new Arrivals(b);
-  const dialled = await deadline(a.dial(addrB, dialOptions), PATIENCE_MS);
+  const dialled = await deadline(a.dial(addrB, dialOptions), STEP_TIMEOUT_MS);
   return [dialled, await arrivals.conn()];
 }
 
-/** Registers the criteria. */
-export function connectionCriteria(criterion: Criterion): void {
-  criterion("dial() opens a stream of bytes both ways", async (fixture) => {
+/** Registers the conformance tests. */
+export function connectionCriteria(conformanceTest: ConformanceTest): void {
+  conformanceTest("dial() opens a stream of bytes both ways", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     assertEquals(dialled.remoteAddr, fixture.addrB);
     await dialled.write(pattern(100));
@@ -38,13 +38,13 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(await readExactly(dialled, 200), pattern(200));
   });
 
-  criterion("dial() succeeds before either end has written", async (fixture) => {
+  conformanceTest("dial() succeeds before either end has written", async (fixture) => {
     const [dialled, accepted] = await connected(fixture, { timeoutMs: 5_000 });
     await accepted.write(Uint8Array.of(1)); // The acceptor may speak first.
     assertEquals(await readExactly(dialled, 1), Uint8Array.of(1));
   });
 
-  criterion("write() carries single bytes", async (fixture) => {
+  conformanceTest("write() carries single bytes", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const bytes = pattern(300);
     const writing = (async () => {
@@ -54,14 +54,14 @@ export function connectionCriteria(criterion: Criterion): void {
     await writing;
   });
 
-  criterion("write() sends nothing for empty input", async (fixture) => {
+  conformanceTest("write() sends nothing for empty input", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     await dialled.write(new Uint8Array());
     await dialled.write(Uint8Array.of(5));
-    assertEquals(await deadline(accepted.read(), PATIENCE_MS), Uint8Array.of(5));
+    assertEquals(await deadline(accepted.read(), STEP_TIMEOUT_MS), Uint8Array.of(5));
   });
 
-  criterion("write() blocks on a stalled reader", async (fixture) => {
+  conformanceTest("write() blocks on a stalled reader", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const chunk = pattern(65_536);
     const chunks = 256; // 16 MiB: more than any buffer on the way.
@@ -83,7 +83,7 @@ export function connectionCriteria(criterion: Criterion): void {
     }
   });
 
-  criterion("write() of 4 MiB arrives whole, both ways at once", async (fixture) => {
+  conformanceTest("write() of 4 MiB arrives whole, both ways at once", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const bytes = pattern(4 * 1024 * 1024);
     const [, , there, back] = await Promise.all([
@@ -96,7 +96,7 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(back, bytes);
   });
 
-  criterion("close() by the dialler ends the acceptor's reads", async (fixture) => {
+  conformanceTest("close() by the dialler ends the acceptor's reads", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     await dialled.write(pattern(1_000));
     await dialled.close();
@@ -104,14 +104,14 @@ export function connectionCriteria(criterion: Criterion): void {
     await accepted.close();
   });
 
-  criterion("close() delivers all data to a slow reader", async (fixture) => {
+  conformanceTest("close() delivers all data to a slow reader", async (fixture) => {
     // Above the read-ahead and below the flow-control windows: all is sent, but some is unread.
     const lengths = [60_000, 100_000, 262_144];
     const arrivals = new Arrivals(fixture.b);
     const pairs: (readonly [from: Conn, to: Conn, length: number])[] = [];
     for (const length of lengths) {
       for (const isDialler of [true, false]) {
-        const dialled = await deadline(fixture.a.dial(fixture.addrB), PATIENCE_MS);
+        const dialled = await deadline(fixture.a.dial(fixture.addrB), STEP_TIMEOUT_MS);
         const accepted = await arrivals.conn();
         pairs.push(isDialler ? [dialled, accepted, length] : [accepted, dialled, length]);
       }
@@ -128,7 +128,7 @@ export function connectionCriteria(criterion: Criterion): void {
     await Promise.all(writing);
   });
 
-  criterion("close() by the acceptor ends the dialler's reads", async (fixture) => {
+  conformanceTest("close() by the acceptor ends the dialler's reads", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const answering = accepted.write(pattern(100_000)).then(() => accepted.close());
     assertEquals(await readAll(dialled), pattern(100_000));
@@ -136,7 +136,7 @@ export function connectionCriteria(criterion: Criterion): void {
     await dialled.close();
   });
 
-  criterion("close() refuses further use and is idempotent", async (fixture) => {
+  conformanceTest("close() refuses further use and is idempotent", async (fixture) => {
     const [dialled] = await connected(fixture);
     await dialled.close();
     await dialled.close();
@@ -145,7 +145,7 @@ export function connectionCriteria(criterion: Criterion): void {
     dialled.abort();
   });
 
-  criterion("close() releases both ends", async (fixture) => {
+  conformanceTest("close() releases both ends", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     assertEquals(fixture.a.stats.openConnections, 1);
     assertEquals(fixture.b.stats.openConnections, 1);
@@ -157,50 +157,50 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(fixture.b.stats.connectionsAccepted, 1);
   });
 
-  criterion("abort() by the dialler fails the acceptor's reads", async (fixture) => {
+  conformanceTest("abort() by the dialler fails the acceptor's reads", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     await dialled.write(Uint8Array.of(1));
     await readExactly(accepted, 1);
-    const reading = assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
+    const reading = assertRejects(() => deadline(accepted.read(), STEP_TIMEOUT_MS), ConnResetError);
     dialled.abort();
     await reading;
     await assertRejects(() => dialled.read(), ConnResetError);
     await assertRejects(() => dialled.write(Uint8Array.of(1)), ConnResetError);
   });
 
-  criterion("abort() by the acceptor fails the dialler's reads", async (fixture) => {
+  conformanceTest("abort() by the acceptor fails the dialler's reads", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     await accepted.write(Uint8Array.of(1));
     await readExactly(dialled, 1);
-    const reading = assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
+    const reading = assertRejects(() => deadline(dialled.read(), STEP_TIMEOUT_MS), ConnResetError);
     accepted.abort(new Error("enough"));
     await reading;
     await assertRejects(() => accepted.read(), ConnResetError);
   });
 
-  criterion("abort() unblocks a writer", async (fixture) => {
+  conformanceTest("abort() unblocks a writer", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const writing = assertRejects(async () => {
       for (;;) await dialled.write(new Uint8Array(65_536));
     }, ConnResetError);
     await delay(50);
     accepted.abort();
-    await deadline(writing, PATIENCE_MS);
+    await deadline(writing, STEP_TIMEOUT_MS);
   });
 
-  criterion("close() unblocks a writer", async (fixture) => {
+  conformanceTest("close() unblocks a writer", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const writing = assertRejects(async () => {
       for (;;) await dialled.write(new Uint8Array(65_536));
     }, ConnResetError);
     await delay(50);
     const closed = dialled.close(); // may wait for the other end, which does not read
-    await deadline(writing, PATIENCE_MS);
+    await deadline(writing, STEP_TIMEOUT_MS);
     accepted.abort();
-    await deadline(closed, PATIENCE_MS);
+    await deadline(closed, STEP_TIMEOUT_MS);
   });
 
-  criterion("connection() resets the connection if it throws or rejects", async ({ a, b, addrB }) => {
+  conformanceTest("connection() resets the connection if it throws or rejects", async ({ a, b, addrB }) => {
     let accepted = 0;
     b.serve({
       packet: () => {},
@@ -211,16 +211,16 @@ export function connectionCriteria(criterion: Criterion): void {
       },
     });
     for (let dialled = 0; dialled < 2; dialled++) {
-      const conn = await deadline(a.dial(addrB), PATIENCE_MS);
-      await assertRejects(() => deadline(conn.read(), PATIENCE_MS), ConnResetError);
+      const conn = await deadline(a.dial(addrB), STEP_TIMEOUT_MS);
+      await assertRejects(() => deadline(conn.read(), STEP_TIMEOUT_MS), ConnResetError);
     }
     assertEquals(accepted, 2);
   });
 
-  criterion("setReadDeadline() fails a pending read and can be cleared", async (fixture) => {
+  conformanceTest("setReadDeadline() fails a pending read and can be cleared", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);
     const reading = assertRejects(
-      () => deadline(accepted.read(), PATIENCE_MS),
+      () => deadline(accepted.read(), STEP_TIMEOUT_MS),
       DOMException,
       "deadline",
     );
@@ -233,13 +233,13 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(await readExactly(accepted, 1), Uint8Array.of(9));
   });
 
-  criterion("dial() with timeoutMs limits the connection's lifetime", async (fixture) => {
+  conformanceTest("dial() with timeoutMs limits the connection's lifetime", async (fixture) => {
     const [dialled, accepted] = await connected(fixture, { timeoutMs: 200 });
-    await assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
-    await assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
+    await assertRejects(() => deadline(dialled.read(), STEP_TIMEOUT_MS), ConnResetError);
+    await assertRejects(() => deadline(accepted.read(), STEP_TIMEOUT_MS), ConnResetError);
   });
 
-  criterion("timeouts of more than 25 days do not overflow the timer", async (fixture) => {
+  conformanceTest("timeouts of more than 25 days do not overflow the timer", async (fixture) => {
     const [dialled, accepted] = await connected(fixture, { timeoutMs: 2 ** 31 });
     accepted.setReadDeadline(2 ** 31);
     const reading = readExactly(accepted, 1);
@@ -248,45 +248,45 @@ export function connectionCriteria(criterion: Criterion): void {
     assertEquals(await reading, Uint8Array.of(1));
   });
 
-  criterion("dial() ends the connection when its signal aborts", async (fixture) => {
+  conformanceTest("dial() ends the connection when its signal aborts", async (fixture) => {
     const abort = new AbortController();
     const [dialled, accepted] = await connected(fixture, { signal: abort.signal });
     abort.abort();
-    await assertRejects(() => deadline(dialled.read(), PATIENCE_MS), ConnResetError);
-    await assertRejects(() => deadline(accepted.read(), PATIENCE_MS), ConnResetError);
+    await assertRejects(() => deadline(dialled.read(), STEP_TIMEOUT_MS), ConnResetError);
+    await assertRejects(() => deadline(accepted.read(), STEP_TIMEOUT_MS), ConnResetError);
   });
 
-  criterion("dial() rejects if the address has no listener", async ({ a, nobody }) => {
-    const error = await assertRejects(() => a.dial(nobody), UnreachableError);
-    assertEquals([error.address, error.refused], [nobody, true]);
-    assertEquals(error.message, `Cannot connect to ${nobody}: connection refused`);
+  conformanceTest("dial() rejects if the address has no listener", async ({ a, unusedAddr }) => {
+    const error = await assertRejects(() => a.dial(unusedAddr), UnreachableError);
+    assertEquals([error.address, error.refused], [unusedAddr, true]);
+    assertEquals(error.message, `Cannot connect to ${unusedAddr}: connection refused`);
     // Concurrent dials, and dials during the backoff, get the same error.
-    a.send(nobody, Uint8Array.of(1));
-    const dial = () => assertRejects(() => a.dial(nobody), UnreachableError);
+    a.send(unusedAddr, Uint8Array.of(1));
+    const dial = () => assertRejects(() => a.dial(unusedAddr), UnreachableError);
     for (const again of await Promise.all(Array.from({ length: 10 }, dial))) {
       assertEquals([again.refused, again.message], [true, error.message]);
     }
     assertEquals(a.stats.openConnections, 0);
   });
 
-  criterion("dial() rejects in time when the peer hangs", async ({ a, hanging }) => {
+  conformanceTest("dial() rejects in time when the peer hangs", async ({ a, hanging }) => {
     const { refused } = await assertRejects(
-      () => deadline(a.dial(hanging, { timeoutMs: 100 }), PATIENCE_MS),
+      () => deadline(a.dial(hanging, { timeoutMs: 100 }), STEP_TIMEOUT_MS),
       UnreachableError,
     );
     assertEquals(refused, false); // a timeout does not prove that the peer is down
   });
 
-  criterion("dial() rejects with the signal's reason", async ({ a, hanging }) => {
+  conformanceTest("dial() rejects with the signal's reason", async ({ a, hanging }) => {
     const abort = new AbortController();
     const dialling = assertRejects(() => a.dial(hanging, { signal: abort.signal }), RangeError);
     setTimeout(() => abort.abort(new RangeError("enough")), 20);
-    await deadline(dialling, PATIENCE_MS);
+    await deadline(dialling, STEP_TIMEOUT_MS);
     await assertRejects(() => a.dial(hanging, { signal: abort.signal }), RangeError);
   });
 
-  criterion("dial() rejects if the peer is not serving", async ({ a, addrB }) => {
-    const dial = () => deadline(a.dial(addrB), PATIENCE_MS);
+  conformanceTest("dial() rejects if the peer is not serving", async ({ a, addrB }) => {
+    const dial = () => deadline(a.dial(addrB), STEP_TIMEOUT_MS);
     assertEquals((await assertRejects(dial, UnreachableError)).refused, false);
   });
 }

@@ -153,7 +153,7 @@ export function post(path: string): number[] {
   });
 }
 
-type Told = "data" | "end" | "drain" | "close";
+type StreamEvent = "data" | "end" | "drain" | "close";
 
 /** A request as a {@link RawServer} sees it. */
 export class RawStream {
@@ -161,7 +161,7 @@ export class RawStream {
   closed = false;
   readonly #session: RawSession;
   readonly #id: number;
-  readonly #listeners: Partial<Record<Told, ((chunk: Uint8Array) => void)[]>> = {};
+  readonly #listeners: Partial<Record<StreamEvent, ((chunk: Uint8Array) => void)[]>> = {};
   #window: number;
 
   constructor(session: RawSession, id: number, window: number) {
@@ -170,12 +170,12 @@ export class RawStream {
     this.#window = window;
   }
 
-  on(event: Told, listener: (chunk: Uint8Array) => void): void {
+  on(event: StreamEvent, listener: (chunk: Uint8Array) => void): void {
     (this.#listeners[event] ??= []).push(listener);
   }
 
   /** Notifies listeners. */
-  emit(event: Told, chunk: Uint8Array = new Uint8Array()): void {
+  emit(event: StreamEvent, chunk: Uint8Array = new Uint8Array()): void {
     for (const listener of this.#listeners[event] ?? []) listener(chunk);
   }
 
@@ -250,8 +250,8 @@ export class RawSession extends FrameSocket {
         if (flags & END_STREAM) opened.emit("end");
       } else if (type === FRAME.data) {
         if (payload.length > 0) {
-          const room = uint32(payload.length);
-          this.send(frame(FRAME.windowUpdate, 0, 0, room), frame(FRAME.windowUpdate, 0, id, room));
+          const increment = uint32(payload.length);
+          this.send(frame(FRAME.windowUpdate, 0, 0, increment), frame(FRAME.windowUpdate, 0, id, increment));
         }
         stream?.emit("data", payload);
         if (flags & END_STREAM) stream?.emit("end");
@@ -296,7 +296,7 @@ export interface RawServer {
 
 /** Listens with a stream handler. */
 export async function rawServer(
-  answer: (stream: RawStream, index: number) => void,
+  handler: (stream: RawStream, index: number) => void,
   settings: { readonly maxConcurrentStreams?: number } = {},
 ): Promise<RawServer> {
   const sessions: RawSession[] = [];
@@ -304,7 +304,7 @@ export async function rawServer(
   let requests = 0;
   const server = createServer((socket) => {
     const encoded = limit === undefined ? [] : [0, 3, ...uint32(limit)];
-    sessions.push(new RawSession(socket, encoded, (stream) => answer(stream, requests++)));
+    sessions.push(new RawSession(socket, encoded, (stream) => handler(stream, requests++)));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {

@@ -33,7 +33,7 @@ async function using(
   };
   try {
     await check(transport, {
-      server: (answer, settings) => keep(rawServer(answer, settings)),
+      server: (handler, settings) => keep(rawServer(handler, settings)),
       relay: (target) => keep(relay(target)),
       listen: (options) => keep(listen(options)),
     });
@@ -154,24 +154,24 @@ describe("http2 client", needs("net", "read", "run"), () => {
   it("sends one POST at a time per address, and batches queued packets", () =>
     using({}, async (transport, open) => {
       const bodies: number[] = [];
-      const answers: (() => void)[] = [];
+      const responders: (() => void)[] = [];
       const server = await open.server((stream, index) => {
         stream.on(
           "data",
           (chunk: Uint8Array) => bodies[index] = (bodies[index] ?? 0) + chunk.length,
         );
-        answers.push(() => stream.respond({ ":status": 200 }, { endStream: true }));
+        responders.push(() => stream.respond({ ":status": 200 }, { endStream: true }));
       });
       transport.send(server.addr, packet);
       await until(() => bodies.length === 1);
       for (let i = 0; i < 40; i++) transport.send(server.addr, packet);
       await delay(30);
-      assertEquals(answers.length, 1);
-      answers[0]!();
+      assertEquals(responders.length, 1);
+      responders[0]!();
       await until(() => bodies[1] === 32 * 4);
-      answers[1]!();
+      responders[1]!();
       await until(() => bodies[2] === 8 * 4);
-      answers[2]!();
+      responders[2]!();
       await until(() => transport.stats.packetsSent === 41);
       assertEquals(server.sessions.length, 1);
     }));
@@ -221,20 +221,20 @@ describe("http2 client", needs("net", "read", "run"), () => {
 
   it("after GOAWAY, open requests complete and new ones use a new session", () =>
     using({}, async (transport, open) => {
-      const answers: (() => void)[] = [];
+      const responders: (() => void)[] = [];
       const server = await open.server((stream) =>
-        answers.push(() => stream.respond({ ":status": 200 }, { endStream: true }))
+        responders.push(() => stream.respond({ ":status": 200 }, { endStream: true }))
       );
       transport.send(server.addr, packet);
-      await until(() => answers.length === 1);
+      await until(() => responders.length === 1);
       server.sessions[0]!.goaway();
       const dialling = transport.dial(server.addr).catch(() => undefined);
-      await until(() => answers.length === 2);
+      await until(() => responders.length === 2);
       assertEquals(server.sessions.length, 2);
-      answers[0]!();
+      responders[0]!();
       await until(() => transport.stats.packetsSent === 1);
       assertEquals(transport.stats.packetsFailed, 0);
-      answers[1]!();
+      responders[1]!();
       await dialling;
     }));
 
@@ -437,7 +437,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       assertLess(performance.now() - from, 2_000);
     }));
 
-  it("options out of range are refused", () => {
+  it("rejects options out of range", () => {
     assertThrows(() => http2({ maxQueuedPackets: 0 }), RangeError, "'maxQueuedPackets'");
     assertThrows(() => http2({ packetTimeoutMs: NaN }), RangeError, "'packetTimeoutMs'");
     assertThrows(() => http2({ maxBatchPackets: 1.5 }), RangeError, "'maxBatchPackets'");

@@ -64,7 +64,7 @@ async function attacked(
       },
       serves: async () => {
         const client = new RawClient(listener.addr);
-        const { status } = await deadline(client.ask(MESSAGE, [PACKET]), 5_000);
+        const { status } = await deadline(client.exchange(MESSAGE, [PACKET]), 5_000);
         client.close();
         assertEquals(status, 200);
       },

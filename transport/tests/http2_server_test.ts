@@ -6,7 +6,7 @@ import { assert, assertEquals, assertLess } from "@std/assert";
 import { deadline } from "@std/async";
 import { Hono } from "hono";
 import { needs } from "../../tests/_needs.ts";
-import { answered, CKIT, http1, isDeno, MESSAGE, RawClient, STREAM, until } from "./_harness.ts";
+import { readResponse, CKIT, http1, isDeno, MESSAGE, RawClient, STREAM, until } from "./_harness.ts";
 import { listenNode } from "../server/node_server.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
 import { listen, type Listener } from "../server/listen.ts";
@@ -65,7 +65,7 @@ async function adaptor(options: Parameters<Listen>[0]): Promise<Listener> {
 
 const servers: Record<string, Listen> = {
   "the runtime's server": listen,
-  // Deno's node:http2 does not survive clients that say GOAWAY.
+  // Deno's node:http2 crashes when a client sends GOAWAY.
   ...(!isDeno && { "node:http2": listenNode, "@hono/node-server": adaptor }),
 };
 
@@ -73,27 +73,27 @@ for (const [name, listenOn] of Object.entries(servers)) {
   describe(`http2 endpoints on ${name}`, needs("net"), () => {
     it("accepts a CD frame with a short payload", () =>
       serving(listenOn, async ({ client, packets }) => {
-        const { status } = await client.ask(MESSAGE, [[0xcd, 0, 0, 0, 1, 0xff]]);
+        const { status } = await client.exchange(MESSAGE, [[0xcd, 0, 0, 0, 1, 0xff]]);
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(0xff)]);
       }));
 
     it("responds 200 to an empty body and delivers no packet", () =>
       serving(listenOn, async ({ client, packets }) => {
-        const { status, body } = await client.ask(MESSAGE);
+        const { status, body } = await client.exchange(MESSAGE);
         assertEquals([status, body.length, packets.length], [200, 0, 0]);
       }));
 
     it("delivers two frames as two packets in order", () =>
       serving(listenOn, async ({ client, packets }) => {
-        const { status } = await client.ask(MESSAGE, [[...FRAME, 0xcc, 0, 1, 9]]);
+        const { status } = await client.exchange(MESSAGE, [[...FRAME, 0xcc, 0, 1, 9]]);
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(7, 8), Uint8Array.of(9)]);
       }));
 
     it("delivers a valid frame before a malformed one, and responds 400", () =>
       serving(listenOn, async ({ client, packets, transport }) => {
-        const { status } = await client.ask(MESSAGE, [[...FRAME, 0xaa, 0, 0]]);
+        const { status } = await client.exchange(MESSAGE, [[...FRAME, 0xaa, 0, 0]]);
         assertEquals(status, 400);
         assertEquals(packets, [Uint8Array.of(7, 8)]);
         assertEquals(transport.stats.requestsRefused, 1);
@@ -102,14 +102,14 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("responds 400 to truncated frames", () =>
       serving(listenOn, async ({ client, packets }) => {
         for (const body of [[0xcc], [0xcc, 0], [0xcc, 0, 5, 1, 2]]) {
-          assertEquals((await client.ask(MESSAGE, [body])).status, 400);
+          assertEquals((await client.exchange(MESSAGE, [body])).status, 400);
         }
         assertEquals(packets, []);
       }));
 
     it("a header without payload is dropped", () =>
       serving(listenOn, async ({ client, packets }) => {
-        assertEquals((await client.ask(MESSAGE, [[0xcc, 0, 5]])).status, 200);
+        assertEquals((await client.exchange(MESSAGE, [[0xcc, 0, 5]])).status, 200);
         assertEquals(packets, []);
       }));
 
@@ -118,10 +118,10 @@ for (const [name, listenOn] of Object.entries(servers)) {
         const types = ["Application/x.ckit", "application/x.ckit; charset=utf-8", "text/plain"];
         for (const path of [MESSAGE, STREAM]) {
           for (const type of types) {
-            const { status } = await client.ask(path, [FRAME], { "content-type": type });
+            const { status } = await client.exchange(path, [FRAME], { "content-type": type });
             assertEquals(status, 400);
           }
-          assertEquals((await client.ask(path, [FRAME], { accept: "*/*" })).status, 400);
+          assertEquals((await client.exchange(path, [FRAME], { accept: "*/*" })).status, 400);
         }
         assertEquals([packets.length, conns.length], [0, 0]);
         assertEquals(transport.stats.requestsRefused, 8);
@@ -151,7 +151,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("the user's own routes work over HTTP/2 on the same port", () =>
       serving(listenOn, async ({ client }) => {
         const stream = client.session.request({ ":path": "/hello" });
-        const { status, body } = await answered(stream);
+        const { status, body } = await readResponse(stream);
         assertEquals([status, new TextDecoder().decode(body)], [200, "hi"]);
       }));
 
@@ -163,21 +163,21 @@ for (const [name, listenOn] of Object.entries(servers)) {
             ":path": MESSAGE,
             "content-type": CKIT,
           }, { endStream: true });
-          assertEquals((await answered(stream)).status, 200);
+          assertEquals((await readResponse(stream)).status, 200);
         }
       }));
 
     it("responds 404 to other paths below the base path", () =>
       serving(listenOn, async ({ client }) => {
-        assertEquals((await client.ask("/api/v1/ckit/transport/foo", [])).status, 404);
+        assertEquals((await client.exchange("/api/v1/ckit/transport/foo", [])).status, 404);
       }));
 
     it("responds 503 before serve() and after close()", async () => {
       await serving(listenOn, async ({ client, transport }) => {
         await transport.close();
         for (const path of [MESSAGE, STREAM]) {
-          assertEquals((await client.ask(path, [FRAME])).status, 503);
-          assertEquals((await client.ask(path, [], { "content-type": "text/plain" })).status, 503);
+          assertEquals((await client.exchange(path, [FRAME])).status, 503);
+          assertEquals((await client.exchange(path, [], { "content-type": "text/plain" })).status, 503);
         }
       });
     });
@@ -187,7 +187,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         const stream = client.open(STREAM);
         const status = Promise.withResolvers<number>();
         stream.on("response", (headers) => status.resolve(headers[":status"] ?? 0));
-        const answer = answered(stream);
+        const pendingResponse = readResponse(stream);
         const from = performance.now();
         assertEquals(await deadline(status.promise, 5_000), 200);
         assertLess(performance.now() - from, 1_000);
@@ -199,7 +199,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
         await conns[0]!.close();
         // Deno.serve ends the response but leaves the request open.
         stream.on("end", () => stream.close(8));
-        const { body } = await deadline(answer, 5_000);
+        const { body } = await deadline(pendingResponse, 5_000);
         // Bun.serve needs one empty frame to send the status at all.
         assert(body.length === 0 || (body.length === 3 && body[1] === 0 && body[2] === 0));
       }));
@@ -207,7 +207,7 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("reassembles one-byte DATA frames", () =>
       serving(listenOn, async ({ client, packets }) => {
         const bytes = [...FRAME, 0xcd, 0, 0, 0, 3, 1, 2, 3];
-        const { status } = await client.ask(MESSAGE, bytes.map((byte) => [byte]));
+        const { status } = await client.exchange(MESSAGE, bytes.map((byte) => [byte]));
         assertEquals(status, 200);
         assertEquals(packets, [Uint8Array.of(7, 8), Uint8Array.of(1, 2, 3)]);
       }));
@@ -215,10 +215,10 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("rejects an oversized frame with 400, or by ending its stream", () =>
       serving(listenOn, async ({ client, packets, conns }) => {
         const huge = [0xcd, 0xff, 0xff, 0xff, 0xff, 1, 2, 3];
-        assertEquals((await client.ask(MESSAGE, [huge])).status, 400);
+        assertEquals((await client.exchange(MESSAGE, [huge])).status, 400);
         assertEquals(packets, []);
         const stream = client.open(STREAM);
-        const answer = answered(stream);
+        const pendingResponse = readResponse(stream);
         stream.write(Uint8Array.from(huge));
         await until(() => conns.length === 1);
         assertEquals(
@@ -226,39 +226,39 @@ for (const [name, listenOn] of Object.entries(servers)) {
           "ConnResetError",
         );
         stream.on("end", () => stream.close(8));
-        await deadline(answer, 5_000);
+        await deadline(pendingResponse, 5_000);
       }, { maxPacketBytes: 1_000, maxFrameBytes: 1_000 }));
 
     it("responds 400 to an oversized body", () =>
       serving(listenOn, async ({ client, packets }) => {
         const frames = Array.from({ length: 4 }, () => [0xcc, 0, 30, ...new Array(30).fill(1)]);
-        assertEquals((await client.ask(MESSAGE, frames)).status, 400);
+        assertEquals((await client.exchange(MESSAGE, frames)).status, 400);
         assert(packets.length <= 3);
       }, { maxBodyBytes: 100 }));
 
     it("responds 503 beyond maxReceivingBytes", () =>
       serving(listenOn, async ({ client, packets }) => {
         const first = client.open(MESSAGE);
-        const answer = answered(first);
+        const pendingResponse = readResponse(first);
         first.write(Uint8Array.from([...FRAME, 0xcc, 0, 200, ...new Array(80).fill(1)]));
         await until(() => packets.length === 1);
         const frame = [0xcc, 0, 20, ...new Array(20).fill(1)];
-        assertEquals((await client.ask(MESSAGE, [frame])).status, 503);
+        assertEquals((await client.exchange(MESSAGE, [frame])).status, 503);
         first.end();
-        assertEquals((await answer).status, 400); // Truncated, which frees its byte budget.
-        assertEquals((await client.ask(MESSAGE, [frame])).status, 200);
+        assertEquals((await pendingResponse).status, 400); // Truncated, which frees its byte budget.
+        assertEquals((await client.exchange(MESSAGE, [frame])).status, 200);
       }, { maxReceivingBytes: 100 }));
 
     it("responds 503 beyond maxConnections until a connection closes", () => {
       let refusals = 0;
       return serving(listenOn, async ({ client, conns, transport }) => {
         const first = client.open(STREAM);
-        const answer = answered(first);
+        const pendingResponse = readResponse(first);
         await until(() => conns.length === 1);
-        assertEquals((await client.ask(STREAM, [])).status, 503);
+        assertEquals((await client.exchange(STREAM, [])).status, 503);
         first.end();
         await conns[0]!.close();
-        await answer;
+        await pendingResponse;
         await until(() => transport.stats.openConnections === 0);
         const second = client.open(STREAM);
         await until(() => conns.length === 2);
@@ -296,19 +296,19 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("rejects an unfinished packet request when the client disconnects", () =>
       serving(listenOn, async ({ client, packets, transport }) => {
         const stream = client.open(MESSAGE);
-        const answer = answered(stream);
+        const pendingResponse = readResponse(stream);
         stream.write(Uint8Array.from([...FRAME, 0xcc]));
         await until(() => packets.length === 1);
         stream.close(8);
-        await answer;
+        await pendingResponse;
         await until(() => transport.stats.requestsRefused === 1);
-        assertEquals((await client.ask(MESSAGE, [FRAME])).status, 200);
+        assertEquals((await client.exchange(MESSAGE, [FRAME])).status, 200);
       }));
   });
 }
 
 describe("http2 endpoints on @hono/node-server with default options", needs("net"), () => {
-  // Deno's node:http2 does not survive clients that say GOAWAY.
+  // Deno's node:http2 crashes when a client sends GOAWAY.
   it("marks the response as already sent", { skip: isDeno }, async () => {
     const { Request, Response } = globalThis;
     const { error } = console;
@@ -326,10 +326,10 @@ describe("http2 endpoints on @hono/node-server with default options", needs("net
     const client = new RawClient(`127.0.0.1:${(server.address() as AddressInfo).port}`);
     try {
       assert(globalThis.Response !== Response);
-      assertEquals((await client.ask(MESSAGE, [FRAME])).status, 200);
-      assertEquals((await client.ask(STREAM, [FRAME])).status, 200);
+      assertEquals((await client.exchange(MESSAGE, [FRAME])).status, 200);
+      assertEquals((await client.exchange(STREAM, [FRAME])).status, 200);
       await closed.promise;
-      assertEquals((await client.ask(MESSAGE, [FRAME])).status, 200);
+      assertEquals((await client.exchange(MESSAGE, [FRAME])).status, 200);
       assertEquals(complaints, []);
     } finally {
       Object.defineProperty(globalThis, "Request", { value: Request });

@@ -7,7 +7,7 @@ transportConformance("http2 on the runtime's server", {
   create: () => http2Fixture(listen),
   permissions: ["net"],
 });
-// Its node:http2 does not survive clients that say GOAWAY.
+// Its node:http2 crashes when a client sends GOAWAY.
 if (!isDeno) {
   transportConformance("http2 on node:http2", { create: () => http2Fixture(listenNode) });
 }

@@ -183,15 +183,15 @@ describe("http2 with TLS", needs("net", "read"), () => {
 
   it("enables TCP keep-alive to detect clients whose host has failed", async () => {
     const { setKeepAlive } = Socket.prototype;
-    const asked: unknown[] = [];
-    Socket.prototype.setKeepAlive = function (this: Socket, isAsked?: boolean, afterMs?: number) {
-      asked.push([isAsked, afterMs]);
-      return setKeepAlive.call(this, isAsked, afterMs);
+    const calls: unknown[] = [];
+    Socket.prototype.setKeepAlive = function (this: Socket, isEnabled?: boolean, afterMs?: number) {
+      calls.push([isEnabled, afterMs]);
+      return setKeepAlive.call(this, isEnabled, afterMs);
     } as typeof setKeepAlive;
     try {
       await secured(nodeOld, async ({ addr, client }) => {
         await (await client({ ca: caOld }).dial(addr)).close();
-        assertEquals(asked, [[true, 180_000]]);
+        assertEquals(calls, [[true, 180_000]]);
       });
     } finally {
       Socket.prototype.setKeepAlive = setKeepAlive;
@@ -200,7 +200,7 @@ describe("http2 with TLS", needs("net", "read"), () => {
 
   it("serves the user's routes over HTTP/1.1 on the same port", () =>
     secured(nodeOld, async ({ addr }) => {
-      const ask = (path: string) =>
+      const exchange = (path: string) =>
         new Promise<number>((resolve, reject) => {
           const ongoing = request(
             `https://${addr}${path}`,
@@ -213,8 +213,8 @@ describe("http2 with TLS", needs("net", "read"), () => {
           ongoing.on("error", reject);
           ongoing.end();
         });
-      assertEquals(await ask("/hello"), 200);
-      assertEquals(await ask("/api/v1/ckit/transport/message"), 505);
+      assertEquals(await exchange("/hello"), 200);
+      assertEquals(await exchange("/api/v1/ckit/transport/message"), 505);
     }));
 });
 

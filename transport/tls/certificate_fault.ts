@@ -21,7 +21,7 @@ const OCTETS = 0x04;
 const MAX_NAME_LENGTH = 200;
 
 /** A certificate's display name and its problem, if any. */
-export interface Judged {
+export interface Diagnosis {
   /** The subject, quoted and on one line. */
   readonly name: string;
   /** The problem as a verb phrase, or `undefined` if none was found. */
@@ -29,11 +29,11 @@ export interface Judged {
 }
 
 /** Checks the validity period and key usage of a PEM or DER leaf certificate. */
-export function judged(
+export function diagnose(
   certificate: string | Uint8Array,
   role: "client" | "server",
   now: number = Date.now(),
-): Judged {
+): Diagnosis {
   const { subject, validFrom, validTo, raw } = new (nodeCrypto().X509Certificate)(certificate);
   const line = (subject ?? "").replace(/\p{C}+/gu, ", ").slice(0, MAX_NAME_LENGTH);
   const name = `'${line}'`;
@@ -43,7 +43,7 @@ export function judged(
   const usages = usagesOf(raw);
   const fits = usages === undefined || includes(usages, USAGES[role]) ||
     includes(usages, USAGES.any);
-  return { name, fault: fits ? undefined : `is not made for ${role}s (extendedKeyUsage)` };
+  return { name, fault: fits ? undefined : `is not valid for ${role}s (extendedKeyUsage)` };
 }
 
 /** Returns the reason for rejecting a mutual TLS client, or `undefined` if it is authorized. */
@@ -52,22 +52,22 @@ export function refusalOf(socket: TLSSocket): Error | undefined {
   const from = hostPort(socket.remoteAddress ?? "unknown", socket.remotePort ?? 0);
   const raw = socket.getPeerCertificate()?.raw as Uint8Array | undefined;
   if (raw === undefined) {
-    return Object.assign(new Error(`Cannot admit ${from} as it shows no certificate`), {
+    return Object.assign(new Error(`Cannot admit ${from} as it presented no certificate`), {
       code: "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE",
     });
   }
   const code = String(socket.authorizationError);
-  const { name, fault } = judgedOrNot(raw);
-  const reason = fault ?? `is of no authority in 'tls.ca' (${code})`;
+  const { name, fault } = diagnoseUntrusted(raw);
+  const reason = fault ?? `is not signed by a CA in 'tls.ca' (${code})`;
   return Object.assign(new Error(`Cannot admit ${from} as its certificate ${name} ${reason}`), {
     code,
   });
 }
 
 /** The likely reason why a server disconnected after the handshake without an alert. */
-export function suspicionOf(own: string | undefined): string {
-  if (own === undefined) return "that wants a certificate, as none is given in 'tls'";
-  const { name, fault } = judged(own, "client");
+export function rejectionHint(own: string | undefined): string {
+  if (own === undefined) return "that requires a client certificate, which is missing from 'tls'";
+  const { name, fault } = diagnose(own, "client");
   return `that refuses the certificate ${name}${fault === undefined ? "" : `, which ${fault}`}`;
 }
 
@@ -75,20 +75,20 @@ export function suspicionOf(own: string | undefined): string {
  * Adds any problem with the local certificate to a handshake error, since clients that reject it
  * often just disconnect.
  */
-export function withOwnFault(error: Error, own: string | undefined): Error {
-  const { name, fault } = own === undefined ? judgedNone : judged(own, "server");
+export function withLocalFault(error: Error, own: string | undefined): Error {
+  const { name, fault } = own === undefined ? NO_DIAGNOSIS : diagnose(own, "server");
   if (fault === undefined) return error;
   const { code } = error as { code?: unknown };
-  const message = `A handshake failed, and the own certificate ${name} ${fault}: ${error.message}`;
+  const message = `A handshake failed, and the local certificate ${name} ${fault}: ${error.message}`;
   return Object.assign(new Error(message, { cause: error }), code === undefined ? {} : { code });
 }
 
-const judgedNone: Judged = { name: "", fault: undefined };
+const NO_DIAGNOSIS: Diagnosis = { name: "", fault: undefined };
 
 /** An untrusted client's certificate may not parse. */
-function judgedOrNot(raw: Uint8Array): Judged {
+function diagnoseUntrusted(raw: Uint8Array): Diagnosis {
   try {
-    return judged(raw, "client");
+    return diagnose(raw, "client");
   } catch {
     return { name: "''", fault: "cannot be read" };
   }

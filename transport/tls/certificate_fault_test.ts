@@ -18,7 +18,7 @@ describe("certificate diagnostics", needed, () => {
   const faults = {
     "faulty-expired": "'CN=expired'|expired on 2021-01-01",
     "faulty-early": "'CN=early'|is not valid before 2110-01-01",
-    "faulty-server-only": "'CN=server-only'|is not made for clients",
+    "faulty-server-only": "'CN=server-only'|is not valid for clients",
   };
   for (const [file, expected] of Object.entries(faults)) {
     it(`name an invalid client certificate and the reason at both ends: ${file}`, async () => {
@@ -61,17 +61,17 @@ describe("certificate diagnostics", needed, () => {
     const { message } = await assertRejects(() => client.dial(listener.addr), UnreachableError);
     assertStringIncludes(message, "expired");
     await until(() => failures.length > 0);
-    assertStringIncludes(failures[0]!.message, "the own certificate 'CN=expired' expired on 2021");
+    assertStringIncludes(failures[0]!.message, "the local certificate 'CN=expired' expired on 2021");
     await client.close();
     await listener.close();
   });
 
   it("report a client without a certificate", async () => {
     const refusals: Error[] = [];
-    let asked = 0;
+    let calls = 0;
     const listener = await listen({
       fetch: () => {
-        asked++;
+        calls++;
         return new Response();
       },
       tls: {
@@ -83,10 +83,10 @@ describe("certificate diagnostics", needed, () => {
     });
     const client = http2({ tls: { ca: pem("ca") } });
     const { message } = await assertRejects(() => client.dial(listener.addr), UnreachableError);
-    assertStringIncludes(message, "that wants a certificate, as none is given in 'tls'");
+    assertStringIncludes(message, "that requires a client certificate, which is missing from 'tls'");
     await until(() => refusals.length > 0);
-    assertStringIncludes(refusals[0]!.message, "as it shows no certificate");
-    assertEquals(asked, 0);
+    assertStringIncludes(refusals[0]!.message, "as it presented no certificate");
+    assertEquals(calls, 0);
     await client.close();
     await listener.close();
   });

@@ -61,7 +61,7 @@ export function certificateFiles(options: CertificateFilesOptions): () => TlsCre
   assertRange("read certificates", "checkIntervalMs", checkIntervalMs, { min: 0, max: 86_400_000 });
   if ((options.cert === undefined) !== (options.key === undefined)) {
     throw new TypeError(
-      "Cannot read certificates as 'cert' and 'key' belong together: current value has only one",
+      "Cannot read certificates as 'cert' and 'key' must be set together: current value has only one",
     );
   }
   let seen = stamp(options);
@@ -82,9 +82,9 @@ export function certificateFiles(options: CertificateFilesOptions): () => TlsCre
       failure = undefined;
     } catch (error) {
       const { message } = error as Error;
-      const isNews = found !== seen || message !== failure;
+      const isNewFailure = found !== seen || message !== failure;
       failure = message;
-      if (isNews) notify("onFailure", () => onFailure(error as Error));
+      if (isNewFailure) notify("onFailure", () => onFailure(error as Error));
     }
     seen = found;
     return current;

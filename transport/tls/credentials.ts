@@ -17,12 +17,12 @@ const credentials: Kinds<TlsCredentials> & { readonly certificates: string } = {
   key: "string",
   certificates: "function",
 };
-const ofClients: Kinds<ClientTlsOptions> = {
+const clientOptionTypes: Kinds<ClientTlsOptions> = {
   ...credentials,
   serverName: "string",
   rejectUnauthorized: "boolean",
 };
-const ofServers: Kinds<ServerTlsOptions> = {
+const serverOptionTypes: Kinds<ServerTlsOptions> = {
   ...credentials,
   requestClientCert: "boolean",
   onHandshakeFailed: "function",
@@ -38,8 +38,8 @@ const ofServers: Kinds<ServerTlsOptions> = {
  */
 export function checkClientTls(tls: ClientTlsOptions, action = "create a transport"): void {
   attempt(action, () => {
-    checkKinds(tls, ofClients);
-    check(tls.certificates === undefined ? "tls" : "tls.certificates()", asked(tls));
+    checkKinds(tls, clientOptionTypes);
+    check(tls.certificates === undefined ? "tls" : "tls.certificates()", loadCredentials(tls));
   });
 }
 
@@ -62,8 +62,8 @@ export class ServerCertificates {
   constructor(tls: ServerTlsOptions) {
     this.#tls = tls;
     this.#current = attempt("listen", () => {
-      checkKinds(tls, ofServers);
-      return this.#ask();
+      checkKinds(tls, serverOptionTypes);
+      return this.#load();
     });
   }
 
@@ -78,7 +78,7 @@ export class ServerCertificates {
    */
   renew(use: (credentials: TlsCredentials) => void): void {
     try {
-      const next = attempt("renew the certificates", () => this.#ask());
+      const next = attempt("renew the certificates", () => this.#load());
       if (next === this.#current) return;
       use(next);
       this.#current = next;
@@ -87,25 +87,25 @@ export class ServerCertificates {
     }
   }
 
-  #ask(): TlsCredentials {
-    const next = asked(this.#tls);
+  #load(): TlsCredentials {
+    const next = loadCredentials(this.#tls);
     if (sameCredentials(next, this.#seen)) return this.#current;
     this.#seen = next;
     const where = this.#tls.certificates === undefined ? "tls" : "tls.certificates()";
     check(where, next);
-    if (next.cert === undefined) throw new Refusal(`'${where}.cert' must be given`);
+    if (next.cert === undefined) throw new ValidationError(`'${where}.cert' must be given`);
     return next;
   }
 }
 
 /** A validation failure, which {@link attempt} prefixes with the failed operation. */
-class Refusal extends Error {}
+class ValidationError extends Error {}
 
 function attempt<T>(action: string, act: () => T): T {
   try {
     return act();
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
+    if (!(error instanceof ValidationError)) throw error;
     const { message, cause } = error;
     throw new TypeError(
       `Cannot ${action} as ${message}`,
@@ -117,28 +117,28 @@ function attempt<T>(action: string, act: () => T): T {
 function checkKinds(tls: object, kinds: Readonly<Record<string, string>>): void {
   for (const [option, value] of Object.entries(tls)) {
     if (!Object.hasOwn(kinds, option)) {
-      throw new Refusal(
+      throw new ValidationError(
         `there is no option 'tls.${option}': known are ${Object.keys(kinds).join(", ")}`,
       );
     }
     // Omit the value, which may be a private key.
     if (value !== undefined && typeof value !== kinds[option]) {
-      throw new Refusal(`'tls.${option}' must be a ${kinds[option]}`);
+      throw new ValidationError(`'tls.${option}' must be a ${kinds[option]}`);
     }
   }
 }
 
-function asked(tls: ClientTlsOptions | ServerTlsOptions): TlsCredentials {
+function loadCredentials(tls: ClientTlsOptions | ServerTlsOptions): TlsCredentials {
   if (tls.certificates === undefined) return tls;
   let given: unknown;
   try {
     given = tls.certificates();
   } catch (cause) {
-    throw new Refusal(`'tls.certificates' must give certificates: ${reasonOf(cause)}`, { cause });
+    throw new ValidationError(`'tls.certificates' must return certificates: ${reasonOf(cause)}`, { cause });
   }
   if (typeof given !== "object" || given === null || "then" in given) {
-    throw new Refusal(
-      "'tls.certificates()' must be an object at once, as it is asked at every use",
+    throw new ValidationError(
+      "'tls.certificates()' must return an object synchronously, since it is called on every use",
     );
   }
   return given;
@@ -148,8 +148,8 @@ function check(where: string, { ca, cert, key }: TlsCredentials): void {
   if (ca !== undefined) certificates(`${where}.ca`, ca);
   const chain = cert === undefined ? undefined : certificates(`${where}.cert`, cert);
   if ((cert === undefined) !== (key === undefined)) {
-    throw new Refusal(
-      `'${where}.cert' and '${where}.key' belong together: current value has only one`,
+    throw new ValidationError(
+      `'${where}.cert' and '${where}.key' must be set together: current value has only one`,
     );
   }
   if (key === undefined || chain === undefined) return;
@@ -159,14 +159,14 @@ function check(where: string, { ca, cert, key }: TlsCredentials): void {
     () => nodeCrypto().createPrivateKey(key),
   );
   if (!chain[0]!.checkPrivateKey(privateKey)) {
-    throw new Refusal(`'${where}.key' must be the key of the first certificate in '${where}.cert'`);
+    throw new ValidationError(`'${where}.key' must be the key of the first certificate in '${where}.cert'`);
   }
 }
 
 function certificates(option: string, pem: string): readonly X509Certificate[] {
   return parsed(option, "certificates", () => {
     const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-    if (blocks === null) throw new Error("there is none in it");
+    if (blocks === null) throw new Error("no certificate was found");
     const { X509Certificate } = nodeCrypto();
     return blocks.map((block) => new X509Certificate(block));
   });
@@ -177,7 +177,7 @@ function parsed<T>(option: string, what: string, parse: () => T): T {
   try {
     return parse();
   } catch (cause) {
-    throw new Refusal(`'${option}' must hold ${what} as PEM: ${reasonOf(cause)}`, { cause });
+    throw new ValidationError(`'${option}' must hold ${what} as PEM: ${reasonOf(cause)}`, { cause });
   }
 }
 

@@ -88,13 +88,13 @@ describe("listen({ tls })", needs("read", "net"), () => {
       },
       () => good,
     ];
-    const told: string[] = [];
+    const reported: string[] = [];
     let certificates = (): object => good;
     const listener = await listen({
       fetch: () => new Response(),
       tls: {
         certificates: () => certificates(),
-        onHandshakeFailed: (error) => void told.push(error.message),
+        onHandshakeFailed: (error) => void reported.push(error.message),
       },
     });
     try {
@@ -102,10 +102,10 @@ describe("listen({ tls })", needs("read", "net"), () => {
         certificates = renewal;
         await shakeHands(listener.port);
       }
-      const has = (text: string) => told.some((message) => message.includes(text));
-      assert(has("'tls.certificates().cert'"), told.join("; "));
-      assert(has("the vault is closed"), told.join("; "));
-      assertEquals(told.filter((message) => !message.includes("'tls.certificates")), []);
+      const has = (text: string) => reported.some((message) => message.includes(text));
+      assert(has("'tls.certificates().cert'"), reported.join("; "));
+      assert(has("the vault is closed"), reported.join("; "));
+      assertEquals(reported.filter((message) => !message.includes("'tls.certificates")), []);
     } finally {
       await listener.close();
     }
@@ -114,11 +114,11 @@ describe("listen({ tls })", needs("read", "net"), () => {
 
 describe("ServerCertificates", needs("read"), () => {
   it("keeps the previous certificate when TLS rejects the new one, as for a weak key", () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     let given = { cert: pem("node"), key: pem("node-key") };
     const certificates = new ServerCertificates({
       certificates: () => given,
-      onHandshakeFailed: ({ message }) => void told.push(message),
+      onHandshakeFailed: ({ message }) => void reported.push(message),
     });
     const first = certificates.current;
     given = { cert: pem("node-new-cert"), key: pem("node-new-key") };
@@ -127,7 +127,7 @@ describe("ServerCertificates", needs("read"), () => {
         throw new Error("ee key too small");
       });
     }
-    assertEquals([certificates.current, told], [first, ["ee key too small"]]);
+    assertEquals([certificates.current, reported], [first, ["ee key too small"]]);
   });
 });
 

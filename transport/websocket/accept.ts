@@ -24,7 +24,7 @@ export function acceptorOf(request: Request, env: unknown): Accept | undefined {
   const { Deno } = globalThis as { Deno?: DenoSockets };
   if (Deno && !incoming) return (listener) => acceptOnDeno(Deno, request, listener);
   throw new TypeError(
-    "Cannot accept a WebSocket as 'env' must be what the server gave beside the request: call " +
+    "Cannot accept a WebSocket as 'env' must be the server's second handler argument: call " +
       'fetch(c.req.raw, c.env), and on node:http also server.on("upgrade", upgrade(app.fetch))',
   );
 }

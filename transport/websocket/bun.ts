@@ -132,7 +132,7 @@ export function websocket<H extends object>(yours?: H): H & { message(...of: unk
       });
     }),
     message: shared("message", (listener, socket, data) => {
-      socket.data!.heartbeat?.heard();
+      socket.data!.heartbeat?.recordActivity();
       listener.message(typeof data === "string" ? data : new Uint8Array(data as Uint8Array));
     }) as () => void,
     close: shared("close", (listener, socket, code, reason) => {
@@ -141,6 +141,6 @@ export function websocket<H extends object>(yours?: H): H & { message(...of: unk
     }),
     drain: shared("drain"),
     ping: shared("ping"),
-    pong: shared("pong", (_, socket) => socket.data!.heartbeat?.heard()),
+    pong: shared("pong", (_, socket) => socket.data!.heartbeat?.recordActivity()),
   };
 }

@@ -12,15 +12,15 @@ export interface Pingable {
 /** Pings a client, and disconnects it if there is no activity between two pings. */
 export class Heartbeat {
   readonly #timer: ReturnType<typeof setInterval>;
-  #wasHeard = true;
+  #wasActive = true;
   #bufferedBytes = 0;
 
   constructor(socket: Pingable) {
     this.#timer = setInterval(() => this.#check(socket), PING_INTERVAL_MS);
   }
 
-  heard(): void {
-    this.#wasHeard = true;
+  recordActivity(): void {
+    this.#wasActive = true;
   }
 
   /** Call it when the socket has closed. */
@@ -31,8 +31,8 @@ export class Heartbeat {
   #check(socket: Pingable): void {
     // A ping waits behind earlier data, so reading that data counts as well.
     const bufferedBytes = socket.bufferedBytes();
-    if (!this.#wasHeard && bufferedBytes >= this.#bufferedBytes) return socket.terminate();
-    this.#wasHeard = false;
+    if (!this.#wasActive && bufferedBytes >= this.#bufferedBytes) return socket.terminate();
+    this.#wasActive = false;
     this.#bufferedBytes = bufferedBytes;
     socket.ping();
   }

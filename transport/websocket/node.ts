@@ -62,7 +62,7 @@ export function upgrade(
     throw new TypeError(misuse("upgrade", "'fetch' must be a function, such as app.fetch", fetch));
   }
   let server: Promise<WsServer> | undefined;
-  const answer = async (incoming: IncomingMessage, socket: Socket, head: unknown) => {
+  const handle = async (incoming: IncomingMessage, socket: Socket, head: unknown) => {
     socket.on("error", () => {});
     const request = requestOf(incoming);
     if (request === undefined) return await respond(socket, new Response(null, { status: 400 }));
@@ -86,7 +86,7 @@ export function upgrade(
     await respond(socket, response);
   };
   return (request, socket, head) => {
-    answer(request as IncomingMessage, socket as Socket, head).catch(() =>
+    handle(request as IncomingMessage, socket as Socket, head).catch(() =>
       (socket as Socket).destroy()
     );
   };
@@ -132,12 +132,12 @@ function connect(server: WsServer, { incoming, socket, head, listener }: Handsha
       terminate: () => client.terminate(),
       bufferedBytes,
     });
-    const heard = () => heartbeat.heard();
+    const recordActivity = () => heartbeat.recordActivity();
     // Part of a long message counts, too. Bun's `ws` reads below the socket and reports only whole frames.
     if ("Bun" in globalThis) {
-      client.on("pong", heard);
-      client.on("message", heard);
-    } else socket.on("data", heard);
+      client.on("pong", recordActivity);
+      client.on("message", recordActivity);
+    } else socket.on("data", recordActivity);
     client.on("close", () => heartbeat.stop());
     client.on("error", () => {}); // `close` follows
     client.on("close", (code, reason) => listener.closed(code, String(reason)));

@@ -17,7 +17,7 @@ export interface RequestFailure {
 
 /** A query, a result of the current request, or the deadline. */
 export type ReflectorInput =
-  | { readonly type: "asked" }
+  | { readonly type: "query" }
   | { readonly type: "listed"; readonly slices: readonly Slice[]; readonly version: string }
   | { readonly type: "watching" }
   | { readonly type: "event"; readonly kind: unknown; readonly slice: Slice }
@@ -81,7 +81,7 @@ export class Reflector {
 
   step(input: ReflectorInput, now: number): readonly ReflectorEffect[] {
     switch (input.type) {
-      case "asked":
+      case "query":
         this.#idleAtMs = now + IDLE_MS;
         return this.#activity === "rest" && now >= this.#untilMs ? this.#request(now) : [];
       case "listed":
@@ -134,7 +134,7 @@ export class Reflector {
     if (now < this.#idleAtMs) {
       return this.#activity === "rest"
         ? this.#request(now)
-        : this.#fail({ message: "the API server is silent: may this pod reach it?" }, now);
+        : this.#fail({ message: "the API server does not respond: check that this pod can reach it" }, now);
     }
     if (this.#activity !== "rest") this.#untilMs = now;
     this.#activity = "rest";
