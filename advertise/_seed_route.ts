@@ -7,7 +7,7 @@ import { resolveAll } from "../discovery/resolve_all.ts";
 import { abortable } from "@std/async";
 import { isLinkLocal, isLoopback, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import type { Ip } from "../kit/pure/ip.ts";
-import { staggered } from "./_in_turn.ts";
+import { staggered } from "./_staggered.ts";
 import type { AdvertiseAddressOptions } from "./advertise_address.ts";
 import { localAddressTo } from "./local_address.ts";
 import type { PassedOver } from "./no_address_error.ts";

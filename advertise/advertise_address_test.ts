@@ -86,14 +86,14 @@ describe("advertiseAddress()", () => {
     const never = () => new Promise<never>(() => {});
     const route: AdvertiseAddressOptions["route"] = ({ host }) =>
       host === "10.0.0.3" ? never() : Promise.resolve("10.0.0.7");
-    const silent = { resolve4: never, resolve6: never, resolveSrv: never };
-    const half = { ...silent, resolve4: () => Promise.resolve(["10.0.0.2"]) };
-    const two = { ...silent, resolve4: () => Promise.resolve(["10.0.0.3", "10.0.0.2"]) };
+    const unresponsive = { resolve4: never, resolve6: never, resolveSrv: never };
+    const half = { ...unresponsive, resolve4: () => Promise.resolve(["10.0.0.2"]) };
+    const two = { ...unresponsive, resolve4: () => Promise.resolve(["10.0.0.3", "10.0.0.2"]) };
     const given = { ...quiet, route };
     for (
       const options of [
         { ...given, resolver: half, seeds: ["seed.test"] },
-        { ...given, resolver: silent, seeds: ["seed.test", "10.0.0.2:1"] },
+        { ...given, resolver: unresponsive, seeds: ["seed.test", "10.0.0.2:1"] },
         { ...given, resolver: two, seeds: ["seed.test"] },
         { ...given, seeds: ["10.0.0.3:1", "10.0.0.2:1"] },
       ]

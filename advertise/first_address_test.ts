@@ -22,7 +22,12 @@ describe("firstAddress()", () => {
         [],
         "2001:db8::3",
       ],
-      ["an interface's first address wins a tie", { a: ["2001:db8::2", "2001:db8::3"] }, [], "2001:db8::2"],
+      [
+        "an interface's first address wins a tie",
+        { a: ["2001:db8::2", "2001:db8::3"] },
+        [],
+        "2001:db8::2",
+      ],
       ["IPv4 loopback is skipped", { lo: ["127.0.0.1/8", "192.168.1.1/24"] }, [], "192.168.1.1"],
       ["all of 127/8 is loopback", { lo: ["127.9.9.9/8"], a: ["fe80::1/64"] }, [], "fe80::1"],
       ["IPv6 loopback is skipped", { lo: ["::1/128", "2001:db8::2/128"] }, [], "2001:db8::2"],

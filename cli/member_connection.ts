@@ -13,7 +13,7 @@ import { wordOf } from "../kit/pure/words.ts";
 import { timeout } from "../kit/timeout.ts";
 import { dialWithin } from "../transport/conn/dial_within.ts";
 import { http2 } from "../transport/http2.ts";
-import { NotServedError } from "../transport/protocols/greeting.ts";
+import { NotServedError } from "../transport/protocols/negotiation.ts";
 import { Protocols } from "../transport/protocols/protocols.ts";
 import { MessageStream } from "../transport/rpc/message_stream.ts";
 import { SecretError, secured } from "../transport/rpc/secret.ts";

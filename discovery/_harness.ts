@@ -10,7 +10,7 @@ import { parseIp } from "../kit/pure/ip.ts";
 import type { SrvRecord } from "./dns_resolver.ts";
 
 /** The server's behaviour on a query. */
-export type DnsMode = "answer" | "servfail" | "silent";
+export type DnsMode = "answer" | "servfail" | "unresponsive";
 
 const TYPES: ReadonlyMap<number, "A" | "AAAA" | "SRV"> = new Map([
   [1, "A"],
@@ -88,7 +88,7 @@ export class DnsServer {
     const code = query.readUInt16BE(at + 1);
     const type = TYPES.get(code);
     this.queries.push(`${type} ${name}`);
-    if (this.mode === "silent") return undefined;
+    if (this.mode === "unresponsive") return undefined;
     const known = this.addresses.has(name) || this.services.has(name);
     const records = this.mode === "answer" ? this.#records(type, name) : [];
     const head = Buffer.from(query.subarray(0, at + 5));

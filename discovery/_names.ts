@@ -85,7 +85,9 @@ export async function addressesOf(
     ...(local || family === 4 ? [] : [runQuery(resolver.resolve6(host, options))]),
   ]);
   const byLookup = async (): Promise<readonly QueryResult[]> => {
-    const fallbackDelay = new Promise<void>((resolve) => timers.push(timeout(LOOKUP_FALLBACK_MS, resolve)));
+    const fallbackDelay = new Promise<void>((resolve) =>
+      timers.push(timeout(LOOKUP_FALLBACK_MS, resolve))
+    );
     await Promise.race([byDns, fallbackDelay]);
     if (found || until.aborted || resolver.lookup === undefined) return [];
     const name = local ? host.replace(/\.$/, "") : host;

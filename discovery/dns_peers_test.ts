@@ -74,7 +74,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
 
   it("dnsPeers() times out on an unresponsive server, and recovers", async () => {
     const peers = dnsPeers({ name, port: 1, family: 4, resolver: shortTimeout });
-    server.mode = "silent";
+    server.mode = "unresponsive";
     const failures: DiscoveryFailure[] = [];
     const onFailure = (failure: DiscoveryFailure) => failures.push(failure);
     const error = await assertRejects(() => peers.discover({ onFailure }), AggregateError);
@@ -86,7 +86,7 @@ describe("discovery by a real DNS server", needs("net"), () => {
   });
 
   it("dnsPeers() stops when aborted, with the reason, and disturbs no other query", async () => {
-    server.mode = "silent";
+    server.mode = "unresponsive";
     const controller = new AbortController();
     const aborted = dnsPeers({ name, port: 1, resolver }).discover({ signal: controller.signal });
     const queried = server.nextQuery();

@@ -38,7 +38,7 @@ describe("metricsRoutes()", () => {
       let broken = true;
       new Gauge({
         name: "theirs",
-        help: "Somebody's",
+        help: "A foreign metric",
         registers: [registry],
         collect() {
           if (broken) throw new Error("the database is gone");

@@ -122,7 +122,9 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
 
   async function dial(to: string, dialOptions: DialOptions = {}): Promise<Conn> {
     if (closed) throw new UnreachableError(to, "The transport is closed");
-    if (isPartitioned(to) || chance(refuse)) throw new UnreachableError(to, `${to} is unreachable (injected fault)`);
+    if (isPartitioned(to) || chance(refuse)) {
+      throw new UnreachableError(to, `${to} is unreachable (injected fault)`);
+    }
     if (delayMs > 0) await dialDelay(to, dialOptions.signal);
     if (isPartitioned(to)) throw new UnreachableError(to, `${to} is unreachable (injected fault)`);
     const conn = await transport.dial(to, dialOptions);
@@ -158,7 +160,8 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
         if (isPartitioned(to)) throw broken();
         return bytes;
       },
-      write: (bytes) => isPartitioned(to) || chance(reset) ? Promise.reject(broken()) : conn.write(bytes),
+      write: (bytes) =>
+        isPartitioned(to) || chance(reset) ? Promise.reject(broken()) : conn.write(bytes),
       setReadDeadline: (afterMs) => conn.setReadDeadline(afterMs),
       close: () => conn.close(),
       abort: (reason) => conn.abort(reason),

@@ -5,7 +5,7 @@
  */
 import type { Hono as App } from "hono";
 import { type Counters, counters } from "./_counters.ts";
-import { OutboundConns, type DialScope } from "./conn/dialled.ts";
+import { type DialScope, OutboundConns } from "./conn/outbound_conns.ts";
 import { framed } from "./conn/framed.ts";
 import { Negotiator } from "./http1/negotiator.ts";
 import { Acceptor } from "./http2/acceptor.ts";
@@ -19,7 +19,7 @@ import {
 } from "./http2/options.ts";
 import { PacketSender } from "./http2/packet_sender.ts";
 import { STREAM_PATH } from "./http2/protocol.ts";
-import { timeoutError, statusFailure, VersionError } from "./http2/connect_failure.ts";
+import { statusFailure, timeoutError, VersionError } from "./http2/connect_failure.ts";
 import { reasonOf } from "./http2/reason.ts";
 import type { Session } from "./http2/session.ts";
 import { SessionPool } from "./http2/session_pool.ts";
@@ -144,7 +144,11 @@ class Http2 implements Http2Transport {
 
   dial(to: string, options: DialOptions = {}): Promise<Conn> {
     const prefersHttp1 = options.lowLatency === true || options.longLived === true;
-    return this.#dialled.dial(to, options, (scope) => this.#negotiator.dial(to, scope, prefersHttp1));
+    return this.#dialled.dial(
+      to,
+      options,
+      (scope) => this.#negotiator.dial(to, scope, prefersHttp1),
+    );
   }
 
   async #open(to: string, scope: DialScope, cancel: AbortSignal): Promise<Conn> {

@@ -33,7 +33,11 @@ class StatusError extends Error implements RequestFailure {
   readonly retryAfterMs: number;
 
   constructor(status: number, detail: unknown, retryAfterMs = 0) {
-    super(`the API server responded with ${status} (${String(detail).slice(0, 400)})${remedies[status] ?? ""}`);
+    super(
+      `the API server responded with ${status} (${String(detail).slice(0, 400)})${
+        remedies[status] ?? ""
+      }`,
+    );
     this.status = status;
     this.retryAfterMs = retryAfterMs;
   }

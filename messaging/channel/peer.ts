@@ -1,4 +1,4 @@
-import { NotServedError } from "../../transport/protocols/greeting.ts";
+import { NotServedError } from "../../transport/protocols/negotiation.ts";
 import type { Connection } from "../../transport/rpc/connection.ts";
 import { TIMEOUT_TICKS } from "./limits.ts";
 import { InboundLink, type Link, OutboundLink } from "./link.ts";

@@ -1,4 +1,4 @@
-import { isNotServed } from "../../transport/protocols/greeting.ts";
+import { isNotServed } from "../../transport/protocols/negotiation.ts";
 import type { Failure } from "../failures.ts";
 import { Bodies } from "../wire/bodies.ts";
 import type { Link, Receiver } from "../wire/link.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
-import { isNotServed } from "../../transport/protocols/greeting.ts";
+import { isNotServed } from "../../transport/protocols/negotiation.ts";
 import type { UnreachableError } from "../../transport/transport.ts";
 import { levelOf } from "../../coordination/core/levels.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
-import { NotServedError } from "../../transport/protocols/greeting.ts";
+import { NotServedError } from "../../transport/protocols/negotiation.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { UnreachableError } from "../../transport/transport.ts";
 import { SocketQuery } from "./socket_query.ts";

@@ -44,7 +44,10 @@ const shapes: readonly (readonly [string, (text: string) => string])[] = [
   ["flat", (text) => JSON.parse(JSON.stringify(text))],
   ["joined", (text) => text.slice(0, text.length / 2) + text.slice(text.length / 2)],
   ["sliced", (text) => `((((((((((((${text}))))))))))))`.slice(12, 12 + text.length)],
-  ["sliced from a two-byte string", (text) => `京京京京京京${text}京京京京京京`.slice(6, 6 + text.length)],
+  [
+    "sliced from a two-byte string",
+    (text) => `京京京京京京${text}京京京京京京`.slice(6, 6 + text.length),
+  ],
   ["wide and joined", (text) => `京${text}`.slice(1, 14) + text.slice(13)],
 ];
 

@@ -83,7 +83,7 @@ function normalise(node: NodeSpec): NodeSpec {
   if (typeof name !== "string" || !(zone === undefined || typeof zone === "string")) {
     const [field, value] = typeof name === "string" ? ["zone", zone] : ["name", name];
     throw new TypeError(
-      misuse("place nodes", `'${field}' must be a text`, value),
+      misuse("place nodes", `'${field}' must be a string`, value),
     );
   }
   if (!(typeof weight === "number" && weight > 0 && weight <= 1_000)) {

@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { hostPort } from "../../kit/pure/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { connectorFor } from "../conn/connector.ts";
-import { OutboundConns, type Life } from "../conn/dialled.ts";
+import { type DialScope, OutboundConns } from "../conn/outbound_conns.ts";
 import { handOver } from "../conn/hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
 import type { Conn, Transport, TransportHandlers } from "../transport.ts";
@@ -67,7 +67,7 @@ export class DirectStreams {
       send: (to, packet, options) => base.send(to, packet, options),
       dial: (to, options = {}) =>
         (options.lowLatency === true || prefersDirect?.(to)) && this.#mayDial(to)
-          ? this.#dialled.dial(to, options, (life) => this.#dial(to, life)).catch(() =>
+          ? this.#dialled.dial(to, options, (scope) => this.#dial(to, scope)).catch(() =>
             base.dial(to, options)
           )
           // A members' port has no limits, and its streams share one HTTP/2 socket.
@@ -85,7 +85,7 @@ export class DirectStreams {
     return !this.#fallbackUntilMs.has(to) && (this.#tls === undefined || "Deno" in globalThis);
   }
 
-  async #dial(to: string, { signal, release }: Life): Promise<Conn> {
+  async #dial(to: string, { signal, release }: DialScope): Promise<Conn> {
     const socket = (await connectorFor(this.#tls))(to, this.#tls?.certificates?.() ?? this.#tls);
     if (this.#keepAlive !== undefined) socket.on("close", this.#keepAlive.add(socket));
     const conn = new SocketConn(socket.on("close", release), to);

@@ -1,8 +1,8 @@
 import { timeout, unref } from "../../kit/timeout.ts";
 import { connectorFor } from "../conn/connector.ts";
 import type { Counters } from "../_counters.ts";
-import type { DialScope } from "../conn/dialled.ts";
-import { timeoutError, statusFailure } from "../http2/connect_failure.ts";
+import type { DialScope } from "../conn/outbound_conns.ts";
+import { statusFailure, timeoutError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import type { Conn } from "../transport.ts";
 import { HEARTBEAT_MS, ID_HEADER, OPEN_PATH, PACKETS_PATH } from "./protocol.ts";

@@ -7,7 +7,7 @@
  */
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Counters } from "../_counters.ts";
-import type { DialScope } from "../conn/dialled.ts";
+import type { DialScope } from "../conn/outbound_conns.ts";
 import { mayLackHttp2, VersionError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import { type Conn, UnreachableError } from "../transport.ts";

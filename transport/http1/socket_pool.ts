@@ -132,7 +132,10 @@ export class SocketPool {
     const { connectTimeoutMs, tls } = this.#options;
     const socket = this.#connect(to, credentials);
     const pooled: Pooled = { socket, credentials, idleSinceMs: 0, onData() {}, onClose() {} };
-    const timer = timeout(connectTimeoutMs, () => pooled.onClose(timeoutError(to, connectTimeoutMs)));
+    const timer = timeout(
+      connectTimeoutMs,
+      () => pooled.onClose(timeoutError(to, connectTimeoutMs)),
+    );
     let isConnected = false;
     let cause: Error | undefined;
     this.#open.add(socket);

@@ -13,7 +13,7 @@ import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import { httpVersionMajor, isNodeEnv, remoteAddrOf } from "./http_version.ts";
-import { PacketReceiver } from "./intake.ts";
+import { PacketReceiver } from "./packet_receiver.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
 import {
@@ -243,7 +243,9 @@ function receiveFromNode(stream: ServerHttp2Stream, receiver: PacketReceiver): P
     const timer = setTimeout(() => finish(400), RECEIVE_TIMEOUT_MS);
     stream.on("data", (chunk: Uint8Array) => {
       if (hasResponded) return;
-      const refused = receiver.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+      const refused = receiver.push(
+        new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength),
+      );
       if (refused !== undefined) finish(refused);
     });
     stream.on("end", () => finish(stream.aborted ? 400 : receiver.end()));

@@ -9,14 +9,14 @@
  */
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
-  type RequestResult,
-  type StreamRequest,
-  type StreamConnOptions,
   type Client,
   type Link,
   type LinkEvents,
   MAX_SKIPPED_BYTES,
   type PacketRequest,
+  type RequestResult,
+  type StreamConnOptions,
+  type StreamRequest,
 } from "./client.ts";
 import { connectFailure } from "./connect_failure.ts";
 import { FetchConn } from "./fetch_conn.ts";
@@ -303,7 +303,10 @@ class FetchLink implements Link {
     if (cancelled && this.#connectError) return { ...result, connectError: this.#connectError };
     if (!reason.includes("client error (Connect)")) return result;
     const { address, through } = this.#options;
-    if (reason.includes(CONNECT_CANCELLED) && this.#first !== undefined && this.#first.stream !== stream) {
+    if (
+      reason.includes(CONNECT_CANCELLED) && this.#first !== undefined &&
+      this.#first.stream !== stream
+    ) {
       const { connectError } = await this.#first.result;
       return connectError === undefined ? { ...result, unsent: true } : { ...result, connectError };
     }

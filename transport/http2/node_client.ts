@@ -10,15 +10,15 @@ import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
-  type RequestResult,
-  type StreamRequest,
-  type StreamConnOptions,
   type Client,
   type Link,
   type LinkEvents,
   MAX_SKIPPED_BYTES,
   type PacketRequest,
+  type RequestResult,
   SESSION_MEMORY_MB,
+  type StreamConnOptions,
+  type StreamRequest,
 } from "./client.ts";
 import { connectFailure, timeoutError } from "./connect_failure.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
@@ -65,7 +65,9 @@ export class NodeClient implements Client {
     });
     const link = new NodeLink(h2, address);
     h2.once("close", () => {
-      if (failure === undefined) reject(new UnreachableError(address, `${address} closed the connection immediately`));
+      if (failure === undefined) {
+        reject(new UnreachableError(address, `${address} closed the connection immediately`));
+      }
     });
     let connected = false;
     h2.once("connect", () => {
@@ -210,7 +212,8 @@ class NodeLink implements Link {
 
 function resultOf(stream: ClientHttp2Stream, status: number, cause: unknown): RequestResult {
   // Stream ids run out after a billion streams, but the session stays open.
-  const isExhausted = (cause as { code?: unknown } | undefined)?.code === "ERR_HTTP2_OUT_OF_STREAMS";
+  const isExhausted =
+    (cause as { code?: unknown } | undefined)?.code === "ERR_HTTP2_OUT_OF_STREAMS";
   return {
     status,
     refused: status === 0 && (isExhausted || stream.rstCode === REFUSED_STREAM),

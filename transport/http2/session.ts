@@ -4,7 +4,7 @@
  * @module
  */
 import { timeout } from "../../kit/timeout.ts";
-import type { StreamRequest, Link, PacketRequest } from "./client.ts";
+import type { Link, PacketRequest, StreamRequest } from "./client.ts";
 import { ResetBudget } from "./resets.ts";
 import type { TlsCredentials } from "./options.ts";
 

@@ -64,7 +64,10 @@ export class SessionPool {
       else if (session.available) return session;
     }
     if (options.respectBackoff && performance.now() < entry.retryAt) {
-      throw new UnreachableError(address, `${address} is in backoff after a failed connection attempt`);
+      throw new UnreachableError(
+        address,
+        `${address} is in backoff after a failed connection attempt`,
+      );
     }
     entry.connecting ??= this.#connect(address, entry, credentials).finally(() => {
       entry.connecting = undefined;

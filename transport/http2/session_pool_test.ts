@@ -1,7 +1,7 @@
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
 import { needs } from "../../tests/_needs.ts";
-import { unusedAddr, until } from "../tests/_harness.ts";
+import { until, unusedAddr } from "../tests/_harness.ts";
 import { resolveHttp2Options } from "./options.ts";
 import { SessionPool } from "./session_pool.ts";
 

@@ -6,7 +6,7 @@
  */
 import { memConnPair } from "./memory_conn.ts";
 import { type Counters, counters } from "../_counters.ts";
-import { OutboundConns, type DialScope } from "../conn/dialled.ts";
+import { type DialScope, OutboundConns } from "../conn/outbound_conns.ts";
 import { framed } from "../conn/framed.ts";
 import { handOver } from "../conn/hand_over.ts";
 import { PacketQueue } from "../_packet_queue.ts";

@@ -4,10 +4,10 @@
  * @module
  */
 import type { Conn, Transport } from "../transport.ts";
-import { splitProtocol, readProtocol, NOT_SERVED, SERVED } from "./greeting.ts";
-import { ProtocolTransport, Service } from "./half.ts";
+import { NOT_SERVED, readProtocol, SERVED, splitProtocol } from "./negotiation.ts";
+import { ProtocolTransport, Service } from "./protocol_transport.ts";
 
-export { NotServedError } from "./greeting.ts";
+export { NotServedError } from "./negotiation.ts";
 
 /** Protocols that predate name prefixes and are identified by their first byte. */
 export type Unnamed = "gossip" | "raft";
@@ -37,7 +37,7 @@ export interface ProtocolsOptions {
  * ```ts ignore
  * const protocols = new Protocols(http2());
  * const hello = protocols.transport("hello");
- * hello.serve({ packet: () => {}, connection: (conn) => answer(conn) });
+ * hello.serve({ packet: () => {}, connection: (conn) => handle(conn) });
  * const raft = await RaftNode.open({ transport: protocols.transport("raft"), … });
  * await raft.close(); // resets only Raft's streams
  * const next = await RaftNode.open({ transport: protocols.transport("raft"), … });

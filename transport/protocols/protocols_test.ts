@@ -7,16 +7,16 @@ import { http2Fixture } from "../tests/_harness.ts";
 import {
   Arrivals,
   type Fixture,
-  STEP_TIMEOUT_MS,
   pattern,
   readAll,
   readExactly,
+  STEP_TIMEOUT_MS,
 } from "../tests/_harness_conformance.ts";
 import { listen } from "../server/listen.ts";
 import { memoryNetwork } from "../memory/memory.ts";
 import { shareTransport } from "../shared.ts";
 import { ConnResetError, type Transport, UnreachableError } from "../transport.ts";
-import { named, NotServedError } from "./greeting.ts";
+import { named, NotServedError } from "./negotiation.ts";
 import { Protocols } from "./protocols.ts";
 
 function memoryFixture(): Promise<Fixture> {
@@ -50,7 +50,8 @@ transportConformance("a multiplexed protocol", {
   },
   deviations: {
     "stats count packets and their bytes": "byte counts include the name prefix",
-    "send() to an unreachable address fails without throwing": "byte counts include the name prefix",
+    "send() to an unreachable address fails without throwing":
+      "byte counts include the name prefix",
     "close() refuses everything": alone,
     "close() drops queued packets and aborts dials": alone,
   },
@@ -69,34 +70,37 @@ for (const [place, create, needed] of fixtures) {
         await fixture.close();
       });
 
-    conformanceTest("share streams and packets by name, beside gossip and Raft", async (fixture) => {
-      const [one, two] = [new Protocols(fixture.a), new Protocols(fixture.b)];
-      const ends: readonly (readonly [Transport, Transport, number])[] = [
-        [one.transport("hello"), two.transport("hello"), 1],
-        [one.transport("hello-2"), two.transport("hello-2"), 0xcf],
-        [one.unnamed("gossip"), two.unnamed("gossip"), 6],
-        [one.unnamed("raft"), two.unnamed("raft"), 0xce],
-      ];
-      const arrivals = ends.map(([, end]) => new Arrivals(end));
-      for (const [i, [end, , first]] of ends.entries()) {
-        const bytes = Uint8Array.of(first, ...pattern(40));
-        if (first !== 0xce) {
-          end.send(fixture.addrB, bytes);
-          assertEquals(await arrivals[i]!.packet(), bytes);
+    conformanceTest(
+      "share streams and packets by name, beside gossip and Raft",
+      async (fixture) => {
+        const [one, two] = [new Protocols(fixture.a), new Protocols(fixture.b)];
+        const ends: readonly (readonly [Transport, Transport, number])[] = [
+          [one.transport("hello"), two.transport("hello"), 1],
+          [one.transport("hello-2"), two.transport("hello-2"), 0xcf],
+          [one.unnamed("gossip"), two.unnamed("gossip"), 6],
+          [one.unnamed("raft"), two.unnamed("raft"), 0xce],
+        ];
+        const arrivals = ends.map(([, end]) => new Arrivals(end));
+        for (const [i, [end, , first]] of ends.entries()) {
+          const bytes = Uint8Array.of(first, ...pattern(40));
+          if (first !== 0xce) {
+            end.send(fixture.addrB, bytes);
+            assertEquals(await arrivals[i]!.packet(), bytes);
+          }
+          const dialled = await end.dial(fixture.addrB);
+          await dialled.write(bytes);
+          const accepted = await arrivals[i]!.conn();
+          assertEquals(await readExactly(accepted, bytes.length), bytes);
+          await accepted.write(bytes);
+          const closing = accepted.close();
+          assertEquals(await readAll(dialled), bytes);
+          await dialled.close();
+          await closing;
         }
-        const dialled = await end.dial(fixture.addrB);
-        await dialled.write(bytes);
-        const accepted = await arrivals[i]!.conn();
-        assertEquals(await readExactly(accepted, bytes.length), bytes);
-        await accepted.write(bytes);
-        const closing = accepted.close();
-        assertEquals(await readAll(dialled), bytes);
-        await dialled.close();
-        await closing;
-      }
-      await one.close();
-      await two.close();
-    });
+        await one.close();
+        await two.close();
+      },
+    );
 
     conformanceTest(
       "report a protocol as not served until it is reopened",

@@ -1,7 +1,7 @@
 import { microtask } from "../../kit/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { Queue } from "../../kit/pure/queue.ts";
-import { NotServedError } from "../protocols/greeting.ts";
+import { NotServedError } from "../protocols/negotiation.ts";
 import type { Conn } from "../transport.ts";
 import { type Codec, Reader, Writer } from "./encoding.ts";
 import { type Callback, type Method, NoResponseError } from "./method.ts";

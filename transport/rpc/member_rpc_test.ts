@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
-import { NotServedError } from "../protocols/greeting.ts";
+import { NotServedError } from "../protocols/negotiation.ts";
 import { UnreachableError } from "../transport.ts";
 import { MemberRpc } from "./member_rpc.ts";
 import { jsonMethod, NoResponseError } from "./method.ts";

@@ -10,7 +10,7 @@
  * @module
  */
 import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { PrefixedConn } from "../../transport/protocols/begun_conn.ts";
+import { PrefixedConn } from "../protocols/prefixed_conn.ts";
 import {
   type Conn,
   type DialOptions,

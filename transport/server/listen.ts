@@ -161,7 +161,11 @@ function bunSeconds(ms: number): number {
   return ms === 0 ? 0 : Math.ceil(ms / 1_000) + 4;
 }
 
-function listenBun(runtime: BunServe, options: BindOptions, keepAlive: KeepAlive | undefined): Listener {
+function listenBun(
+  runtime: BunServe,
+  options: BindOptions,
+  keepAlive: KeepAlive | undefined,
+): Listener {
   const { headersMs, idleMs } = timeoutsOf(options);
   const fetch = deferringUpgrades(options.fetch);
   const server = runtime.serve({

@@ -13,7 +13,7 @@ import {
 } from "@std/assert";
 import { deadline } from "@std/async";
 import { needs, type Permission } from "../../tests/_needs.ts";
-import { Arrivals, type Fixture, STEP_TIMEOUT_MS, pattern, until } from "./_harness_conformance.ts";
+import { Arrivals, type Fixture, pattern, STEP_TIMEOUT_MS, until } from "./_harness_conformance.ts";
 import { connectionCriteria } from "./_harness_conns.ts";
 import { ConnResetError, UnreachableError } from "../transport.ts";
 
@@ -68,32 +68,41 @@ export function transportConformance(name: string, options: ConformanceOptions):
       assertEquals(await arrivals.packet(), pattern(100));
     });
 
-    conformanceTest("packet() gives the receiver ownership of the bytes", async ({ a, b, addrB }) => {
-      const arrivals = new Arrivals(b);
-      a.send(addrB, pattern(10));
-      a.send(addrB, pattern(11));
-      const first = await arrivals.packet();
-      assertEquals(first.buffer.byteLength, first.length);
-      first.fill(0);
-      assertEquals(await arrivals.packet(), pattern(11));
-    });
+    conformanceTest(
+      "packet() gives the receiver ownership of the bytes",
+      async ({ a, b, addrB }) => {
+        const arrivals = new Arrivals(b);
+        a.send(addrB, pattern(10));
+        a.send(addrB, pattern(11));
+        const first = await arrivals.packet();
+        assertEquals(first.buffer.byteLength, first.length);
+        first.fill(0);
+        assertEquals(await arrivals.packet(), pattern(11));
+      },
+    );
 
-    conformanceTest("send() with replaces overwrites the queued packet in place", async ({ a, b, addrB }) => {
-      const arrivals = new Arrivals(b);
-      a.send(addrB, Uint8Array.of(1), { replaces: "state" });
-      a.send(addrB, Uint8Array.of(2));
-      a.send(addrB, Uint8Array.of(3), { replaces: "state" });
-      assertEquals(await arrivals.packet(), Uint8Array.of(3));
-      assertEquals(await arrivals.packet(), Uint8Array.of(2));
-      assertEquals(a.stats.packetsReplaced, 1);
-    });
+    conformanceTest(
+      "send() with replaces overwrites the queued packet in place",
+      async ({ a, b, addrB }) => {
+        const arrivals = new Arrivals(b);
+        a.send(addrB, Uint8Array.of(1), { replaces: "state" });
+        a.send(addrB, Uint8Array.of(2));
+        a.send(addrB, Uint8Array.of(3), { replaces: "state" });
+        assertEquals(await arrivals.packet(), Uint8Array.of(3));
+        assertEquals(await arrivals.packet(), Uint8Array.of(2));
+        assertEquals(a.stats.packetsReplaced, 1);
+      },
+    );
 
-    conformanceTest("send() to an unreachable address fails without throwing", async ({ a, unusedAddr }) => {
-      a.send(unusedAddr, Uint8Array.of(1));
-      a.send("no address at all", Uint8Array.of(1));
-      await until(() => a.stats.packetsFailed === 2);
-      assertEquals([a.stats.packetsSent, a.stats.bytesSent, a.stats.bytesFailed], [0, 0, 2]);
-    });
+    conformanceTest(
+      "send() to an unreachable address fails without throwing",
+      async ({ a, unusedAddr }) => {
+        a.send(unusedAddr, Uint8Array.of(1));
+        a.send("no address at all", Uint8Array.of(1));
+        await until(() => a.stats.packetsFailed === 2);
+        assertEquals([a.stats.packetsSent, a.stats.bytesSent, a.stats.bytesFailed], [0, 0, 2]);
+      },
+    );
 
     conformanceTest(
       "send() drops the oldest of 1001 packets to a stalled peer without blocking others",

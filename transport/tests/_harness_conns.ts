@@ -9,10 +9,10 @@ import {
   Arrivals,
   type ConformanceTest,
   type Fixture,
-  STEP_TIMEOUT_MS,
   pattern,
   readAll,
   readExactly,
+  STEP_TIMEOUT_MS,
   until,
 } from "./_harness_conformance.ts";
 import { type Conn, ConnResetError, UnreachableError } from "../transport.ts";
@@ -200,22 +200,25 @@ export function connectionCriteria(conformanceTest: ConformanceTest): void {
     await deadline(closed, STEP_TIMEOUT_MS);
   });
 
-  conformanceTest("connection() resets the connection if it throws or rejects", async ({ a, b, addrB }) => {
-    let accepted = 0;
-    b.serve({
-      packet: () => {},
-      connection: () => {
-        const error = new Error("handler failure");
-        if (accepted++ === 0) throw error;
-        return Promise.reject(error);
-      },
-    });
-    for (let dialled = 0; dialled < 2; dialled++) {
-      const conn = await deadline(a.dial(addrB), STEP_TIMEOUT_MS);
-      await assertRejects(() => deadline(conn.read(), STEP_TIMEOUT_MS), ConnResetError);
-    }
-    assertEquals(accepted, 2);
-  });
+  conformanceTest(
+    "connection() resets the connection if it throws or rejects",
+    async ({ a, b, addrB }) => {
+      let accepted = 0;
+      b.serve({
+        packet: () => {},
+        connection: () => {
+          const error = new Error("handler failure");
+          if (accepted++ === 0) throw error;
+          return Promise.reject(error);
+        },
+      });
+      for (let dialled = 0; dialled < 2; dialled++) {
+        const conn = await deadline(a.dial(addrB), STEP_TIMEOUT_MS);
+        await assertRejects(() => deadline(conn.read(), STEP_TIMEOUT_MS), ConnResetError);
+      }
+      assertEquals(accepted, 2);
+    },
+  );
 
   conformanceTest("setReadDeadline() fails a pending read and can be cleared", async (fixture) => {
     const [dialled, accepted] = await connected(fixture);

@@ -251,7 +251,10 @@ export class RawSession extends FrameSocket {
       } else if (type === FRAME.data) {
         if (payload.length > 0) {
           const increment = uint32(payload.length);
-          this.send(frame(FRAME.windowUpdate, 0, 0, increment), frame(FRAME.windowUpdate, 0, id, increment));
+          this.send(
+            frame(FRAME.windowUpdate, 0, 0, increment),
+            frame(FRAME.windowUpdate, 0, id, increment),
+          );
         }
         stream?.emit("data", payload);
         if (flags & END_STREAM) stream?.emit("end");

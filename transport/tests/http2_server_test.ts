@@ -6,7 +6,16 @@ import { assert, assertEquals, assertLess } from "@std/assert";
 import { deadline } from "@std/async";
 import { Hono } from "hono";
 import { needs } from "../../tests/_needs.ts";
-import { readResponse, CKIT, http1, isDeno, MESSAGE, RawClient, STREAM, until } from "./_harness.ts";
+import {
+  CKIT,
+  http1,
+  isDeno,
+  MESSAGE,
+  RawClient,
+  readResponse,
+  STREAM,
+  until,
+} from "./_harness.ts";
 import { listenNode } from "../server/node_server.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
 import { listen, type Listener } from "../server/listen.ts";
@@ -177,7 +186,10 @@ for (const [name, listenOn] of Object.entries(servers)) {
         await transport.close();
         for (const path of [MESSAGE, STREAM]) {
           assertEquals((await client.exchange(path, [FRAME])).status, 503);
-          assertEquals((await client.exchange(path, [], { "content-type": "text/plain" })).status, 503);
+          assertEquals(
+            (await client.exchange(path, [], { "content-type": "text/plain" })).status,
+            503,
+          );
         }
       });
     });

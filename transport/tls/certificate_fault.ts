@@ -79,7 +79,8 @@ export function withLocalFault(error: Error, own: string | undefined): Error {
   const { name, fault } = own === undefined ? NO_DIAGNOSIS : diagnose(own, "server");
   if (fault === undefined) return error;
   const { code } = error as { code?: unknown };
-  const message = `A handshake failed, and the local certificate ${name} ${fault}: ${error.message}`;
+  const message =
+    `A handshake failed, and the local certificate ${name} ${fault}: ${error.message}`;
   return Object.assign(new Error(message, { cause: error }), code === undefined ? {} : { code });
 }
 

@@ -61,7 +61,10 @@ describe("certificate diagnostics", needed, () => {
     const { message } = await assertRejects(() => client.dial(listener.addr), UnreachableError);
     assertStringIncludes(message, "expired");
     await until(() => failures.length > 0);
-    assertStringIncludes(failures[0]!.message, "the local certificate 'CN=expired' expired on 2021");
+    assertStringIncludes(
+      failures[0]!.message,
+      "the local certificate 'CN=expired' expired on 2021",
+    );
     await client.close();
     await listener.close();
   });
@@ -83,7 +86,10 @@ describe("certificate diagnostics", needed, () => {
     });
     const client = http2({ tls: { ca: pem("ca") } });
     const { message } = await assertRejects(() => client.dial(listener.addr), UnreachableError);
-    assertStringIncludes(message, "that requires a client certificate, which is missing from 'tls'");
+    assertStringIncludes(
+      message,
+      "that requires a client certificate, which is missing from 'tls'",
+    );
     await until(() => refusals.length > 0);
     assertStringIncludes(refusals[0]!.message, "as it presented no certificate");
     assertEquals(calls, 0);

@@ -135,7 +135,11 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
 
   it("rejects invalid input and names the file or option", () => {
     const { key: _key, ...single } = files();
-    assertThrows(() => certificateFiles(single), TypeError, "'cert' and 'key' must be set together");
+    assertThrows(
+      () => certificateFiles(single),
+      TypeError,
+      "'cert' and 'key' must be set together",
+    );
     assertThrows(() => certificateFiles({ cart: "x" } as never), TypeError, "no option 'cart'");
     assertThrows(() => certificateFiles({ checkIntervalMs: -1 }), RangeError, "value is -1");
     assertThrows(() => certificateFiles({ ca: path("none") }), TypeError, path("none"));

@@ -134,7 +134,9 @@ function loadCredentials(tls: ClientTlsOptions | ServerTlsOptions): TlsCredentia
   try {
     given = tls.certificates();
   } catch (cause) {
-    throw new ValidationError(`'tls.certificates' must return certificates: ${reasonOf(cause)}`, { cause });
+    throw new ValidationError(`'tls.certificates' must return certificates: ${reasonOf(cause)}`, {
+      cause,
+    });
   }
   if (typeof given !== "object" || given === null || "then" in given) {
     throw new ValidationError(
@@ -159,7 +161,9 @@ function check(where: string, { ca, cert, key }: TlsCredentials): void {
     () => nodeCrypto().createPrivateKey(key),
   );
   if (!chain[0]!.checkPrivateKey(privateKey)) {
-    throw new ValidationError(`'${where}.key' must be the key of the first certificate in '${where}.cert'`);
+    throw new ValidationError(
+      `'${where}.key' must be the key of the first certificate in '${where}.cert'`,
+    );
   }
 }
 
@@ -177,7 +181,9 @@ function parsed<T>(option: string, what: string, parse: () => T): T {
   try {
     return parse();
   } catch (cause) {
-    throw new ValidationError(`'${option}' must hold ${what} as PEM: ${reasonOf(cause)}`, { cause });
+    throw new ValidationError(`'${option}' must hold ${what} as PEM: ${reasonOf(cause)}`, {
+      cause,
+    });
   }
 }
 

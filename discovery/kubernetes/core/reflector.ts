@@ -132,9 +132,9 @@ export class Reflector {
 
   #expire(now: number): readonly ReflectorEffect[] {
     if (now < this.#idleAtMs) {
-      return this.#activity === "rest"
-        ? this.#request(now)
-        : this.#fail({ message: "the API server does not respond: check that this pod can reach it" }, now);
+      return this.#activity === "rest" ? this.#request(now) : this.#fail({
+        message: "the API server does not respond: check that this pod can reach it",
+      }, now);
     }
     if (this.#activity !== "rest") this.#untilMs = now;
     this.#activity = "rest";

@@ -38,7 +38,9 @@ export class OutboundConns {
     signal?.addEventListener("abort", abort, { once: true });
     this.#scopes.add(scope);
     const onTimeout = () =>
-      scope.abort(new UnreachableError(to, `The connection to ${to} did not finish within ${timeoutMs} ms`));
+      scope.abort(
+        new UnreachableError(to, `The connection to ${to} did not finish within ${timeoutMs} ms`),
+      );
     const timer = timeoutMs === Infinity ? undefined : timeout(timeoutMs, onTimeout);
     const untrack = typeof timer === "object" ? this.#keepAlive?.add(timer) : undefined;
     const release = () => {

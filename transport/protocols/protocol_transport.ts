@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { OutboundConns } from "../conn/dialled.ts";
+import { OutboundConns } from "../conn/outbound_conns.ts";
 import type {
   Conn,
   DialOptions,
@@ -12,8 +12,8 @@ import type {
   TransportHandlers,
   TransportStats,
 } from "../transport.ts";
-import { PrefixedConn } from "./begun_conn.ts";
-import { negotiate, named } from "./greeting.ts";
+import { PrefixedConn } from "./prefixed_conn.ts";
+import { named, negotiate } from "./negotiation.ts";
 
 /** A protocol's handlers and open connections. */
 export class Service {

@@ -67,7 +67,10 @@ export function splitProtocol(bytes: Uint8Array): ProtocolPayload<Uint8Array> {
  *
  * @throws {Error} When the read times out, or the name is truncated.
  */
-export async function readProtocol(conn: Conn, names: boolean): Promise<ProtocolPayload<Uint8Array | undefined>> {
+export async function readProtocol(
+  conn: Conn,
+  names: boolean,
+): Promise<ProtocolPayload<Uint8Array | undefined>> {
   conn.setReadDeadline(NEGOTIATION_TIMEOUT_MS);
   let bytes = await conn.read();
   if (names && bytes?.[0] === NAMED) {
@@ -96,7 +99,11 @@ export async function negotiate(conn: Conn, to: string, protocol: string): Promi
     response = await conn.read();
     conn.setReadDeadline(undefined);
   } catch (cause) {
-    throw new UnreachableError(to, `${to} did not complete protocol negotiation for '${protocol}'`, { cause });
+    throw new UnreachableError(
+      to,
+      `${to} did not complete protocol negotiation for '${protocol}'`,
+      { cause },
+    );
   }
   if (response?.[0] === NOT_SERVED[0]) throw new NotServedError(to, protocol);
   if (response === undefined || response[0] !== SERVED[0]) {
