@@ -121,15 +121,18 @@ export async function* localEntries(
 ): AsyncGenerator<Entry> {
   const { state, data, requests, leaderships, wallMs, clock } = host.running("read");
   const poll = async (partition: number, find: () => Replica | undefined) => {
+    const isLoading = () => data.database?.loader.epochOf(partition) !== undefined;
     const isExpected = () =>
-      data.replica(partition) !== undefined && (!led || leaderships.of(partition) !== undefined);
+      (data.replica(partition) !== undefined || isLoading()) &&
+      (!led || leaderships.of(partition) !== undefined);
     for (const untilMs = clock.now() + TIMEOUT_MS; find() === undefined && isExpected();) {
       host.running("read");
       signal?.throwIfAborted();
       if (clock.now() >= untilMs) {
+        const cause = isLoading() ? "is still loading from PostgreSQL" : "waits for a commit";
         throw new ClusterError(
-          "timeout",
-          `Read from partition ${partition} timed out after 30 s: its replica on this member waits for a commit. See cluster.health.`,
+          isLoading() ? "databaseUnavailable" : "timeout",
+          `Read from partition ${partition} timed out after 30 s: its replica on this member ${cause}. See cluster.health.`,
         );
       }
       await host.waiting(pause(clock, POLL_MS));

@@ -56,6 +56,11 @@ export const databaseBugs: readonly ClusterBug[] = [
     "stored: draft.number,",
     "",
   ]),
+  bug("entries-skip-load", "`entries()` skips a partition that is being loaded.", [
+    "store/client/scans.ts",
+    " || isLoading())",
+    ")",
+  ]),
   // Deduplication records
   bug("ids-not-loaded", "A load forgets the calls with an id.", [
     LOAD,
