@@ -238,10 +238,10 @@ for (const [protocol, world] of worlds) {
       transport.serve({ packet: () => {}, connection: (conn) => conn.abort() });
       const b = create("b", { transport });
       for (let attempt = 0; attempt < 2; attempt++) {
-        await assertRejects(() => b.start([]), Error, "serves already");
+        await assertRejects(() => b.start([]), Error, "is already serving");
         assertEquals(b.health.phase, "created");
       }
-      await assertRejects(() => b.changeState("participant"), Error, "serves already");
+      await assertRejects(() => b.changeState("participant"), Error, "is already serving");
       assertEquals(b.currentState, "viewer");
       await end();
     });

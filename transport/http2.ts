@@ -132,7 +132,7 @@ class Http2 implements Http2Transport {
   }
 
   serve(handlers: TransportHandlers): void {
-    if (this.#served) throw new Error("Cannot serve as this transport serves already");
+    if (this.#served) throw new Error("Cannot serve as this transport is already serving");
     if (this.#closed) throw new Error("Cannot serve as this transport is closed");
     this.#served = true;
     this.#acceptor.open(handlers);

@@ -88,7 +88,7 @@ export class SimTransport implements Transport {
 
   serve(handlers: TransportHandlers): void {
     if (this.handlers !== undefined) {
-      throw new Error("Cannot serve as this transport serves already");
+      throw new Error("Cannot serve as this transport is already serving");
     }
     this.handlers = handlers;
   }

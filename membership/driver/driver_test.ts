@@ -114,10 +114,10 @@ describe("Driver", () => {
   it("stays idle if run() cannot serve", async () => {
     const { driver, transport, clock, types } = setUp();
     transport.serve = () => {
-      throw new Error("Cannot serve as this transport serves already");
+      throw new Error("Cannot serve as this transport is already serving");
     };
     for (let attempt = 0; attempt < 2; attempt++) {
-      assertThrows(() => driver.run(), Error, "serves already");
+      assertThrows(() => driver.run(), Error, "is already serving");
       assert(!driver.running);
     }
     assertEquals(types(), []);

@@ -147,7 +147,7 @@ class MemoryTransport implements Transport {
 
   serve(handlers: TransportHandlers): void {
     if (this.#handlers !== undefined) {
-      throw new Error("Cannot serve as this transport serves already");
+      throw new Error("Cannot serve as this transport is already serving");
     }
     if (this.#closed) throw new Error("Cannot serve as this transport is closed");
     this.#handlers = handlers;

@@ -87,7 +87,7 @@ export class ProtocolTransport implements Transport {
   serve(handlers: TransportHandlers): void {
     const { service, onServed } = this.#options;
     if (service.handlers !== undefined) {
-      throw new Error("Cannot serve as this transport serves already");
+      throw new Error("Cannot serve as this transport is already serving");
     }
     if (service.closed) throw new Error("Cannot serve as this transport is closed");
     onServed();
