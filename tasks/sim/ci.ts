@@ -76,7 +76,7 @@ function jobsOf(protocol: AnyProtocol, base: number): readonly Job[] {
   ];
   for (const bug of plantedBugs.get(name) ?? []) {
     const from = recorded[name]?.[bug.name] ?? 1;
-    jobs.push({ kind: "hunt", protocol: name, bug: bug.name, from, rounds: 1 });
+    jobs.push({ kind: "bugSearch", protocol: name, bug: bug.name, from, rounds: 1 });
   }
   return jobs;
 }
@@ -168,12 +168,12 @@ async function report(protocol: AnyProtocol): Promise<void> {
   const { missing } = fresh;
   for (const situation of missing) console.log(`  never occurred: ${situation}`);
   count(situations.length - missing.length, missing.length);
-  const hunts = of("hunt");
-  const caught = hunts.filter((hunt) => hunt.caught?.caught).length;
-  count(caught, hunts.length - caught);
+  const searches = of("bugSearch");
+  const caught = searches.filter((search) => search.caught?.caught).length;
+  count(caught, searches.length - caught);
   console.log(
     `${name}: ${found.seeds} regression cases and ${fresh.seeds} fresh seeds, ${fresh.events} events; ` +
       `${situations.length - missing.length} of ${situations.length} situations occurred; ` +
-      `${caught} of ${hunts.length} planted bugs caught`,
+      `${caught} of ${searches.length} planted bugs caught`,
   );
 }

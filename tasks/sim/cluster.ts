@@ -63,7 +63,7 @@ process.exit(
   values.seed !== undefined
     ? await replay(integerFlag(ACTION, "seed", values.seed))
     : values.planted === true
-    ? await hunt()
+    ? await searchForBugs()
     : await campaign(),
 );
 
@@ -100,7 +100,7 @@ async function campaign(): Promise<number> {
 }
 
 /** Runs seeds until each bug is detected, then prints a table. */
-async function hunt(): Promise<number> {
+async function searchForBugs(): Promise<number> {
   const jobs = bugs.map(({ name }): Job => ({
     kind: "clusters",
     scenario: values.scenario,

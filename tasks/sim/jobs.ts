@@ -53,7 +53,7 @@ export type Job =
     readonly kind: "regression";
   }
   | {
-    readonly kind: "hunt";
+    readonly kind: "bugSearch";
     readonly protocol: string;
     readonly bug: string;
     readonly from: number;
@@ -103,14 +103,14 @@ export function clusterJobs(from: number, count: number, scenario?: string): rea
 }
 
 /** Relative cost of searching for a planted bug; see {@link weightOf}. */
-const HUNT_WEIGHT = 5000;
+const BUG_SEARCH_WEIGHT = 5000;
 /** Relative cost of one whole-cluster seed. */
 const CLUSTER_WEIGHT = 500;
 
 /** Estimates a job's relative cost. Expensive jobs start first, so that threads finish together. */
 export function weightOf(job: Job): number {
   if (job.kind === "names") return Infinity;
-  if (job.kind === "hunt") return HUNT_WEIGHT;
+  if (job.kind === "bugSearch") return BUG_SEARCH_WEIGHT;
   if (job.kind === "clusters") return CLUSTER_WEIGHT * job.count;
   if (job.kind === "regression") return 0;
   let weight = 0;
@@ -167,7 +167,7 @@ export async function perform(job: Job, log: (line: string) => void): Promise<Jo
       );
       return { campaign: mergeCampaigns(protocol, results) };
     }
-    case "hunt": {
+    case "bugSearch": {
       const protocol = protocolOf(job.protocol);
       const bug = bugOf(protocol, job.bug);
       const caught = searchForBug(await plant(protocol, bug), bug, job);

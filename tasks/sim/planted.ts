@@ -36,7 +36,7 @@ export async function searchAll(
   options.log(CAUGHT_HEADER);
   const found = await resumeJobs(
     bugs.map(({ name }): Job => ({
-      kind: "hunt",
+      kind: "bugSearch",
       protocol: protocol.name,
       bug: name,
       from,
