@@ -237,7 +237,7 @@ export function connectionCriteria(conformanceTest: ConformanceTest): void {
   });
 
   conformanceTest("dial() with timeoutMs limits the connection's lifetime", async (fixture) => {
-    const [dialled, accepted] = await connected(fixture, { timeoutMs: 200 });
+    const [dialled, accepted] = await connected(fixture, { timeoutMs: 1_000 });
     await assertRejects(() => deadline(dialled.read(), STEP_TIMEOUT_MS), ConnResetError);
     await assertRejects(() => deadline(accepted.read(), STEP_TIMEOUT_MS), ConnResetError);
   });
