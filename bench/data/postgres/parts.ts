@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { startPostgres, type TestPostgres } from "../../../coordination/postgres/_harness.ts";
 import { type Remote, startRemote } from "../../../tests/support/remote.ts";
+import { commands } from "../../commands.ts";
 import { installPeers } from "../../objects/peers/packages.ts";
 import { type Bench, type Rows, together, WARM_MS } from "../bench.ts";
 import type { functions, QueueName } from "./member.ts";
@@ -120,7 +121,9 @@ export async function postgresQueues(bench: Bench): Promise<Rows> {
   const rows: Rows = {};
   for (const name of ["`queue`", "pg-boss", "graphile-worker"] satisfies QueueName[]) {
     await using server = await startPostgres({ fsync: true });
-    await using all = spawn(bench, 3);
+    // Deno cannot resolve the peers' imports from their folder, and Node is the runtime that they support.
+    const command = name === "`queue`" ? bench.command : await commands.get("node")!();
+    await using all = spawn({ ...bench, command }, 3);
     if (name === "`queue`") {
       await join(all, server);
       await all[0]!.call("fill", 1_000); // a partition's first write waits for the controller

@@ -50,6 +50,16 @@ export class DatabaseFaults implements Workload {
     return strategy?.storage === undefined && `${error}`.includes("pass persist: true");
   }
 
+  /** Applies the remedy that health recommends for a skewed clock, which a load reveals. */
+  endFaults(): void {
+    const { time, living } = this.world;
+    time.at(time.nowMs + 5 * TIMES.leaseMs, () => this.endFaults());
+    const awake = [...living.values()].filter(({ sim }) => sim.awake);
+    if (!awake.some(({ cluster }) => /synchronize it/.test(cluster.health.reasons.join()))) return;
+    const wallMs = Math.max(...awake.map(({ sim }) => sim.wallMs()));
+    for (const { sim } of awake) sim.setWall(wallMs - sim.wallMs());
+  }
+
   unsettled(): string | undefined {
     const endMs = Math.max(...Object.values(this.model.untilMs));
     if (this.invariants.state.persistence === undefined) return "persistence is off";
