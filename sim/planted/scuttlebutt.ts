@@ -127,7 +127,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "compaction-emits-upserts",
+    name: "recompaction-told-to-watchers",
     what: "A new version of an unchanged value emits an upsert event.",
     caughtBy: ["events-replay"],
     patches: [{
@@ -137,7 +137,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "deletion-emitted-twice",
+    name: "tombstone-told-twice",
     what: "A tombstone for an absent key emits a delete event.",
     caughtBy: ["events-replay"],
     patches: [{
@@ -157,7 +157,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "leave-not-recorded",
+    name: "goodbye-not-remembered",
     what: "A leave is emitted but not recorded.",
     caughtBy: ["events-replay", "converges"],
     patches: [{
@@ -167,7 +167,7 @@ export const scuttlebuttBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "old-generation-kept",
+    name: "old-life-kept",
     what: "A new generation inherits the keys of the old one.",
     caughtBy: ["events-replay", "prefix", "versions-grow"],
     patches: [{

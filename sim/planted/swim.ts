@@ -64,7 +64,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "dead-message-accepted-for-self",
+    name: "dead-news-accepted-for-self",
     what: "A node accepts a dead message about itself.",
     caughtBy: ["view-well-formed"],
     patches: [{
@@ -225,7 +225,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     }],
   },
   {
-    name: "join-ignores-failure",
+    name: "join-forgets-who-failed",
     what: "A join never completes if an address does not respond.",
     caughtBy: ["operations-end", "converges"],
     patches: [{
