@@ -1,3 +1,5 @@
+// deno-lint-ignore-file explicit-module-boundary-types -- Plain JavaScript, for the reason in server.mjs.
+
 /** Starts the runtime's default server on a free loopback port, and returns the port. */
 export async function serve(fetch) {
   const [hostname, port] = ["127.0.0.1", 0];

@@ -1,4 +1,4 @@
-import { WireDecodeError, type WireDecodeErrorOptions } from "../../../kit/pure/decode_error.ts";
+import { WireDecodeError } from "../../../kit/pure/decode_error.ts";
 
 /** The reason for a decode failure, used as a metric label. */
 export type DecodeReason =
@@ -18,7 +18,24 @@ export type DecodeReason =
   | "decode";
 
 /** Options of {@link DecodeError}. */
-export type DecodeErrorOptions = WireDecodeErrorOptions<DecodeReason>;
+export interface DecodeErrorOptions extends ErrorOptions {
+  /** Byte offset of the fault within the frame. */
+  readonly offset: number;
+  /** The cause, as a metric label. @default {"decode"} */
+  readonly reason?: DecodeReason;
+}
 
 /** Bytes from a peer are not a valid Scuttlebutt message. No state has changed. */
-export class DecodeError extends WireDecodeError<DecodeReason> {}
+export class DecodeError extends WireDecodeError<DecodeReason> {
+  /** Identifies the error across realms. */
+  declare readonly name: "DecodeError";
+  /** Byte offset of the fault. */
+  declare readonly offset: number;
+  /** The cause, as a metric label. */
+  declare readonly reason: DecodeReason;
+
+  /** Creates the error. */
+  constructor(message: string, options: DecodeErrorOptions) {
+    super(message, options);
+  }
+}

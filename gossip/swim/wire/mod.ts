@@ -23,3 +23,4 @@ export {
   type SealOptions,
 } from "./packet.ts";
 export { StreamCodec, type StreamDirection } from "./stream.ts";
+export type { WireDecodeError, WireDecodeErrorOptions } from "../../../kit/pure/decode_error.ts";
