@@ -29,7 +29,7 @@ async function pods(manifest: string, ip: string) {
       ports: [{ name: "members", port: portOf(pod, "members") }],
     })
   );
-  api.heard = ({ query, response }) =>
+  api.onRequest = ({ query, response }) =>
     query.watch ? response.write("\n") : response.end(list(1, slices));
   const folder = new URL(`../../.runtimes/pods-${api.port}/`, import.meta.url);
   mkdirSync(folder, { recursive: true });
