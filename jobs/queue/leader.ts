@@ -5,7 +5,6 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
-import { hasSessionEnded, type State } from "../../coordination/core/state.ts";
 import { detached } from "../../kit/context.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
@@ -15,9 +14,8 @@ import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
 import { evaluateQuery, withData } from "./core/queries.ts";
-import { verifyClaims } from "./inherited_claims.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
-import { sendCommand } from "./send.ts";
+import { Recovery } from "./recovery.ts";
 import { Watches } from "./watches.ts";
 
 /** Timers do not follow the wall clock, so due times are checked at least this often. */
@@ -31,8 +29,6 @@ interface Led {
   readonly leader: PartitionLeader;
   /** Set once the tasks are loaded. */
   queues: PartitionQueues | undefined;
-  /** `session queue` of each recovery in flight. */
-  readonly recovering: Set<string>;
 }
 
 /** For `queueLeaderOf`. */
@@ -45,7 +41,7 @@ class Leader implements QueueLeader {
   readonly #led = new Map<number, Led>();
   readonly #watches: Watches;
   readonly #closed = new AbortController();
-  #members: State["members"] | undefined;
+  readonly #recovery: Recovery;
   #timerDueMs = Infinity;
   #cancelTimer: (() => void) | undefined;
 
@@ -53,7 +49,8 @@ class Leader implements QueueLeader {
     this.#context = context;
     this.#watches = new Watches(context.clock, context.local.leaseMs);
     setMaxListeners(0, this.#closed.signal);
-    context.watchers.subscribe(() => this.#checkMembers(), () => this.#close());
+    this.#recovery = new Recovery(context, this.#closed.signal);
+    context.watchers.subscribe(() => {}, () => this.#close());
     for (const partition of context.state.partitions.keys()) this.update(partition);
   }
 
@@ -87,11 +84,12 @@ class Leader implements QueueLeader {
     const before = this.#led.get(partition);
     if (before?.leader === leader) return;
     this.#led.delete(partition);
+    this.#recovery.delete(partition);
     for (const queue of before?.queues?.indexes.keys() ?? []) {
       this.#watches.update(queue, partition, undefined);
     }
     if (leader === undefined) return;
-    const led = { partition, leader, queues: undefined, recovering: new Set<string>() };
+    const led = { partition, leader, queues: undefined };
     this.#led.set(partition, led);
     detached(() => this.#load(led)).catch((error) =>
       this.#context.logger.error("a partition's tasks could not be loaded", { partition, error })
@@ -118,20 +116,8 @@ class Leader implements QueueLeader {
     if (this.#led.get(partition) !== led) return;
     led.queues = queues;
     leader.core.executor.procedure = this.#procedureOf(led, queues);
-    const isCurrent = () => this.#isCurrent(led);
-    for (const [queue, index] of queues.indexes) {
-      this.#publish(led, queue);
-      for (const session of index.active.keys()) {
-        void verifyClaims(context, {
-          partition,
-          index,
-          session,
-          isCurrent,
-          signal: this.#closed.signal,
-        });
-      }
-      this.#recover(led, queue);
-    }
+    for (const queue of queues.indexes.keys()) this.#publish(led, queue);
+    this.#recovery.add(partition, queues, () => this.#isCurrent(led));
   }
 
   #procedureOf(led: Led, queues: PartitionQueues): Procedure {
@@ -142,9 +128,7 @@ class Leader implements QueueLeader {
         if (command === undefined || isQuery(command)) return { writes: [], result: null };
         const outcome = queues.step(command, { wallMs: Math.floor(wallMs), isFull });
         this.#publish(led, command.queue);
-        if (command.type === "claim" && hasSessionEnded(this.#context.state, command.session)) {
-          this.#context.defer(() => this.#recover(led, command.queue));
-        }
+        this.#recovery.executed(led.partition, command);
         return outcome;
       },
       respond({ text }, result) {
@@ -181,30 +165,6 @@ class Leader implements QueueLeader {
       }
     }
   };
-
-  #checkMembers(): void {
-    if (this.#members === (this.#members = this.#context.state.members)) return;
-    for (const led of this.#led.values()) {
-      for (const queue of led.queues?.indexes.keys() ?? []) this.#recover(led, queue);
-    }
-  }
-
-  #recover(led: Led, queue: string): void {
-    const context = this.#context;
-    const activeOf = () => led.queues!.indexes.get(queue)?.active;
-    for (const session of activeOf()?.keys() ?? []) {
-      const id = `${session} ${queue}`;
-      if (!hasSessionEnded(context.state, session) || led.recovering.has(id)) continue;
-      led.recovering.add(id);
-      void (async () => {
-        while (this.#isCurrent(led) && activeOf()?.has(session)) {
-          await sendCommand(context, led.partition, { type: "recover", queue, session })
-            .catch(() => pauseAtMost(context.clock, RETRY_MS, this.#closed.signal));
-        }
-        led.recovering.delete(id);
-      })();
-    }
-  }
 
   #close(): void {
     this.#closed.abort();

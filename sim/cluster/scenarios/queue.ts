@@ -64,7 +64,7 @@ export const scenario: Scenario = {
     bug(
       "live-session-recovered",
       "A leader takes tasks from members that still hold their lease.",
-      ["jobs/queue/leader.ts", "!hasSessionEnded(context.state, session) || ", ""],
+      ["jobs/queue/recovery.ts", "!hasSessionEnded(context.state, session) || ", ""],
     ),
     bug(
       "running-claim-disowned",
@@ -74,7 +74,7 @@ export const scenario: Scenario = {
     bug(
       "ended-session-kept",
       "A leader does not notice that a worker's session has ended.",
-      ["jobs/queue/leader.ts", "() => this.#checkMembers()", "() => {}"],
+      ["jobs/queue/recovery.ts", "() => this.#checkMembers()", "() => {}"],
     ),
     bug(
       "handler-not-aborted",
