@@ -14,13 +14,18 @@ import { type AdapterOptions, checkArguments, checkDuration } from "./_options.t
 
 export type { AdapterOptions } from "./_options.ts";
 
-/** A session is stored this much longer than needed, so that requests within that time need no write. */
-const MAX_SLACK_MS = 1_000;
-
 /** Options of {@link sessionStore}. */
 export interface SessionStoreOptions extends AdapterOptions {
   /** How long an idle session lives if its cookie has no expiry, in ms. @default {86_400_000} */
   readonly ttlMs?: number;
+  /**
+   * For this long after a write, in ms, requests that leave a session unchanged write nothing. In
+   * return an idle session expires up to this much late, and never early. At most a tenth of the
+   * session's lifetime is used.
+   *
+   * @default {1000}
+   */
+  readonly touchAfterMs?: number;
 }
 
 /** The store contract of express-session, with all optional methods. Callbacks take an error first. */
@@ -79,7 +84,8 @@ const BaseStore = session.Store as unknown as new () => Inherited;
 
 /**
  * Creates a session store. Its sessions are in the store `express-session`, unless `name` says
- * otherwise. A session expires when it has been idle for its cookie's `maxAge`, at most 1 s late.
+ * otherwise. A session expires when it has been idle for its cookie's `maxAge`, at most
+ * `touchAfterMs` late.
  *
  * @example Usage
  * ```ts
@@ -105,22 +111,26 @@ export function sessionStore(
   options: SessionStoreOptions = {},
 ): SessionStore {
   const action = "create a session store";
-  checkArguments(action, cluster, options, ["ttlMs"]);
-  const { ttlMs = 86_400_000 } = options;
+  checkArguments(action, cluster, options, ["ttlMs", "touchAfterMs"]);
+  const { ttlMs = 86_400_000, touchAfterMs = 1_000 } = options;
   checkDuration(action, "ttlMs", ttlMs);
-  return new ClusterSessionStore(new Entries(cluster, action, "express-session", options), ttlMs);
+  checkDuration(action, "touchAfterMs", touchAfterMs);
+  const entries = new Entries<string>(cluster, action, "express-session", options);
+  return new ClusterSessionStore(entries, ttlMs, touchAfterMs);
 }
 
 /** Sessions are stored as JSON, since the library passes class instances and changes what it reads. */
 class ClusterSessionStore extends BaseStore {
   readonly #entries: Entries<string>;
   readonly #defaultTtlMs: number;
+  readonly #touchAfterMs: number;
   readonly #origins = new WeakMap<object, Origin | undefined>();
 
-  constructor(entries: Entries<string>, defaultTtlMs: number) {
+  constructor(entries: Entries<string>, defaultTtlMs: number, touchAfterMs: number) {
     super();
     this.#entries = entries;
     this.#defaultTtlMs = defaultTtlMs;
+    this.#touchAfterMs = touchAfterMs;
   }
 
   get(id: string, callback: Callback<SessionData | null>): void {
@@ -143,7 +153,7 @@ class ClusterSessionStore extends BaseStore {
 
   set(id: string, data: SessionData, callback?: Callback<void>): void {
     settle(callback, async () => {
-      const [json, ttlMs] = [JSON.stringify(data), withSlack(this.#ttlMs(data))];
+      const [json, ttlMs] = [JSON.stringify(data), this.#withSlack(this.#ttlMs(data))];
       const wasStored = this.#origins.get(data)?.id === id;
       if (wasStored) await this.#entries.replace(id, json, ttlMs);
       else await this.#entries.set(id, json, ttlMs);
@@ -153,7 +163,7 @@ class ClusterSessionStore extends BaseStore {
 
   compareAndSet(id: string, generation: string, data: SessionData, callback: Callback<void>): void {
     settle(callback, async () => {
-      const [json, ttlMs] = [JSON.stringify(data), withSlack(this.#ttlMs(data))];
+      const [json, ttlMs] = [JSON.stringify(data), this.#withSlack(this.#ttlMs(data))];
       const matches = (old: string) =>
         (JSON.parse(old).__fastifySessionMetadata?.generation ?? id) === generation;
       if (await this.#entries.replaceIf(id, json, ttlMs, matches)) return;
@@ -168,8 +178,8 @@ class ClusterSessionStore extends BaseStore {
       const expiresAt = this.#origins.get(data)?.expiresAt;
       const leftMs = expiresAt === undefined ? NaN : this.#entries.remainingMs(expiresAt);
       // Calling back synchronously also spares express-session from splitting the response.
-      if (leftMs >= ttlMs && leftMs <= withSlack(ttlMs)) return undefined;
-      return this.#entries.touch(id, withSlack(ttlMs));
+      if (leftMs >= ttlMs && leftMs <= this.#withSlack(ttlMs)) return undefined;
+      return this.#entries.touch(id, this.#withSlack(ttlMs));
     });
   }
 
@@ -202,10 +212,10 @@ class ClusterSessionStore extends BaseStore {
     if (typeof cookie?.originalMaxAge === "number") return cookie.originalMaxAge;
     return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : this.#defaultTtlMs;
   }
-}
 
-function withSlack(ttlMs: number): number {
-  return ttlMs + Math.min(MAX_SLACK_MS, ttlMs / 10);
+  #withSlack(ttlMs: number): number {
+    return ttlMs + Math.min(this.#touchAfterMs, ttlMs / 10);
+  }
 }
 
 function warn(error: unknown): void {

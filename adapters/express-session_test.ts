@@ -212,24 +212,26 @@ describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => 
 });
 
 describe("sessionStore's renewals", needs("net", "env", "read"), () => {
-  it("write once a second, and keep the expiry between maxAge and a second more", async () => {
-    const { world, members } = await fiveMembers();
-    await using browser = await site(members, { maxAge: MINUTE });
-    await browser.get("/0/login");
-    const [id] = Object.keys(await call(sessionStore(members[0]), "all"));
-    const expiries = new Set();
-    const { wallMs } = runtimeOf(members[0]);
-    const startMs = wallMs();
-    for (const i of range(20)) {
-      await world.advance(200);
-      const sentMs = wallMs();
-      await browser.get(`/${i % 5}/me`);
-      const expiresMs = +(await members[0].store("express-session").entry(id)).expiresAt;
-      assert(expiresMs >= sentMs + MINUTE && expiresMs <= wallMs() + MINUTE + 1_000);
-      expiries.add(expiresMs);
-    }
-    assert(expiries.size <= (wallMs() - startMs) / 1_000 + 2, `${expiries.size} writes`);
-  });
+  for (const [touchAfterMs, slackMs] of [[undefined, 1_000], [3_000, 3_000], [MINUTE, 6_000]]) {
+    it(`with touchAfterMs ${touchAfterMs} write every ${slackMs} ms, and expire at most that late`, async () => {
+      const { world, members } = await fiveMembers();
+      await using browser = await site(members, { maxAge: MINUTE }, { touchAfterMs });
+      await browser.get("/0/login");
+      const [id] = Object.keys(await call(sessionStore(members[0]), "all"));
+      const expiries = new Set();
+      const { wallMs } = runtimeOf(members[0]);
+      const startMs = wallMs();
+      for (const i of range(20)) {
+        await world.advance(slackMs / 5);
+        const sentMs = wallMs();
+        await browser.get(`/${i % 5}/me`);
+        const expiresMs = +(await members[0].store("express-session").entry(id)).expiresAt;
+        assert(expiresMs >= sentMs + MINUTE && expiresMs <= wallMs() + MINUTE + slackMs);
+        expiries.add(expiresMs);
+      }
+      assert(expiries.size <= (wallMs() - startMs) / slackMs + 2, `${expiries.size} writes`);
+    });
+  }
 });
 
 describe("sessionStore", () => {
@@ -313,6 +315,7 @@ describe("sessionStore", () => {
     assertEquals((await once(process, "warning"))[0].message, "call 1");
     store.set("id", { ...data, text: "x".repeat(2 ** 21) });
     assertEquals([(await once(process, "warning"))[0].reason, calls], ["tooLarge", 1]);
+    assertThrows(() => sessionStore(member, { touchAfterMs: -1 }), RangeError, "touchAfterMs");
     assertThrows(() => sessionStore(member, { ttlMs: 0 }), RangeError, "above 0");
   });
 });

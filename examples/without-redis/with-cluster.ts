@@ -18,7 +18,7 @@ const cluster = await Cluster.join(
 const confirm = process.env.EXACT_LIMITS ? "all" : "leader";
 
 await serve({
-  sessions: sessionStore(cluster),
+  sessions: sessionStore(cluster, { touchAfterMs: 30_000 }), // expires after 30 to 30.5 idle minutes
   cache: keyvStore(cluster, { name: "cache", evict: "lru" }),
   results: keyvStore(cluster),
   socketAdapter: createAdapter(cluster),
