@@ -1,9 +1,13 @@
 /** Keys are collected for this long before a barrier shows that their writes are committed. */
 const BARRIER_DELAY_MS = 500;
+/** A barrier costs a replicated write, so it waits longer while the keys are few and nobody reads them. */
+const UNREAD_DELAY_MS = 10_000;
+const MAX_UNREAD_KEYS = 256;
 
 interface Batch {
   readonly keys: Set<string>;
-  readonly dueMs: number;
+  readonly sinceMs: number;
+  isRead: boolean;
 }
 
 /**
@@ -25,9 +29,13 @@ export class UnreplicatedWrites {
     return this.#collecting.size + this.#confirming.size === 0;
   }
 
+  /** Whether a read of the key must ask the leader. If so, the key's barrier is sent sooner. */
   has(partition: number, key: string): boolean {
-    return !this.isEmpty && (this.#collecting.get(partition)?.keys.has(key) === true ||
-      this.#confirming.get(partition)?.keys.has(key) === true);
+    if (this.isEmpty) return false;
+    const batch = this.#collecting.get(partition);
+    if (!batch?.keys.has(key)) return this.#confirming.get(partition)?.keys.has(key) === true;
+    batch.isRead = true;
+    return true;
   }
 
   hasPrefix(partition: number, prefix: string): boolean {
@@ -38,13 +46,15 @@ export class UnreplicatedWrites {
 
   add(partition: number, key: string, nowMs: number): void {
     if (this.#collecting.get(partition)?.keys.add(key)) return;
-    this.#collecting.set(partition, { keys: new Set([key]), dueMs: nowMs + BARRIER_DELAY_MS });
+    this.#collecting.set(partition, { keys: new Set([key]), sinceMs: nowMs, isRead: false });
   }
 
   /** Sends the barriers that are due. */
   tick(nowMs: number): void {
     for (const [partition, batch] of this.#collecting) {
-      if (nowMs < batch.dueMs || this.#confirming.has(partition)) continue;
+      const isWanted = batch.isRead || batch.keys.size > MAX_UNREAD_KEYS;
+      const dueMs = batch.sinceMs + (isWanted ? BARRIER_DELAY_MS : UNREAD_DELAY_MS);
+      if (nowMs < dueMs || this.#confirming.has(partition)) continue;
       this.#collecting.delete(partition);
       this.#confirming.set(partition, batch);
       this.#barrier(partition)
