@@ -29,6 +29,12 @@ export class Outbox {
     if ((this.#unwrittenBytes += frame.length) > MAX_UNWRITTEN_BYTES) {
       return microtask(() => this.#failed(new Error("The peer has stopped reading")));
     }
+    const last = this.#frames.at(-1);
+    // The flushes of one turn mostly lie side by side in a slab, and then need no copy.
+    if (last?.buffer === frame.buffer && last.byteOffset + last.length === frame.byteOffset) {
+      this.#frames.pop();
+      frame = new Uint8Array(last.buffer, last.byteOffset, last.length + frame.length);
+    }
     this.#frames.push(frame);
     if (!this.#isWriting) void this.#write();
   }
