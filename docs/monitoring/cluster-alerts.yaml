@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: "No member of {{ $labels.job }} reaches the quorum."
           description: >-
-            No partition has a leader. Start the missing members, etcd or PostgreSQL. If they are gone for good, run recover.
+            No partition has a leader. Start the missing members, etcd or PostgreSQL. If they are permanently gone, run recover.
 
       - alert: ClusterMemberCutOff
         expr: |
@@ -71,7 +71,7 @@ groups:
         annotations:
           summary: "{{ $value }} members of {{ $labels.job }} are unreachable."
           description: >-
-            Start them, or remove those that are gone for good.
+            Start them, or remove those that are permanently gone.
 
       - alert: ClusterMemberFlapping
         expr: |
