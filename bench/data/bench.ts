@@ -18,7 +18,7 @@ export interface Bench {
 export type Rows = Record<string, Record<string, number>>;
 
 /** Code gets warm, and partitions begin. */
-export const WARM_MS = 4_000;
+export const WARM_MS = 8_000;
 
 /** Members as processes. */
 export class Members implements AsyncDisposable {
