@@ -18,6 +18,10 @@ const PARTS_PER_CHUNK = 4_096;
 /** A value that grows beyond this length is measured, which refuses it much sooner than writing would. */
 const MEASURE_AFTER_LENGTH = 128 * 1024;
 const MIN_TAGGED_LENGTH = `{"${TAG}":{"Set":[]}}`.length;
+/** Decodes to `undefined`, from protocol level 3 on. */
+export const NO_VALUE: string = `{"${TAG}":{"Undefined":""}}`;
+const TAGGED_TYPES: readonly string[] = ["Uint8Array", "Map", "Set", "Date"];
+const BOXED_TYPES: readonly string[] = ["String", "Number", "Boolean", "BigInt"];
 
 /** Decides which types may be encoded: all members must be able to read them. */
 export interface Readers {
@@ -27,6 +31,7 @@ export interface Readers {
 /**
  * Encodes a value. Without `readers` only the types of protocol 1 are accepted.
  *
+ * @param convert Replaces each part of a value that is not plain JSON, as {@link jsonFormOf} does.
  * @throws {TypeError} When a part is not plain data, such as a function or a class instance. The message names it.
  * @throws {ClusterError} `tooLarge`, without encoding the rest; `upgradePending`.
  */
@@ -34,12 +39,36 @@ export function encodeValue(
   value: unknown,
   readers?: Readers,
   maxLength: number = Infinity,
+  convert?: Convert,
 ): string {
   const text = estimateLength(value, 0, maxLength) <= maxLength
     ? JSON.stringify(value)
-    : new ValueWriter(readers, maxLength).encode(value);
+    : new ValueWriter(readers, maxLength, convert).encode(value);
   checkLength(text.length, maxLength);
   return text;
+}
+
+type Convert = (part: unknown) => unknown;
+
+/** Converts a part that {@link encodeValue} would refuse as `JSON.stringify` does, and leaves all others alone. */
+export function jsonFormOf(part: unknown): unknown {
+  const hasForm = typeof part === "object" && typeof (part as Date | null)?.toJSON === "function" &&
+    !isBuiltIn(part) && (!isPlainObject(part) || Object.keys(part).includes("toJSON"));
+  let form: unknown = hasForm ? (part as Date).toJSON() : part;
+  if (typeof form === "object" && BOXED_TYPES.includes(typeOf(form))) form = form!.valueOf();
+  if (typeof form === "number") return Number.isFinite(form) ? form : null;
+  if (typeof form === "function" || typeof form === "symbol") return undefined;
+  const isInstance = typeof form === "object" && form !== null && !isPlainObject(form) &&
+    !isBuiltIn(form);
+  return isInstance ? { ...form as object } : form;
+}
+
+function isBuiltIn(value: unknown): boolean {
+  return Array.isArray(value) || TAGGED_TYPES.includes(typeOf(value));
+}
+
+function typeOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice(8, -1);
 }
 
 function checkLength(length: number, maxLength: number): void {
@@ -90,7 +119,7 @@ function minLength(value: unknown, depth: number, maxLength: number): number {
       if (!(length <= maxLength)) break;
     }
   } else if (value instanceof Uint8Array) length += value.length;
-  else if (isPlainObject(value)) {
+  else if (isPlainObject(value) && typeof value.toJSON !== "function") {
     for (const name of Object.keys(value)) {
       const item = value[name];
       if (item === undefined) continue;
@@ -110,6 +139,7 @@ type Fields = Readonly<Record<string, unknown>>;
 class ValueWriter {
   readonly #readers: Readers | undefined;
   readonly #maxLength: number;
+  readonly #convert: Convert | undefined;
   readonly #ancestors: unknown[] = [];
   /** Joined into `#text` in chunks, since a short string takes many times its length. */
   #parts: string[] = [];
@@ -117,13 +147,15 @@ class ValueWriter {
   #length = 0;
   #isMeasured = false;
 
-  constructor(readers: Readers | undefined, maxLength: number) {
+  constructor(readers: Readers | undefined, maxLength: number, convert: Convert | undefined) {
+    this.#convert = convert;
     this.#readers = readers;
     this.#maxLength = maxLength;
   }
 
   encode(value: unknown): string {
-    this.#value(value, "the value", 0);
+    const form = this.#convert?.(value);
+    this.#value(form === undefined ? value : form, "the value", 0);
     return this.#text + this.#parts.join("");
   }
 
@@ -153,7 +185,8 @@ class ValueWriter {
     for (const item of items) {
       if (index > 0) this.#write(",");
       const isHole = item === undefined && Array.isArray(items) && !(index in items);
-      this.#value(isHole ? null : item, `${path}[${index++}]`, depth + 1);
+      const form = this.#convert ? this.#convert(item) ?? null : item;
+      this.#value(isHole ? null : form, `${path}[${index++}]`, depth + 1);
     }
     this.#write("]");
   }
@@ -164,7 +197,7 @@ class ValueWriter {
     this.#write(isEscaped ? `{"${TAG}":[{` : "{");
     let count = 0;
     for (const name of names) {
-      const item = fields[name];
+      const item = this.#convert ? this.#convert(fields[name]) : fields[name];
       if (item === undefined) continue;
       if (count++ > 0) this.#write(",");
       this.#string(name);
@@ -175,7 +208,7 @@ class ValueWriter {
   }
 
   #tagged(value: unknown, path: string, depth: number): void {
-    const type = Object.prototype.toString.call(value).slice(8, -1);
+    const type = typeOf(value);
     const readers = this.#readers;
     const hasNewTypes = readers !== undefined && levelOf(readers.state) >= 2;
     if (type === "Uint8Array") {
@@ -245,7 +278,8 @@ export function decodeShared(text: string): unknown {
 
 /** Decodes a value that its owner may change. */
 export function decodeMutable(text: string): unknown {
-  return untag(JSON.parse(text), (value) => value);
+  const value = JSON.parse(text);
+  return text.includes(TAG) ? untag(value, (part) => part) : value;
 }
 
 function frozen(value: unknown): unknown {
@@ -270,6 +304,8 @@ function untag(value: unknown, finish: (value: object) => object): unknown {
   }
   const [type, content] = Object.entries(tagged)[0] ?? ["", ""];
   switch (type) {
+    case "Undefined":
+      return undefined;
     case "Buffer":
       return Buffer.from(content, "base64");
     case "Date":

@@ -21,6 +21,11 @@ export class Heap<T extends HeapItem> {
     return this.#items.length === 0 ? undefined : this.#items[0];
   }
 
+  /** In no order. */
+  get items(): readonly T[] {
+    return this.#items;
+  }
+
   add(item: T): void {
     this.#place(item, this.#items.push(item) - 1);
   }
