@@ -23,8 +23,9 @@ async function* framesOf(
 ): AsyncGenerator<Uint8Array> {
   // After a commit, this member's state has every setting that was acknowledged before.
   await context.propose({ type: "advance", past: 0 }, signal);
-  const { stores = [], settings, partitions } = context.state;
+  const { stores = [], queues = [], settings, partitions } = context.state;
   yield encodeFrame({ type: "policies", content: stores });
+  if (queues.length > 0) yield encodeFrame({ type: "queues", content: queues });
   for (const { name, text } of settings) {
     yield encodeFrame({ type: "setting", content: [name, text] });
   }

@@ -11,7 +11,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { Buffer } from "node:buffer";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import type { StoreRecord } from "../../coordination/core/state.ts";
+import { isQueuePolicy } from "../../coordination/core/reduce_queues.ts";
+import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 
 /** A key of the partitions' key space, its encoded value, and when it expires. */
@@ -20,6 +21,8 @@ export type BackupEntry = readonly [key: string, text: string, expiresAtMs?: num
 /** The content of a frame, by its type. */
 export type Frame =
   | { readonly type: "policies"; readonly content: readonly StoreRecord[] }
+  /** Only if there are any, so that earlier releases can read the other backups. */
+  | { readonly type: "queues"; readonly content: readonly QueueRecord[] }
   | { readonly type: "entries"; readonly content: readonly BackupEntry[] }
   | { readonly type: "setting"; readonly content: readonly [name: string, text: string] }
   /** The largest fencing token that had been issued. */
@@ -40,7 +43,7 @@ const ARCHIVES: Readonly<Record<string, string>> = {
   zstd: "\x28\xb5\x2f\xfd",
 };
 /** The index is the type's byte. */
-const TYPES = ["checksum", "policies", "entries", "setting", "token"] as const;
+const TYPES = ["checksum", "policies", "entries", "setting", "token", "queues"] as const;
 const HEADER_BYTES = 5;
 /** A page and one value of the largest size, escaped. */
 const MAX_FRAME_BYTES = 16 * 1024 * 1024;
@@ -56,6 +59,10 @@ const VALIDATORS: Readonly<Record<Frame["type"], (content: unknown) => boolean>>
   policies: listOf((item) => {
     const { name, evict, maxBytes = 0 } = Object(item);
     return isString(name) && typeof evict === "boolean" && isCount(maxBytes);
+  }),
+  queues: listOf((item) => {
+    const { name, policy, paused = true } = Object(item);
+    return isString(name) && isQueuePolicy(policy) && paused === true;
   }),
   entries: listOf((item) => isPair(item) && (item.length === 2 || isCount(item[2]))),
   setting: isPair,

@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import { encodeBase64 } from "@std/encoding";
+import { APPLIED } from "../../coordination/applied.ts";
 import { memberOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -47,8 +48,6 @@ type LeaderRequest = {
 
 /** `null` means retry, perhaps at another member. */
 const BACKUP = jsonMethod<LeaderRequest, unknown>("backup", "bulk");
-/** Responds once a member has applied a version of the state. */
-const APPLIED = jsonMethod<number, null>("backup.applied", "control");
 const PAGE_BYTES = 256 * 1024;
 const MAX_NAMESPACES = 64;
 const MAX_SNAPSHOTS = 8;

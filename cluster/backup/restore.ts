@@ -6,7 +6,7 @@
  */
 import { abortable } from "@std/async";
 import type { SetRestore } from "../../coordination/core/commands.ts";
-import type { StoreRecord } from "../../coordination/core/state.ts";
+import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
 import { levelOf, upgradePending } from "../../coordination/protocol.ts";
@@ -21,6 +21,13 @@ import type { BackupOptions } from "./types.ts";
 const CONCURRENT_FRAMES = 4;
 const CONCURRENT_PARTITIONS = 16;
 const MAX_HELD_LENGTH = 24 * 1024 * 1024;
+
+interface Held {
+  readonly jobs: BackupEntry[];
+  readonly settings: BackupEntry[];
+  queues: readonly QueueRecord[];
+  token: number;
+}
 
 /** One restore, or one cancellation. */
 export class Restore {
@@ -62,10 +69,11 @@ export class Restore {
       let entries = 0;
       const progress = (count: number) =>
         options.onProgress?.(Object.freeze({ entries: entries += count, bytes }));
-      const { jobs, settings, token } = await this.#loadData(frames, signal, progress);
+      const { jobs, settings, queues, token } = await this.#loadData(frames, signal, progress);
       // The checksum holds. What follows cannot be undone, so it is not aborted.
       await this.#load(jobs, undefined);
       await this.#configure(policies.filter(({ evict }) => !evict));
+      await this.#configureQueues(queues);
       await this.#applySettings(settings);
       await this.#context.propose({ type: "advance", past: token });
       await this.#end();
@@ -92,8 +100,8 @@ export class Restore {
     frames: ReturnType<typeof readBackup>,
     signal: AbortSignal | undefined,
     progress: (entries: number) => void,
-  ): Promise<{ jobs: BackupEntry[]; settings: BackupEntry[]; token: number }> {
-    const held = { jobs: [] as BackupEntry[], settings: [] as BackupEntry[], token: 0 };
+  ): Promise<Held> {
+    const held: Held = { jobs: [], settings: [], queues: [], token: 0 };
     const loading: Promise<void>[] = [];
     let heldLength = 0;
     const hold = (list: BackupEntry[], entry: BackupEntry) => {
@@ -104,7 +112,11 @@ export class Restore {
     for await (const { type, content } of frames) {
       if (type === "token") held.token = content;
       else if (type === "setting") hold(held.settings, content);
-      else if (type === "entries") {
+      else if (type === "queues") {
+        const { state } = this.#context;
+        if (levelOf(state) < 3) throw upgradePending(state, "restore the policies of queues", 3);
+        held.queues = content;
+      } else if (type === "entries") {
         for (const entry of content) if (isJob(entry[0])) hold(held.jobs, entry);
         const loaded = this.#load(content.filter(([key]) => !isJob(key)), signal)
           .then(() => progress(content.length));
@@ -125,6 +137,17 @@ export class Restore {
         ...(typeof persist === "boolean" && { persist }),
       };
       await this.#context.propose({ type: "configureStore", ...policy });
+    }
+  }
+
+  async #configureQueues(queues: readonly QueueRecord[]): Promise<void> {
+    for (const { name, policy, paused } of queues) {
+      const command = { type: "configureQueue", name, policy, ...(paused && { paused }) } as const;
+      if ((await this.#context.propose(command)).done) continue;
+      throw new ClusterError(
+        "tooLarge",
+        `Cannot restore the policy of the queue ${name} as too many queues have one: restore into a new cluster`,
+      );
     }
   }
 

@@ -4,6 +4,8 @@
  * @module
  */
 import { isProtocolRange } from "../core/levels.ts";
+import { isQueuePolicy } from "../core/reduce_queues.ts";
+
 type Fields = Readonly<Record<string, unknown>>;
 type Check = (value: unknown) => boolean;
 
@@ -91,6 +93,11 @@ const isCommand = byType({
     evict: isFlag,
     maxBytes: optional(isCount),
     persist: optional(isFlag),
+  }),
+  configureQueue: shape({
+    name: isString,
+    policy: optional(isQueuePolicy),
+    paused: optional(isFlag),
   }),
   persisted: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
   advance: shape({ past: (value) => isCount(value) && (value as number) < 2 ** 52 }),

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { MemberId, Move, Profile, Quarantine, StoreRecord } from "./state.ts";
+import type { MemberId, Move, Profile, Quarantine, QueuePolicy, StoreRecord } from "./state.ts";
 
 /**
  * The leader for a leaderless partition. Ignored if it has one by then, or the member is
@@ -175,6 +175,14 @@ export interface ConfigureStore extends StoreRecord {
   readonly hasEntries?: true;
 }
 
+/** Changes a queue's record. An absent field stays as it is. Needs level 3. */
+export interface ConfigureQueue {
+  readonly type: "configureQueue";
+  readonly name: string;
+  readonly policy?: QueuePolicy;
+  readonly paused?: boolean;
+}
+
 /** Switches persistence in the database on, if all members support it. Needs level 3. */
 export interface BeginPersistence {
   readonly type: "persist";
@@ -250,6 +258,7 @@ export type Command =
   | SetQuarantine
   | BeginPersistence
   | MarkPersisted
+  | ConfigureQueue
   | ConfigureStore;
 
 /** The result of applying a command. */

@@ -38,6 +38,7 @@ const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze(
   persist: 3,
   persisted: 3,
   revoked: 3,
+  configureQueue: 3,
 });
 
 /** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */

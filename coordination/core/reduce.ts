@@ -19,6 +19,7 @@ import { compareNames } from "../../kit/pure/names.ts";
 import { StateDraft } from "./draft.ts";
 import { end, join, lowerMinInSync, open, release, setQuarantine } from "./reduce_members.ts";
 import { assign } from "./reduce_partitions.ts";
+import { configureQueue } from "./reduce_queues.ts";
 import { setRestore } from "./reduce_restore.ts";
 import { withRevocations } from "./revocations.ts";
 import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
@@ -129,6 +130,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       return beginStores(draft, command.tokens) ?? done;
     case "configureStore":
       return configureStore(draft, command) ?? done;
+    case "configureQueue":
+      return configureQueue(draft, command) ?? done;
     case "persist":
       return beginPersistence(draft) ?? done;
     case "persisted":

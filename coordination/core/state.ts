@@ -170,6 +170,25 @@ export interface StoreRecord {
   readonly persist?: boolean;
 }
 
+/** The options of a queue that differ from their defaults. */
+export interface QueuePolicy {
+  /** Active tasks of one key. */
+  readonly concurrency?: number;
+  /** Claims of one key. */
+  readonly rate?: { readonly limit: number; readonly windowMs: number };
+  readonly keepResultMs?: number;
+  readonly keepFailedMs?: number;
+  /** Its size limit per member. */
+  readonly maxBytes?: number;
+}
+
+/** A queue that has a policy or is paused. Needs level 3. */
+export interface QueueRecord {
+  readonly name: string;
+  readonly policy: QueuePolicy;
+  readonly paused?: true;
+}
+
 /**
  * In-sync replicas that were removed from a live member, which may still serve reads from them.
  * Their partitions commit nothing until it has confirmed, or its read lease has expired. Needs level 3.
@@ -219,6 +238,7 @@ export interface State {
   readonly level?: number;
   /** Stores with a policy other than the default. The array keeps its identity while unchanged. */
   readonly stores?: readonly StoreRecord[];
+  readonly queues?: readonly QueueRecord[];
   /** Set once data is persisted in the database: the last command that changed which stores are. */
   readonly persistence?: number;
 }

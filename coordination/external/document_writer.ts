@@ -41,7 +41,13 @@ interface Batch {
 export const MIN_INTERVAL_MS = 50;
 /** Limits user data, to reserve space for the controller's own changes. */
 const MAX_ADDED_BYTES = 1_200 * 1024;
-const ADDING: readonly Command["type"][] = ["join", "update", "set", "configureStore"];
+const ADDING: readonly Command["type"][] = [
+  "join",
+  "update",
+  "set",
+  "configureStore",
+  "configureQueue",
+];
 
 /** Writes for one term. */
 export class DocumentWriter {
