@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { setMaxListeners } from "node:events";
 import { pause } from "../kit/pause.ts";
 import { jsonMethod, type Method } from "../transport/rpc/method.ts";
 import type { MemberContext } from "./member_context.ts";
@@ -20,6 +21,7 @@ export const APPLIED: Method<number, null> = jsonMethod("backup.applied", "contr
  */
 export async function appliedByLeaders(context: MemberContext, signal: AbortSignal): Promise<void> {
   const { state: { members, version }, local, rpc, clock } = context;
+  setMaxListeners(0, signal);
   await Promise.all(members.map(async ({ id, addr, session }) => {
     if (session === undefined || id === local.member) return;
     while (context.state.partitions.some(({ leader }) => leader?.session === session.number)) {

@@ -10,7 +10,12 @@ export type { Queue, QueueWorker, Task, TaskHandler, WorkOptions } from "./queue
 export type {
   AddOptions,
   FailedTask,
+  KeyLimits,
   QueueClient,
+  QueueControls,
+  QueueOptions,
   QueueStats,
+  ResultOptions,
+  TaskFailure,
   TaskOptions,
 } from "../jobs/queue/types.ts";

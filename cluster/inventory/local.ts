@@ -15,7 +15,7 @@ import {
 import { mergeInventories } from "../../dashboard/core/inventory_merge.ts";
 import { JOB_SERVICE, type JobsInventory } from "../../jobs/method.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import { groupOf, isGrouped, namespaceOf, TASK_STATES, TASKS } from "../../store/core/keys.ts";
+import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import {
   type LiveObjects,
@@ -152,7 +152,7 @@ export class LocalInventory {
       dataBytes: usage.dataBytes,
       evictableBytes: usage.evictableBytes,
       objectBytes: usage.bytesOf(OBJECT_DATA),
-      taskBytes: usage.bytesOf(namespaceOf(TASKS)) + usage.bytesOf(namespaceOf(TASK_STATES)),
+      taskBytes: QUEUE_NAMESPACES.reduce((sum, namespace) => sum + usage.bytesOf(namespace), 0),
       budgetBytes: maxBytes < Infinity ? maxBytes : undefined,
       ...(database &&
         {

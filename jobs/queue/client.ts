@@ -3,50 +3,84 @@
  *
  * @module
  */
-import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
-import { assertInteger } from "../../kit/pure/options.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
-import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../../store/values.ts";
-import { ADD_OPTIONS, assertName, checkedDurationMs } from "./arguments.ts";
-import { MAX_QUEUES, type Query, type TaskCounts } from "./core/commands.ts";
-import { parseTaskName, placementOf, taskName } from "./core/records.ts";
+import { ADD_OPTIONS, assertName, taskSettingsOf } from "./arguments.ts";
+import type { Query, TaskCounts, TaskOutcome } from "./core/commands.ts";
+import { placementOf, taskName } from "./core/records.ts";
 import { queueCountersOf } from "./counters.ts";
+import { encodeData } from "./data.ts";
+import { policiesOf } from "./policies.ts";
+import { addErrorOf, failedTaskOf, resultOf } from "./responses.ts";
+import { outcomeOf } from "./results.ts";
 import { failedPage, sendCommand, sendQuery } from "./send.ts";
 import { TaskIds } from "./task_ids.ts";
-import type { QueueClient, TaskOptions } from "./types.ts";
+import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
 
-const DEFAULT_ATTEMPTS = 5;
-const MAX_ATTEMPTS = 1_000_000;
-const DEFAULT_BACKOFF_MS = 1_000;
 const ADD = "add a task";
 const CALL_OPTIONS = ["signal"];
 const NO_OPTIONS = Object.freeze({});
 
+type Host = Omit<StoreHost, "onStart">;
+
+/** The member, if it can serve a call that needs a protocol level. */
+export function servingContext(host: Host, action: string, level: number = 2): StoreContext {
+  const context = host.running(action);
+  if (context.state.partitions.length === 0) {
+    throw new Error(`Cannot ${action} as the member must be started first`);
+  }
+  if (context.data.level < level) throw upgradePending(context.state, action, level);
+  if (context.state.restore !== undefined) throw restoring(action);
+  return context;
+}
+
+/** Waits for the end of a task, at most for `maxWaitMs`. */
+export function awaitOutcome(
+  host: Host,
+  queue: string,
+  id: string,
+  options: ResultOptions,
+  maxWaitMs?: number,
+): Promise<TaskOutcome> {
+  const action = "get a task's result";
+  assertOptions(action, options, ["key", "signal"]);
+  assertName(action, "'id'", id);
+  if (options.key !== undefined) assertName(action, "'key'", options.key);
+  const context = servingContext(host, action, 3);
+  const name = taskName(id, options.key);
+  const task = { partition: host.partition(placementOf(name)), queue, name };
+  return host.waiting(
+    context.calls.run(action, options, (signal) => outcomeOf(context, task, signal, maxWaitMs)),
+  );
+}
+
 /** Creates the handle of a queue. @throws {TypeError} When its name is invalid. */
-export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">): QueueClient<T> {
+export function queueClientOf<T, R = unknown>(
+  queue: string,
+  host: Host,
+): QueueClient<T> & QueueControls<R> {
   assertName("use a queue", "its name", queue);
 
   function enter(action: string, options: CallOptions, known: readonly string[]): StoreContext {
     if (options !== NO_OPTIONS) assertOptions(action, options, known);
-    const context = host.running(action);
-    if (context.state.partitions.length === 0) {
-      throw new Error(`Cannot ${action} as the member must be started first`);
-    }
-    if (context.data.level < 2) throw upgradePending(context.state, action);
-    if (context.state.restore !== undefined) throw restoring(action);
-    return context;
+    return servingContext(host, action);
   }
 
-  async function queryAll<R>(context: StoreContext, query: Query, { signal }: CallOptions) {
+  async function setPaused(paused: boolean, options: CallOptions): Promise<void> {
+    const action = `${paused ? "pause" : "resume"} a queue`;
+    const policies = policiesOf(enter(action, options, CALL_OPTIONS));
+    await host.waiting(policies.commit(action, { name: queue, paused }, options));
+  }
+
+  async function queryAll<Part>(context: StoreContext, query: Query, { signal }: CallOptions) {
     const { partitions } = context.state;
     const results = await host.waiting(
       Promise.all(
-        partitions.map((_, partition) => sendQuery<R>(context, partition, query, signal)),
+        partitions.map((_, partition) => sendQuery<Part>(context, partition, query, signal)),
       ),
     );
     return results.filter((result) => result !== undefined);
@@ -79,32 +113,37 @@ export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">
       const {
         id = context.service("task ids", () => new TaskIds(context)).next(),
         key,
-        attempts = DEFAULT_ATTEMPTS,
         signal,
       } = options;
       assertName(ADD, "'id'", id);
       if (key !== undefined) assertName(ADD, "'key'", key);
-      assertInteger(ADD, "attempts", attempts, MAX_ATTEMPTS);
+      const { delayMs, attempts, backoffMs, priority, onDuplicate } = taskSettingsOf(options);
+      if (context.data.level < 3 && (priority || onDuplicate || value === undefined)) {
+        const what = priority
+          ? "with 'priority'"
+          : onDuplicate
+          ? "with 'onDuplicate'"
+          : "without data";
+        throw upgradePending(context.state, `${ADD} ${what}`, 3);
+      }
       const command = {
         type: "add",
         queue,
         name: taskName(id, key),
-        delayMs: checkedDurationMs(ADD, "delayMs", options.delayMs ?? 0),
+        delayMs,
         attempts,
-        backoffMs: checkedDurationMs(ADD, "backoffMs", options.backoffMs ?? DEFAULT_BACKOFF_MS),
-        data: encodeValue(value, context, MAX_VALUE_LENGTH),
+        backoffMs,
+        priority,
+        onDuplicate,
+        data: encodeData(value),
       } as const;
       const stats = queueCountersOf(context).of(queue).adds;
       stats.count++;
-      const settings = { signal, stats, isOrdered: key !== undefined };
+      const settings = { signal, stats, isOrdered: key !== undefined || onDuplicate === "replace" };
       const partition = host.partition(placementOf(command.name));
-      if (await host.waiting(sendCommand(context, partition, command, settings)) === null) {
-        return id;
-      }
-      const error = new ClusterError(
-        "overloaded",
-        `Cannot ${ADD} as ${MAX_QUEUES} queues have tasks in its partition: use fewer queues, and 'key' to order tasks`,
-      );
+      const refusal = await host.waiting(sendCommand(context, partition, command, settings));
+      if (refusal === null) return id;
+      const error = addErrorOf(JSON.parse(refusal), queue, id);
       stats.addFailure(error);
       throw error;
     },
@@ -125,17 +164,22 @@ export function queueClientOf<T>(queue: string, host: Omit<StoreHost, "onStart">
       const fetch = (partition: number, cursor: number) =>
         failedPage(context, queue, partition, cursor, signal);
       for await (const { tasks } of pages(host, fetch)) {
-        for (const { name, data, error, attempts, failedMs } of tasks) {
+        for (const task of tasks) {
           signal?.throwIfAborted();
-          yield Object.freeze({
-            ...parseTaskName(name),
-            data: decodeValue(data) as T,
-            error,
-            attempts,
-            failedAt: new Date(failedMs),
-          });
+          yield failedTaskOf<T>(task);
         }
       }
+    },
+    async result(id, options = NO_OPTIONS) {
+      return resultOf(await awaitOutcome(host, queue, id, options), queue, id) as R;
+    },
+    pause: (options = NO_OPTIONS) => setPaused(true, options),
+    resume: (options = NO_OPTIONS) => setPaused(false, options),
+    async isPaused(options = NO_OPTIONS) {
+      const context = enter("read a queue's state", options, CALL_OPTIONS);
+      // After a commit, this member's state is current.
+      await host.waiting(context.propose({ type: "advance", past: 0 }, options.signal));
+      return policiesOf(context).recordOf(queue)?.paused === true;
     },
     retry: (id, options = NO_OPTIONS) => change("retry", id, options),
     remove: (id, options = NO_OPTIONS) => change("remove", id, options),

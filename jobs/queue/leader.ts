@@ -5,6 +5,7 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
+import type { State } from "../../coordination/core/state.ts";
 import { detached } from "../../kit/context.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
@@ -13,9 +14,12 @@ import type { PartitionLeader } from "../../store/server/partition_leader.ts";
 import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
-import { evaluateQuery, withData } from "./core/queries.ts";
+import { evaluateQuery, evaluateResult, withData } from "./core/queries.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
+import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
+import { ENDED, ResultWaiters, type TaskAddress } from "./results.ts";
+import { sendCommand } from "./send.ts";
 import { Watches } from "./watches.ts";
 
 /** Timers do not follow the wall clock, so due times are checked at least this often. */
@@ -29,6 +33,8 @@ interface Led {
   readonly leader: PartitionLeader;
   /** Set once the tasks are loaded. */
   queues: PartitionQueues | undefined;
+  /** The queues with an `expire` in flight. */
+  readonly expiring: Set<string>;
 }
 
 /** For `queueLeaderOf`. */
@@ -42,6 +48,8 @@ class Leader implements QueueLeader {
   readonly #watches: Watches;
   readonly #closed = new AbortController();
   readonly #recovery: Recovery;
+  readonly #waiters: ResultWaiters;
+  #records: State["queues"];
   #timerDueMs = Infinity;
   #cancelTimer: (() => void) | undefined;
 
@@ -50,7 +58,9 @@ class Leader implements QueueLeader {
     this.#watches = new Watches(context.clock, context.local.leaseMs);
     setMaxListeners(0, this.#closed.signal);
     this.#recovery = new Recovery(context, this.#closed.signal);
-    context.watchers.subscribe(() => {}, () => this.#close());
+    this.#waiters = new ResultWaiters(context.clock, context.local.leaseMs);
+    context.rpc.respond(ENDED, (task) => this.#ended(task));
+    context.watchers.subscribe(() => this.#checkPolicies(), () => this.#close());
     for (const partition of context.state.partitions.keys()) this.update(partition);
   }
 
@@ -61,13 +71,13 @@ class Leader implements QueueLeader {
     return [...Map.groupBy(indexes, ({ queue }) => queue)].map(([name, parts]) => {
       const sum = { name, bytes: 0, waiting: 0, delayed: 0, active: 0, failed: 0 };
       let sinceMs = Infinity;
-      for (const { counts, bytes, oldestReady } of parts) {
+      for (const { counts, bytes, ready } of parts) {
         sum.bytes += bytes;
         sum.waiting += counts.waiting;
         sum.delayed += counts.delayed;
         sum.active += counts.active;
         sum.failed += counts.failed;
-        sinceMs = Math.min(sinceMs, oldestReady?.timeMs ?? Infinity);
+        sinceMs = Math.min(sinceMs, ready.sinceMs);
       }
       return { ...sum, readySinceMs: sinceMs < Infinity ? sinceMs : undefined };
     });
@@ -88,8 +98,9 @@ class Leader implements QueueLeader {
     for (const queue of before?.queues?.indexes.keys() ?? []) {
       this.#watches.update(queue, partition, undefined);
     }
+    if (before?.queues?.indexes.size) this.#waiters.checkAll();
     if (leader === undefined) return;
-    const led = { partition, leader, queues: undefined };
+    const led = { partition, leader, queues: undefined, expiring: new Set<string>() };
     this.#led.set(partition, led);
     detached(() => this.#load(led)).catch((error) =>
       this.#context.logger.error("a partition's tasks could not be loaded", { partition, error })
@@ -108,7 +119,11 @@ class Leader implements QueueLeader {
       if (!this.#isCurrent(led)) return;
       await pauseAtMost(context.clock, RETRY_MS, this.#closed.signal);
     }
-    const queues = new PartitionQueues(leader.token, (key) => leader.core.tail.get(key).text);
+    const queues = new PartitionQueues(
+      leader.token,
+      (key) => leader.core.tail.get(key).text,
+      policiesOf(context).recordOf,
+    );
     for (const _ of loadTasks(leader.replica.entries, queues)) {
       await new Promise<void>((resolve) => context.defer(resolve));
       if (!this.#isCurrent(led)) return;
@@ -121,58 +136,108 @@ class Leader implements QueueLeader {
   }
 
   #procedureOf(led: Led, queues: PartitionQueues): Procedure {
+    const { data } = this.#context;
     const { tail } = led.leader.core;
     return {
       call: ({ text }, { wallMs }, isFull) => {
         const command = decodeCommand(text ?? "");
         if (command === undefined || isQuery(command)) return { writes: [], result: null };
-        const outcome = queues.step(command, { wallMs: Math.floor(wallMs), isFull });
+        const outcome = queues.step(command, {
+          wallMs: Math.floor(wallMs),
+          queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
+          keepsDetails: data.level >= 3,
+          isFull,
+        });
         this.#publish(led, command.queue);
         this.#recovery.executed(led.partition, command);
+        this.#waiters.written(outcome.writes);
         return outcome;
+      },
+      grows({ text }) {
+        const command = decodeCommand(text ?? "");
+        return command?.type === "add" && queues.grows(command);
       },
       respond({ text }, result) {
         const command = result.startsWith("[") ? decodeCommand(text ?? "") : undefined;
         return command?.type === "claim" ? withData(tail, command.queue, result) : result;
       },
-      query({ text }) {
+      query({ text }, { wallMs }) {
         const query = decodeCommand(text ?? "");
+        if (query?.type === "result") {
+          return JSON.stringify(evaluateResult(tail, queues, query, wallMs));
+        }
         const index = query && queues.indexes.get(query.queue);
         return index && isQuery(query) ? JSON.stringify(evaluateQuery(tail, index, query)) : null;
       },
     };
   }
 
-  #publish({ partition, queues }: Led, queue: string): void {
+  #ended(task: TaskAddress): boolean | Promise<boolean> {
+    const led = this.#led.get(task.partition);
+    if (led?.queues === undefined || !this.#isCurrent(led)) return false;
+    return this.#waiters.wait(task, () => {
+      const status = led.queues!.indexes.get(task.queue)?.tasks.get(task.name)?.status;
+      return status === undefined || status === "failed" || this.#led.get(task.partition) !== led;
+    });
+  }
+
+  /** The clock that commands are evaluated with. */
+  get #wallMs(): number {
+    return this.#context.data.expiryClock.now(false).wallMs;
+  }
+
+  #publish({ partition, queues, expiring }: Led, queue: string): void {
     const index = queues!.indexes.get(queue);
+    index?.configure(queues!.recordOf(queue));
     this.#watches.update(queue, partition, index);
-    const dueMs = index?.nextDueMs ?? Infinity;
+    if (index === undefined) return;
+    const dueMs = Math.min(index.nextDueMs, expiring.has(queue) ? Infinity : index.nextExpiryMs);
     if (dueMs >= this.#timerDueMs || this.#closed.signal.aborted) return;
-    const { clock, wallMs } = this.#context;
-    const waitMs = Math.max(0, Math.min(dueMs - wallMs(), MAX_TIMER_MS));
-    this.#timerDueMs = Math.min(dueMs, wallMs() + waitMs);
+    const wallMs = this.#wallMs;
+    const waitMs = Math.max(0, Math.min(dueMs - wallMs, MAX_TIMER_MS));
+    this.#timerDueMs = Math.min(dueMs, wallMs + waitMs);
     this.#cancelTimer?.();
-    this.#cancelTimer = clock.setTimer(Math.ceil(waitMs), this.#promote);
+    this.#cancelTimer = this.#context.clock.setTimer(Math.ceil(waitMs), this.#promote);
   }
 
   readonly #promote = (): void => {
-    const wallMs = this.#context.wallMs();
+    const wallMs = this.#wallMs;
     this.#timerDueMs = Infinity;
     for (const led of this.#led.values()) {
       for (const index of led.queues?.indexes.values() ?? []) {
         index.promote(wallMs, MAX_PROMOTED);
+        if (index.nextExpiryMs <= wallMs) void this.#expire(led, index.queue);
         this.#publish(led, index.queue);
       }
     }
   };
 
+  async #expire(led: Led, queue: string): Promise<void> {
+    if (led.expiring.has(queue)) return;
+    led.expiring.add(queue);
+    await sendCommand(this.#context, led.partition, { type: "expire", queue }).catch(() => {});
+    // Spaces the retries, and lets tasks that expire close together share a command.
+    await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal);
+    led.expiring.delete(queue);
+    if (this.#led.get(led.partition) === led) this.#publish(led, queue);
+  }
+
+  #checkPolicies(): void {
+    if (this.#records === (this.#records = this.#context.state.queues)) return;
+    for (const led of this.#led.values()) {
+      for (const queue of led.queues?.indexes.keys() ?? []) this.#publish(led, queue);
+    }
+  }
+
   #close(): void {
     this.#closed.abort();
     this.#cancelTimer?.();
     this.#watches.close();
+    this.#waiters.close();
   }
 }
 
 function isQuery(command: Command | Query): command is Query {
-  return command.type === "stats" || command.type === "failed" || command.type === "find";
+  return command.type === "stats" || command.type === "failed" || command.type === "find" ||
+    command.type === "result";
 }

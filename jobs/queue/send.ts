@@ -12,8 +12,11 @@ import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
 import { type Command, encodeCommand, type FailedPage, type Query } from "./core/commands.ts";
 import { placementOf, taskKey } from "./core/records.ts";
+import { policiesOf } from "./policies.ts";
 
 const NO_SETTINGS: CallSettings = {};
+/** The commands that wait for a declared policy. Those of running tasks must not. */
+const FOLLOW_POLICY: ReadonlySet<string> = new Set(["add", "claim", "retry", "remove"]);
 const resultOf = (served: Served): string | null => (served as Done).result ?? null;
 
 /**
@@ -21,7 +24,7 @@ const resultOf = (served: Served): string | null => (served as Done).result ?? n
  * only `add`, or it could never drain: all else adds at most one state to a task, of half its size.
  */
 export async function sendCommand(
-  { requests }: StoreContext,
+  context: StoreContext,
   partition: number,
   command: Command,
   settings: CallSettings = NO_SETTINGS,
@@ -31,18 +34,22 @@ export async function sendCommand(
     ? taskKey(command.queue, placementOf(command.name))
     : TASKS;
   const call = operation("call", key, encodeCommand(command), type === "add" ? NEEDS_BUDGET : 0);
-  return await requests.run(partition, call, settings, resultOf);
+  const send = () => context.requests.run(partition, call, settings, resultOf);
+  return await (FOLLOW_POLICY.has(type)
+    ? policiesOf(context).whenInForce(command.queue, settings.signal, send)
+    : send());
 }
 
 /** Resolves to `undefined` if the queue has no task in the partition. Rejects as a read from a store does. */
 export async function sendQuery<T>(
-  { requests }: StoreContext,
+  context: StoreContext,
   partition: number,
   query: Query,
   signal: AbortSignal | undefined,
 ): Promise<T | undefined> {
   const read = operation("query", TASKS, encodeCommand(query));
-  const result = await requests.run(partition, read, { signal }, resultOf);
+  const send = () => context.requests.run(partition, read, { signal }, resultOf);
+  const result = await policiesOf(context).whenInForce(query.queue, signal, send);
   return result === null ? undefined : JSON.parse(result);
 }
 

@@ -5,18 +5,56 @@
  */
 import type { CallOptions } from "../../kit/calls.ts";
 
+/**
+ * The policy of a queue in the whole cluster. Naming any option replaces the whole policy, and naming
+ * none leaves it as it is. It takes effect at protocol level 3.
+ */
+export interface QueueOptions {
+  /** Limits for each `key`, over all workers. Tasks without a key have none. */
+  readonly perKey?: KeyLimits | undefined;
+  /** How long `result` can read what a handler returned. 0 keeps no results. @default {0} */
+  readonly keepResultMs?: number | undefined;
+  /** How long a task is kept after its last attempt has failed. @default {Infinity} */
+  readonly keepFailedMs?: number | undefined;
+  /** The most bytes of this queue's tasks and results on each member. Beyond it, `add` fails with `full`. @default {Infinity} */
+  readonly maxBytes?: number | undefined;
+}
+
+/** The limits of each key of a queue. A key at a limit occupies no worker, and its tasks use up no attempts. */
+export interface KeyLimits {
+  /** How many tasks of one key run at once: an integer, or `Infinity`. They start in order. @default {1} */
+  readonly concurrency?: number | undefined;
+  /** At most `limit` attempts of one key are claimed in any `windowMs`. @default {no limit} */
+  readonly rate?: { readonly limit: number; readonly windowMs: number } | undefined;
+}
+
 /** Options of `add`. */
 export interface AddOptions extends CallOptions {
-  /** 1 to 200 characters. While a task with this id and `key` exists, also as failed, the call does nothing. @default {a unique id} */
+  /** 1 to 200 characters. While a task with this id and `key` exists, also as failed, `onDuplicate` applies. @default {a unique id} */
   readonly id?: string | undefined;
-  /** 1 to 200 characters. Tasks of one key run one at a time, in the order in which they were added. */
+  /** 1 to 200 characters. Tasks of one key start in the order in which they were added, by default one at a time. */
   readonly key?: string | undefined;
-  /** The task does not run earlier, by the clock of its partition's leader. @default {0} */
+  /** The task does not run earlier, by the clock of its partition's leader. A negative value means now. @default {0} */
   readonly delayMs?: number | undefined;
   /** How often it may run before it is kept as failed: 1 to 1,000,000. @default {5} */
   readonly attempts?: number | undefined;
   /** The delay before the second attempt. It doubles after each failure up to an hour, less a jitter of up to half. @default {1000} */
   readonly backoffMs?: number | undefined;
+  /** An integer; higher runs first. It is exact within a partition, and never reorders the tasks of a key. @default {0} */
+  readonly priority?: number | undefined;
+  /**
+   * The effect if the task exists. `ignore` does nothing, and `error` rejects with `duplicate`. `replace` gives
+   * it this data, these options and all its attempts; an active task runs once more afterwards.
+   *
+   * @default {"ignore"}
+   */
+  readonly onDuplicate?: "ignore" | "error" | "replace" | undefined;
+}
+
+/** Options of `result`. */
+export interface ResultOptions extends CallOptions {
+  /** Required for a task that was added with a key. */
+  readonly key?: string | undefined;
 }
 
 /** Options of `retry` and `remove`. */
@@ -27,7 +65,7 @@ export interface TaskOptions extends CallOptions {
 
 /** The number of tasks in each state. */
 export interface QueueStats {
-  /** Ready to run, or behind an earlier task of their key. */
+  /** Ready to run, or held by a pause, or by the order or a limit of their key. */
   readonly waiting: number;
   /** Added with `delayMs`, or between two attempts. */
   readonly delayed: number;
@@ -35,6 +73,18 @@ export interface QueueStats {
   readonly active: number;
   /** Out of attempts. */
   readonly failed: number;
+}
+
+/** What a handler threw, as plain data of at most 16,384 characters. */
+export interface TaskFailure {
+  /** The name of the error, or `Error`. */
+  readonly name: string;
+  /** Its message. */
+  readonly message: string;
+  /** Its stack trace in the worker. */
+  readonly stack?: string;
+  /** Its plain fields, such as `code` and `status`. Errors in `cause`, `errors` and other fields are {@link TaskFailure}s too. */
+  readonly [field: string]: unknown;
 }
 
 /** A task that has used up its attempts. */
@@ -47,6 +97,8 @@ export interface FailedTask<T> {
   readonly data: T;
   /** The name and message of the last error, cut to 1,000 characters. */
   readonly error: string;
+  /** The last error. It has only a name and a message after a crash, or if the queue or a member was full. */
+  readonly failure: TaskFailure;
   /** How often it ran. */
   readonly attempts: number;
   /** When the last attempt ended. */
@@ -63,8 +115,8 @@ export interface QueueClient<T> {
   /**
    * Adds a task, and resolves to its id once that is committed.
    *
-   * @param data Any value that a store accepts.
-   * @throws {ClusterError} `tooLarge` above 1 MiB as JSON; `full`; `overloaded`.
+   * @param data It may be absent. The types that a store accepts are kept; other values, such as class instances, take their JSON form.
+   * @throws {ClusterError} `tooLarge` above 1 MiB as JSON; `full`; `overloaded`; `duplicate`.
    */
   add(data: T, options?: AddOptions): Promise<string>;
   /** Counts the tasks in the whole cluster. Each partition is counted at some moment during the call. */
@@ -75,4 +127,34 @@ export interface QueueClient<T> {
   retry(id: string, options?: TaskOptions): Promise<boolean>;
   /** Deletes a task, unless it is active. Resolves to whether it did. */
   remove(id: string, options?: TaskOptions): Promise<boolean>;
+}
+
+/** The results and the pause of a queue. They need protocol level 3, and reject as the methods of {@link QueueClient} do. */
+export interface QueueControls<R> {
+  /**
+   * Waits until a task has ended, and resolves to what its handler returned, encoded as data is.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { queue } from "@ck/cluster/messaging";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const squares = queue<number, number>(cluster, "squares", { keepResultMs: 60_000 });
+   * await using _worker = squares.work(({ data }) => data * data);
+   * assertEquals(await squares.result(await squares.add(7)), 49);
+   * ```
+   *
+   * @throws The task's last error, once it has used up its attempts.
+   * @throws {ClusterError} `resultsNotKept` without `keepResultMs`; `unknownTask` if the task does not exist
+   * or is no longer kept; `resultNotStored` if it succeeded, but its result could not be stored.
+   */
+  result(id: string, options?: ResultOptions): Promise<R>;
+  /** Once this resolves, no worker can claim a task until `resume`. Claimed tasks run on, and `add` still works. */
+  pause(options?: CallOptions): Promise<void>;
+  /** Ends a pause, if there is one. */
+  resume(options?: CallOptions): Promise<void>;
+  /** Whether the queue is paused. It costs a commit in the control plane. */
+  isPaused(options?: CallOptions): Promise<boolean>;
 }

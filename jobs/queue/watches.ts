@@ -12,9 +12,17 @@ interface Pending {
   readonly respond: () => void;
 }
 
+interface Announced {
+  /** Raised when the partition gets tasks, a higher priority, or another kind of task. */
+  readonly version: number;
+  readonly index: TaskIndex;
+  priority: number;
+  kinds: number;
+}
+
 interface QueueWatches {
-  /** The partitions with tasks to claim, and the version at which each became so. */
-  readonly ready: Map<number, { readonly version: number; readonly index: TaskIndex }>;
+  /** The partitions with tasks to claim. */
+  readonly ready: Map<number, Announced>;
   /** The longest waiting first, so that idle workers take turns. */
   readonly pending: Set<Pending>;
   cancelWakeAll: (() => void) | undefined;
@@ -56,14 +64,23 @@ export class Watches {
 
   /** Call after each change of a queue's tasks. `undefined`: this member leads none in that partition. */
   update(queue: string, partition: number, index: TaskIndex | undefined): void {
-    if (index?.oldestReady === undefined) {
+    const priority = index?.next?.priority;
+    if (index === undefined || priority === undefined) {
       const watches = this.#queues.get(queue);
       if (watches?.ready.delete(partition)) this.#prune(queue, watches);
       return;
     }
     const watches = this.#open(queue);
-    if (watches.ready.get(partition)?.index === index) return;
-    watches.ready.set(partition, { version: ++this.#version, index });
+    const known = watches.ready.get(partition), { kinds } = index.ready;
+    if (
+      known?.index === index &&
+      (priority < known.priority || (priority === known.priority && (kinds & ~known.kinds) === 0))
+    ) {
+      known.priority = priority;
+      known.kinds = kinds;
+      return;
+    }
+    watches.ready.set(partition, { version: ++this.#version, index, priority, kinds });
     watches.pending.values().next().value?.respond();
     if (watches.pending.size === 0) return;
     watches.cancelWakeAll ??= this.#clock.setTimer(WAKE_ALL_MS, () => {

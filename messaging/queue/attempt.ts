@@ -1,8 +1,10 @@
-import type { Claimed } from "../../jobs/queue/core/commands.ts";
+import type { Claimed, Report } from "../../jobs/queue/core/commands.ts";
 import { parseTaskName } from "../../jobs/queue/core/records.ts";
+import { encodeResult } from "../../jobs/queue/data.ts";
+import { encodeFailure } from "../../jobs/queue/failures.ts";
 import { LazyAbort } from "../../kit/lazy_abort.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { decodeValue } from "../../store/values.ts";
+import { decodeMutable } from "../../store/values.ts";
 import type { Task } from "./types.ts";
 
 /** One run of a task on this member. */
@@ -12,6 +14,7 @@ export class Attempt {
   readonly name: string;
   readonly number: number;
   readonly token: number;
+  readonly #keepsResult: boolean;
   startedMs: number = 0;
   cancelTimeout: (() => void) | undefined;
   readonly #abort: LazyAbort;
@@ -22,6 +25,7 @@ export class Attempt {
     this.name = claimed[0];
     this.number = claimed[1];
     this.token = claimed[2];
+    this.#keepsResult = claimed.length > 3;
     this.#abort = new LazyAbort((error) =>
       logger.error("an abort listener of a task failed", { error })
     );
@@ -38,13 +42,26 @@ export class Attempt {
     return Object.freeze({
       id,
       key,
-      data: decodeValue(data),
+      data: decodeMutable(data),
       attempt: this.number,
       token: this.token,
       get signal() {
         return abort.signal;
       },
     });
+  }
+
+  /** The report of a success. Never throws. */
+  done(returned: unknown): Report {
+    const { name, token } = this;
+    return this.#keepsResult
+      ? [name, token, "done", encodeResult(returned)]
+      : [name, token, "done"];
+  }
+
+  /** The report of a failure. Never throws. */
+  failed(thrown: unknown): Report {
+    return [this.name, this.token, "failed", ...encodeFailure(thrown)];
   }
 
   /** Asks the handler to stop. */

@@ -1,6 +1,7 @@
 import { hasSessionEnded, memberOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Backlog } from "../../jobs/queue/core/commands.ts";
+import { Hints } from "../../jobs/queue/core/hints.ts";
 import { WATCH } from "../../jobs/queue/method.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 
@@ -22,7 +23,7 @@ export class Backlogs {
   readonly #queue: string;
   readonly #signal: AbortSignal;
   readonly #changed: () => void;
-  readonly #hints = new Map<number, Backlog>();
+  readonly #hints = new Hints();
   /** The members that lead partitions, by session. */
   readonly #leaders = new Map<number, Watched>();
   #state: State | undefined;
@@ -40,25 +41,18 @@ export class Backlogs {
   }
 
   add(partition: number, backlog: Backlog): void {
-    if (backlog[0] > 0) this.#hints.set(partition, backlog);
+    this.#hints.add(partition, backlog);
   }
 
   delete(partition: number): void {
     this.#hints.delete(partition);
   }
 
-  /** The hint with the oldest task. */
-  oldest(
+  /** The partition to claim from. */
+  next(
     except: { has(partition: number): boolean },
   ): [partition: number, count: number] | undefined {
-    let partition = -1;
-    let oldest: Backlog | undefined;
-    this.#hints.forEach((backlog, candidate) => {
-      if ((oldest !== undefined && backlog[1] >= oldest[1]) || except.has(candidate)) return;
-      partition = candidate;
-      oldest = backlog;
-    });
-    return oldest && [partition, oldest[0]];
+    return this.#hints.next(except);
   }
 
   /** Makes sure that a watch waits at each leader. */

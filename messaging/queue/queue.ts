@@ -1,8 +1,10 @@
 import { abortable } from "@std/async";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
-import { checkedDurationMs } from "../../jobs/queue/arguments.ts";
+import { checkedDurationMs, policyOf } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
+import { policiesOf } from "../../jobs/queue/policies.ts";
+import type { QueueOptions } from "../../jobs/queue/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
 import { assertInteger, misuse } from "../../kit/pure/options.ts";
@@ -46,18 +48,35 @@ interface QueuesPart {
  * ```
  *
  * @param name 1 to 200 characters.
- * @throws {TypeError} When an argument is wrong.
+ * @param options The policy. Calls and workers of this member wait until it is in force.
+ * @throws {TypeError | RangeError} When an argument is wrong.
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
-export function queue<T = unknown>(cluster: Cluster, name: string): Queue<T> {
+export function queue<T = unknown, R = unknown>(
+  cluster: Cluster,
+  name: string,
+  options?: QueueOptions,
+): Queue<T, R> {
   const internals = internalsOf(cluster, "use a queue");
   internals.assertConsensus("use a queue");
   const { running, waiting } = internals;
   const partition = (key: string) => cluster.partition(key);
-  const client = queueClientOf<T>(name, { running, waiting, partition });
+  const client = queueClientOf<T, R>(name, { running, waiting, partition });
+  const policy = policyOf(options);
+  if (policy) internals.onStart((context) => policiesOf(context).declare(name, policy));
   const part = internals.part("queues", queuesPart);
   return Object.freeze({
-    ...internals.early.wrap(client, { add: 1, stats: 0, retry: 1, remove: 1, failed: "scan" }),
+    ...internals.early.wrap(client, {
+      add: 1,
+      stats: 0,
+      retry: 1,
+      remove: 1,
+      result: 1,
+      pause: 0,
+      resume: 0,
+      isPaused: 0,
+      failed: "scan",
+    }),
     work: (handler: TaskHandler<T>, options: WorkOptions = {}) =>
       startWorker(internals, part, settingsOf(name, handler as TaskHandler<unknown>, options)),
   });

@@ -184,9 +184,10 @@ describe("queue", () => {
     const shares = range(4).map((i) => (runs[i + 1].atMs - runs[i].atMs) / (1_000 * 2 ** i));
     assert(shares.every((share) => share >= 0.5 && share < 1.02), `${shares}`);
     assert(Math.max(...shares) - Math.min(...shares) > 0.1, "there is jitter");
-    const [{ failedAt, ...failed }, ...others] = await Array.fromAsync(mail.failed());
+    const [{ failedAt, failure, ...failed }, ...others] = await Array.fromAsync(mail.failed());
     const error = `RangeError: ${"x".repeat(988)}`;
     assertEquals([failed, others], [{ id: "1", key: "k", data: "bad", attempts: 5, error }, []]);
+    assertEquals([failure.name, failure.message.length], ["RangeError", 4_096]);
     assert(Math.abs(failedAt - runtimeOf(a).wallMs()) < 20_000);
     assert(warnings.includes("a task failed"));
     isBroken = false;
@@ -329,7 +330,9 @@ describe("queue", () => {
       await assertRejects(() => mail.retry(name), TypeError, "'id'");
     }
     for (
-      const options of [{ delayMs: -1 }, { delayMs: NaN }, { backoffMs: Infinity }, { attempts: 0 }]
+      const options of [{ backoffMs: -1 }, { priority: 0.5 }, { delayMs: NaN }, {
+        backoffMs: Infinity,
+      }, { attempts: 0 }]
     ) {
       await assertRejects(() => mail.add(1, options), RangeError, Object.keys(options)[0]);
     }

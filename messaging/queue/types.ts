@@ -1,4 +1,4 @@
-import type { QueueClient } from "../../jobs/queue/types.ts";
+import type { QueueClient, QueueControls } from "../../jobs/queue/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 
 /** One attempt of a task. */
@@ -7,7 +7,7 @@ export interface Task<T> {
   readonly id: string;
   /** As given to `add`. */
   readonly key: string | undefined;
-  /** As given to `add`; frozen. */
+  /** As given to `add`. Each attempt gets its own copy, which it may change. */
   readonly data: T;
   /** From 1. */
   readonly attempt: number;
@@ -21,7 +21,7 @@ export interface Task<T> {
 }
 
 /** Runs a task. It has succeeded when this returns or resolves, and failed when it throws or rejects. */
-export type TaskHandler<T> = (task: Task<T>) => unknown;
+export type TaskHandler<T, R = unknown> = (task: Task<T>) => R | PromiseLike<R>;
 
 /** Options of {@link Queue.work}. */
 export interface WorkOptions {
@@ -41,12 +41,12 @@ export interface QueueWorker extends AsyncDisposable {
 }
 
 /** A durable queue of tasks. Each runs at least once. */
-export interface Queue<T> extends QueueClient<T> {
+export interface Queue<T, R = unknown> extends QueueClient<T>, QueueControls<R> {
   /**
    * Starts a worker on this member. It may be called before the member has started.
    *
    * @throws {TypeError | RangeError} When an argument is wrong, or the member has 1,000 workers.
    * @throws {StoppedError} After the member's `close()`.
    */
-  work(handler: TaskHandler<T>, options?: WorkOptions): QueueWorker;
+  work(handler: TaskHandler<T, R>, options?: WorkOptions): QueueWorker;
 }

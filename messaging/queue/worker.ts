@@ -1,17 +1,12 @@
 /**
- * Claims tasks for its free slots, oldest first, runs them, and reports their outcomes. It claims
+ * Claims tasks for its free slots, runs them, and reports their outcomes. It claims
  * nothing ahead, so a task is active only while it runs.
  *
  * @module
  */
 import { ClusterError } from "../../coordination/errors.ts";
 import { levelOf } from "../../coordination/protocol.ts";
-import {
-  type Claimed,
-  MAX_CLAIM,
-  MAX_ERROR_LENGTH,
-  type Report,
-} from "../../jobs/queue/core/commands.ts";
+import { type Claimed, MAX_CLAIM, type Report } from "../../jobs/queue/core/commands.ts";
 import { parseTaskName } from "../../jobs/queue/core/records.ts";
 import { type QueueCounters, queueCountersOf } from "../../jobs/queue/counters.ts";
 import { sendCommand } from "../../jobs/queue/send.ts";
@@ -19,7 +14,6 @@ import { Timeouts } from "../../jobs/timeouts.ts";
 import { detached } from "../../kit/context.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
-import { wordOf } from "../../kit/pure/words.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { Attempt } from "./attempt.ts";
 import { Backlogs } from "./backlogs.ts";
@@ -97,7 +91,7 @@ export class TaskWorker {
     if (this.#freeSlots > 0) this.#backlogs.watch();
     while (this.#freeSlots > 0) {
       const freeSlots = Math.min(this.#freeSlots, MAX_CLAIM);
-      const [partition, count = 0] = this.#backlogs.oldest(this.#claims) ?? [];
+      const [partition, count = 0] = this.#backlogs.next(this.#claims) ?? [];
       // Behind a backlog, slots wait for the claim in flight, or claims would get ever smaller.
       const isTooSmall = count > freeSlots && freeSlots < this.#claimedSlots;
       if (partition === undefined || isTooSmall) return;
@@ -199,10 +193,10 @@ export class TaskWorker {
       });
     }
     try {
-      await handler(attempt.task(data));
+      const returned = await handler(attempt.task(data));
       // A handler that stops early for its signal may well return normally.
       if (attempt.abortReason !== undefined) throw attempt.abortReason;
-      this.#end(attempt, [attempt.name, attempt.token, "done"]);
+      this.#end(attempt, attempt.done(returned));
     } catch (error) {
       this.#fail(attempt, error);
     }
@@ -214,12 +208,7 @@ export class TaskWorker {
     // The application may have closed what the handler needs, which is no fault of the task.
     if (this.#isShuttingDown) return this.#end(attempt, [name, token, "released"]);
     this.#log("error", "a task failed", { id: parseTaskName(name).id, attempt: number, error });
-    this.#end(attempt, [
-      name,
-      token,
-      "failed",
-      wordOf(error).slice(0, MAX_ERROR_LENGTH).toWellFormed(),
-    ]);
+    this.#end(attempt, attempt.failed(error));
   }
 
   #end(attempt: Attempt, report: Report): void {

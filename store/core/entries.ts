@@ -1,9 +1,10 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import { isGrouped, namespaceOf, TASK_STATES, TASKS } from "./keys.ts";
+import { isGrouped, namespaceOf, QUEUE_NAMESPACES, TASKS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
+import { QueueBytes } from "./queue_bytes.ts";
 import type { Usage } from "./usage.ts";
 
 export { END_CURSOR } from "../table/table.ts";
@@ -15,13 +16,13 @@ const GROUP_KEY_OVERHEAD_BYTES = 64;
 /** A task in its leader's index, beside its name. Every replica counts it, as any may come to lead. */
 const TASK_INDEX_BYTES = 256;
 const TASKS_NAMESPACE = namespaceOf(TASKS);
-const STATES_NAMESPACE = namespaceOf(TASK_STATES);
 
 /** The committed entries of one partition: a table for each namespace. */
 export class Entries {
   readonly tables: Map<string, Table> = new Map();
   readonly #groups = new Map<string, Set<string>>();
   readonly #usage: Usage;
+  readonly #queueBytes: QueueBytes;
   readonly #hash: KeyHash;
   readonly #views = new Set<PointInTime>();
   #lastTable: Table | undefined;
@@ -30,6 +31,7 @@ export class Entries {
 
   constructor(usage: Usage, hash: KeyHash) {
     this.#usage = usage;
+    this.#queueBytes = new QueueBytes(usage);
     this.#hash = hash;
   }
 
@@ -122,9 +124,12 @@ export class Entries {
     }
     this.#usage.add(table.prefix, table.bytes - bytes);
     // Queues have their own index. Their tables stay, as an idle queue empties them after each task.
-    if (table.prefix === STATES_NAMESPACE) return;
-    if (table.prefix === TASKS_NAMESPACE) {
-      return this.#addIndexBytes((table.size - size) * (TASK_INDEX_BYTES + 2 * key.length));
+    if (isGrouped(key) && QUEUE_NAMESPACES.includes(table.prefix)) {
+      const indexBytes = table.prefix === TASKS_NAMESPACE
+        ? (table.size - size) * (TASK_INDEX_BYTES + 2 * key.length)
+        : 0;
+      this.#queueBytes.add(key, table.bytes - bytes + indexBytes);
+      return this.#addIndexBytes(indexBytes);
     }
     if (table.size !== size && isGrouped(key)) this.#index(key, table.size - size);
     if (table.size > 0) return;
@@ -136,6 +141,7 @@ export class Entries {
   clear(): void {
     for (const { prefix, bytes } of this.tables.values()) this.#usage.add(prefix, -bytes);
     this.#addIndexBytes(-this.#indexBytes);
+    this.#queueBytes.clear();
     this.tables.clear();
     this.#groups.clear();
     this.#views.clear();

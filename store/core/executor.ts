@@ -237,7 +237,9 @@ export class Executor<Caller> {
     const full = limits.refuseGrowth(key);
     const refusal = limits.hasDiskFailed
       ? REFUSED.diskFailed
-      : (argument === NEEDS_BUDGET ? full : undefined) ??
+      : (full && argument === NEEDS_BUDGET && this.procedure!.grows(operation)
+        ? full
+        : undefined) ??
         limits.refuseChange(text?.length ?? 0, request);
     if (refusal !== undefined) return this.#respond(caller, refusal, 0);
     const { writes, result = null } = this.procedure!.call(operation, now, full !== undefined);

@@ -14,6 +14,13 @@ export function groupOf(...parts: readonly string[]): string {
 export const TASKS: string = groupOf("tasks");
 /** The group of the states of those tasks that were claimed before. */
 export const TASK_STATES: string = groupOf("task states");
+/** The group of the results of tasks. */
+export const TASK_RESULTS: string = groupOf("task results");
+/** The group of the recent claims of rate-limited keys. */
+export const TASK_RATES: string = groupOf("task rates");
+/** The namespaces whose keys name a queue after their group. */
+export const QUEUE_NAMESPACES: readonly string[] = [TASKS, TASK_STATES, TASK_RESULTS, TASK_RATES]
+  .map(namespaceOf);
 
 /** The group of the claims of `getOrSet`. */
 export const CLAIMS: string = groupOf("claims");
@@ -31,4 +38,10 @@ export function namespaceOf(key: string): string {
 /** The namespace of a store. */
 export function storeNamespace(name: string): string {
   return `${name}\0`;
+}
+
+/** The queue of a key in one of {@link QUEUE_NAMESPACES}. */
+export function queueOf(key: string): string {
+  const start = key.indexOf("\0", 1) + 1;
+  return key.slice(start, key.indexOf("\0", start));
 }

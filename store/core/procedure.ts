@@ -14,6 +14,8 @@ export const NEEDS_BUDGET = 1;
 export interface Procedure {
   /** The outcome is always appended, so the procedure may update its own indexes. */
   call(operation: Operation, now: Now, isFull: boolean): Outcome;
+  /** Whether a call with {@link NEEDS_BUDGET} would take more memory. If not, a full member accepts it. */
+  grows(operation: Operation): boolean;
   /** The response to a call or to its retry. It may add what the log need not hold twice. */
   respond(operation: Operation, result: string): string;
   query(operation: Operation, now: Now): string | null;

@@ -6,6 +6,12 @@ export interface NamespaceUsage {
   isEvictable: boolean;
 }
 
+/** The memory of one queue, and the number of replicas that count into it. */
+export interface SharedBytes {
+  bytes: number;
+  replicas: number;
+}
+
 /** Counts the memory of a member's replicas as it changes. */
 export class Usage {
   entryBytes: number = 0;
@@ -21,6 +27,7 @@ export class Usage {
   /** With a database: which changes it must have. */
   persistence: { covers(change: Change): boolean } | undefined;
   readonly #namespaces = new Map<string, NamespaceUsage>();
+  readonly #queues = new Map<string, SharedBytes>();
   #evictable: ReadonlySet<string> = new Set();
 
   /** Entries and deduplication records. */
@@ -35,6 +42,22 @@ export class Usage {
 
   bytesOf(namespace: string): number {
     return this.#namespaces.get(namespace)?.bytes ?? 0;
+  }
+
+  /** A queue's part of `entryBytes`. */
+  bytesOfQueue(queue: string): number {
+    return this.#queues.get(queue)?.bytes ?? 0;
+  }
+
+  /** The counter that a replica adds a queue's bytes to, until {@link closeQueue}. */
+  openQueue(queue: string): SharedBytes {
+    const shared = this.#queues.get(queue) ?? { bytes: 0, replicas: 0 };
+    if (shared.replicas++ === 0) this.#queues.set(queue, shared);
+    return shared;
+  }
+
+  closeQueue(queue: string): void {
+    if (--this.#queues.get(queue)!.replicas === 0) this.#queues.delete(queue);
   }
 
   isEvictable(namespace: string): boolean {

@@ -11,13 +11,29 @@ export const MAX_QUEUES = 1_024;
 export const MAX_CLAIM = 256;
 /** The stored part of an error's text. */
 export const MAX_ERROR_LENGTH = 1_000;
+/** The stored details of an error. */
+export const MAX_DETAILS_LENGTH = 16_384;
+/** In a {@link Backlog}: there are tasks without a key. */
+export const KEYLESS = 1;
+/** In a {@link Backlog}: there are tasks with a key. */
+export const KEYED = 2;
 
-/** How an attempt ended. `released` does not count as an attempt. */
+/** How an attempt ended. `released` does not count as an attempt. Protocol 2 ignores `result` and `details`. */
 export type Report =
-  | readonly [name: string, token: number, outcome: "done" | "released"]
-  | readonly [name: string, token: number, outcome: "failed", error: string];
+  | readonly [name: string, token: number, outcome: "done", result?: string]
+  | readonly [name: string, token: number, outcome: "released"]
+  | readonly [name: string, token: number, outcome: "failed", error: string, details?: string];
 
-/** A change. Results are JSON: a {@link Claimed}, `"tooMany"` for `add`, or whether anything changed. */
+/** Roughly the length of a report as JSON. */
+export function lengthOfReport(report: Report): number {
+  const rest = report.length > 3 ? report[3]!.length + (report[4]?.length ?? 0) : 0;
+  return report[0].length + 32 + rest;
+}
+
+/** The result of an `add` that was refused. */
+export type AddRefusal = "tooMany" | "duplicate" | "full";
+
+/** A change. Results are JSON: a {@link Claimed}, an {@link AddRefusal}, or whether anything changed. */
 export type Command =
   & { readonly queue: string }
   & (
@@ -28,6 +44,9 @@ export type Command =
       readonly attempts: number;
       readonly backoffMs: number;
       readonly data: string;
+      /** This and `onDuplicate` need protocol level 3. */
+      readonly priority?: number | undefined;
+      readonly onDuplicate?: "error" | "replace" | undefined;
     }
     | {
       readonly type: "claim";
@@ -41,28 +60,37 @@ export type Command =
     /** Fails the attempts of a session that has ended. */
     | { readonly type: "recover"; readonly session: number }
     | { readonly type: "retry" | "remove"; readonly name: string }
+    /** Deletes failed tasks whose retention has ended. */
+    | { readonly type: "expire" }
   );
 
-/** A read. Results are JSON: {@link TaskCounts}, a {@link FailedPage}, or the names of the tasks with an id. */
+/** A read. Results are JSON: {@link TaskCounts}, a {@link FailedPage}, a {@link TaskOutcome}, or the names of the tasks with an id. */
 export type Query =
   & { readonly queue: string }
   & (
     | { readonly type: "stats" }
+    | { readonly type: "result"; readonly name: string }
     | { readonly type: "failed"; readonly cursor: number }
     | { readonly type: "find"; readonly id: string }
   );
 
-/** The tasks of a partition that can be claimed now: how many, and since when the oldest can. */
-export type Backlog = readonly [count: number, sinceMs: number];
+/** The tasks of a partition that can be claimed now, of the highest priority only. The defaults are 0 and {@link KEYLESS}. */
+export type Backlog = readonly [count: number, sinceMs: number, priority?: number, kinds?: number];
 
 /** The result of `claim`. In the response, a line with each task's data follows; it is empty if the task is gone. */
 export type Claimed = readonly [
-  tasks: readonly (readonly [name: string, attempt: number, token: number])[],
+  tasks: readonly (readonly [name: string, attempt: number, token: number, keepsResult?: true])[],
   remaining: Backlog,
 ];
 
 /** The number of tasks in each state. */
 export type TaskCounts = Readonly<Record<"waiting" | "delayed" | "active" | "failed", number>>;
+
+/** The result of `result`. */
+export type TaskOutcome =
+  | readonly ["done", result: string]
+  | readonly ["failed", error: string, details?: string]
+  | readonly ["pending" | "unknown" | "notKept"];
 
 /** The result of `failed`. */
 export interface FailedPage {
@@ -70,6 +98,7 @@ export interface FailedPage {
     readonly name: string;
     readonly data: string;
     readonly error: string;
+    readonly details?: string | undefined;
     readonly attempts: number;
     readonly failedMs: number;
     /** Its former place in the line of its key. */
@@ -80,8 +109,9 @@ export interface FailedPage {
 
 export function encodeCommand(command: Command | Query): string {
   if (command.type !== "add") return JSON.stringify(command);
-  const { type, queue, name, delayMs, attempts, backoffMs, data } = command;
-  return `${JSON.stringify({ type, queue, name, delayMs, attempts, backoffMs })}\n${data}`;
+  const { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate, data } = command;
+  const fields = { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate };
+  return `${JSON.stringify(fields)}\n${data}`;
 }
 
 /** `undefined`: malformed, or of a later release. */
@@ -102,7 +132,9 @@ function hasFields(command: Command | Query): boolean {
   switch (command.type) {
     case "add":
       return isText(command.name) && isCount(command.delayMs) && isCount(command.attempts) &&
-        isCount(command.backoffMs) && isText(command.data) && !command.data.includes("\n");
+        isCount(command.backoffMs) && isText(command.data) && !command.data.includes("\n") &&
+        (command.priority === undefined || Number.isSafeInteger(command.priority)) &&
+        (command.onDuplicate === undefined || ["error", "replace"].includes(command.onDuplicate));
     case "claim":
       return isCount(command.session) && isCount(command.id) && isCount(command.limit);
     case "report":
@@ -113,21 +145,23 @@ function hasFields(command: Command | Query): boolean {
       return isCount(command.session);
     case "retry":
     case "remove":
+    case "result":
       return isText(command.name);
     case "failed":
       return isCount(command.cursor) && command.cursor < 2 ** 32;
     case "find":
       return isText(command.id);
     default:
-      return command.type === "stats";
+      return command.type === "stats" || command.type === "expire";
   }
 }
 
 function isReport(report: Report): boolean {
   return isText(report[0]) && isCount(report[1]) &&
     (report[2] === "failed"
-      ? typeof report[3] === "string"
-      : report[2] === "done" || report[2] === "released");
+      ? typeof report[3] === "string" && (report.length < 5 || isText(report[4]))
+      : (report[2] === "done" && (report.length < 4 || isText(report[3]))) ||
+        report[2] === "released");
 }
 
 function isText(value: unknown): boolean {

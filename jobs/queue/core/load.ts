@@ -9,7 +9,8 @@ import {
   stateKey,
   type TaskState,
 } from "./records.ts";
-import { Task, type TaskIndex } from "./task_index.ts";
+import { Task } from "./task.ts";
+import type { TaskIndex } from "./task_index.ts";
 
 const SLICE_BYTES = 512 * 1024;
 const SLICE_TASKS = 8_192;
@@ -25,9 +26,9 @@ export function* loadTasks(entries: Entries, queues: PartitionQueues): Generator
     for (const slot of page.slots) {
       const { queue, name } = parseKey(table.keyAt(slot));
       const start = table.textAt(slot, MAX_HEADER_BYTES);
-      const [sequence, addedMs, delayMs] = headerOf(start);
+      const [sequence, addedMs, delayMs, , , priority = 0] = headerOf(start);
       const bytes = name.length + table.valueBytesAt(slot) - headerLengthOf(start);
-      const task = new Task(name, bytes, sequence, addedMs + delayMs);
+      const task = new Task(name, bytes, sequence, addedMs + delayMs, priority);
       const state = entries.peek(stateKey(queue, name)).text;
       if (state !== null) applyState(task, JSON.parse(state));
       else if (delayMs > 0) task.status = "delayed";
@@ -48,6 +49,9 @@ function applyState(task: Task, state: TaskState): void {
   task.sequence = state.sequence;
   task.timeMs = state.timeMs;
   task.claim = state.claim;
+  task.isReplaced = state.isReplaced === true;
+  task.isStarted = task.hasKey && state.error === undefined &&
+    (state.isStarted ?? state.attempt > 0);
   if (state.claim !== undefined) task.status = "active";
   else if (state.error !== undefined) task.status = "failed";
   else if (state.isDelayed) task.status = "delayed";

@@ -4,21 +4,40 @@
  *
  * @module
  */
+import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Outcome } from "../../../store/core/evaluate.ts";
 import {
+  type AddRefusal,
   type Claimed,
   type Command,
   MAX_CLAIM,
+  MAX_DETAILS_LENGTH,
   MAX_ERROR_LENGTH,
   MAX_QUEUES,
   type Report,
 } from "./commands.ts";
-import { encodeTask, headerOf, LAST_TOKEN, stateKey, taskKey, type TaskState } from "./records.ts";
-import { Task, TaskIndex } from "./task_index.ts";
+import type { KeyLine } from "./key_line.ts";
+import { endOfWindowMs } from "./rate.ts";
+import {
+  encodeTask,
+  headerOf,
+  LAST_TOKEN,
+  NOT_STORED,
+  rateKey,
+  resultKey,
+  stateKey,
+  taskKey,
+  type TaskState,
+} from "./records.ts";
+import { Task } from "./task.ts";
+import { TaskIndex } from "./task_index.ts";
 
 /** On a full member a failure takes about the room of the claim that it replaces. */
 const FULL_ERROR_LENGTH = 40;
+/** A result may exceed its task by this much and still take less memory. */
+const FULL_RESULT_BYTES = 256;
+const MAX_EXPIRED = 1_024;
 const MAX_CLAIM_BYTES = 1024 * 1024;
 const MAX_RECOVERED = 4_096;
 const MAX_BACKOFF_MS = 3_600_000;
@@ -27,6 +46,10 @@ const CRASHED = "The worker's member stopped or lost its lease";
 /** The context of one command. */
 export interface Step {
   readonly wallMs: number;
+  /** The memory of the command's queue on this member. */
+  readonly queueBytes: number;
+  /** From protocol level 3. */
+  readonly keepsDetails: boolean;
   readonly isFull: boolean;
 }
 
@@ -37,6 +60,7 @@ export class PartitionQueues {
   /** Only queues that have tasks. */
   readonly indexes: Map<string, TaskIndex> = new Map();
   lastSequence: number = 0;
+  readonly recordOf: (queue: string) => QueueRecord | undefined;
   readonly #read: (key: string) => string | null;
   #lastToken: number;
   #writes: Write[] = [];
@@ -44,16 +68,30 @@ export class PartitionQueues {
   /**
    * @param epoch Tokens exceed it, so they grow across a restore.
    * @param read Reads a key at the end of the log.
+   * @param recordOf Gives a queue's current policy and pause.
    */
-  constructor(epoch: number, read: (key: string) => string | null) {
+  constructor(
+    epoch: number,
+    read: (key: string) => string | null,
+    recordOf: (queue: string) => QueueRecord | undefined = () => undefined,
+  ) {
+    this.recordOf = recordOf;
     this.#read = read;
     this.#lastToken = Math.max(epoch, Number(read(LAST_TOKEN)));
   }
 
   open(queue: string): TaskIndex {
     let index = this.indexes.get(queue);
-    if (index === undefined) this.indexes.set(queue, index = new TaskIndex(queue));
+    if (index === undefined) this.indexes.set(queue, index = new TaskIndex(queue, this.#read));
+    index.configure(this.recordOf(queue));
     return index;
+  }
+
+  /** Whether an add would take more memory. One that would not succeeds also when there is none. */
+  grows({ queue, name, data, onDuplicate }: CommandOf<"add">): boolean {
+    const task = this.indexes.get(queue)?.tasks.get(name);
+    return task === undefined ||
+      (onDuplicate === "replace" && name.length + utf8Length(data) > task.bytes);
   }
 
   step(command: Command, step: Step): Outcome {
@@ -72,6 +110,11 @@ export class PartitionQueues {
         return this.#claim(index, command, step);
       case "report":
         for (const report of command.reports) this.#report(index, report, step);
+        return;
+      case "expire":
+        for (let left = MAX_EXPIRED; left > 0 && index.nextExpiryMs <= step.wallMs; left--) {
+          this.#delete(index, index.oldestFailed!);
+        }
         return;
       case "cancel":
         for (const task of index.active.get(command.session) ?? []) {
@@ -93,29 +136,66 @@ export class PartitionQueues {
     }
   }
 
-  #add(index: TaskIndex, command: CommandOf<"add">, { wallMs }: Step): "tooMany" | undefined {
-    const { queue, name, delayMs, attempts, backoffMs, data } = command;
-    if (index.tasks.has(name)) return;
+  #add(index: TaskIndex, command: CommandOf<"add">, step: Step): AddRefusal | undefined {
+    const { queue, name, delayMs, attempts, backoffMs, priority = 0, onDuplicate, data } = command;
+    const { wallMs } = step;
+    const old = index.tasks.get(name);
+    if (old !== undefined && onDuplicate !== "replace") return onDuplicate && "duplicate";
     if (index.tasks.size === 0 && this.indexes.size > MAX_QUEUES) return "tooMany";
-    const sequence = ++this.lastSequence;
-    const text = encodeTask([sequence, wallMs, delayMs, attempts, backoffMs], data);
-    const task = new Task(name, name.length + utf8Length(data), sequence, wallMs + delayMs);
+    if (isAtMaxBytes(index, step) && this.grows(command)) return "full";
+    const sequence = old === undefined || old.status === "failed"
+      ? ++this.lastSequence
+      : old.sequence;
+    const header = [sequence, wallMs, delayMs, attempts, backoffMs] as const;
+    const text = encodeTask(priority === 0 ? header : [...header, priority], data);
+    const task = new Task(
+      name,
+      name.length + utf8Length(data),
+      sequence,
+      wallMs + delayMs,
+      priority,
+    );
     if (delayMs > 0) task.status = "delayed";
-    index.add(task);
     this.#writes.push([taskKey(queue, name), text]);
+    if (old !== undefined) return void this.#replace(index, old, task);
+    index.add(task);
+    if (index.policy.keepResultMs !== undefined) this.#writes.push([resultKey(queue, name), null]);
+  }
+
+  /** An unfinished task keeps its place in the line of its key. */
+  #replace(index: TaskIndex, task: Task, by: Task): void {
+    index.amend(task, by.bytes, by.priority);
+    if (task.status === "active") {
+      task.isReplaced = true;
+      task.timeMs = by.timeMs;
+    } else {
+      task.attempt = 0;
+      task.sequence = by.sequence;
+      index.move(task, by.status === "delayed" ? "delayed" : "waiting", by.timeMs);
+    }
+    if (task.isReplaced || task.isStarted) this.#save(index, task);
+    else this.#writes.push([stateKey(index.queue, task.name), null]);
   }
 
   #claim(index: TaskIndex, { session, id, limit }: CommandOf<"claim">, step: Step): Claimed {
     const tasks: Claimed[0][number][] = [];
+    const { rate, keepResultMs } = index.policy;
+    const limited = rate && new Set<KeyLine>();
     index.promote(step.wallMs, MAX_CLAIM);
     for (let bytes = 0; tasks.length < Math.min(limit, MAX_CLAIM) && bytes < MAX_CLAIM_BYTES;) {
-      const task = index.oldestReady;
+      const task = index.next;
       if (task === undefined) break;
       bytes += task.bytes;
       const token = ++this.#lastToken;
-      tasks.push([task.name, ++task.attempt, token]);
-      index.move(task, "active", task.timeMs, [session, id, token]);
+      const claimed = [task.name, ++task.attempt, token] as const;
+      tasks.push(keepResultMs === undefined ? claimed : [...claimed, true]);
+      if (task.line !== undefined) limited?.add(task.line);
+      index.start(task, [session, id, token]);
       this.#save(index, task);
+    }
+    for (const { key, grants } of limited ?? []) {
+      const expiresAtMs = endOfWindowMs(grants!.at(-2)!, rate!);
+      this.#writes.push([rateKey(index.queue, key), JSON.stringify(grants), expiresAtMs]);
     }
     if (tasks.length > 0) this.#writes.push([LAST_TOKEN, String(this.#lastToken)]);
     return [tasks, index.backlog];
@@ -124,22 +204,49 @@ export class PartitionQueues {
   #report(index: TaskIndex, report: Report, step: Step): void {
     const task = index.tasks.get(report[0]);
     if (task?.claim?.[2] !== report[1]) return; // stale
-    if (report[2] === "failed") this.#fail(index, task, report[3], step);
-    else if (report[2] === "done") this.#delete(index, task);
+    if (report[2] === "failed") this.#fail(index, task, report[3], step, report[4]);
+    else if (report[2] === "done") this.#complete(index, task, report[3], step);
     else this.#release(index, task);
   }
 
+  #complete(index: TaskIndex, task: Task, result: string | undefined, step: Step): void {
+    if (task.isReplaced) return this.#runAgain(index, task);
+    const { keepResultMs } = index.policy;
+    this.#delete(index, task);
+    if (keepResultMs === undefined) return;
+    result ??= `${NOT_STORED}it started before 'keepResultMs' was set`;
+    const isFull = step.isFull || isAtMaxBytes(index, step);
+    if (isFull && utf8Length(result) > task.bytes + FULL_RESULT_BYTES) {
+      result = `${NOT_STORED}the queue or a member was full`;
+    }
+    this.#writes.push([resultKey(index.queue, task.name), result, step.wallMs + keepResultMs]);
+  }
+
+  /** However the attempt with the old data ended, the new data gets all its attempts. */
+  #runAgain(index: TaskIndex, task: Task): void {
+    task.isReplaced = false;
+    task.attempt = 0;
+    index.move(task, "delayed", task.timeMs);
+    this.#save(index, task);
+  }
+
   #release(index: TaskIndex, task: Task): void {
+    if (task.isReplaced) return this.#runAgain(index, task);
     task.attempt--;
     index.move(task, "waiting", task.timeMs);
     this.#save(index, task);
   }
 
-  #fail(index: TaskIndex, task: Task, error: string, { wallMs, isFull }: Step): void {
+  #fail(index: TaskIndex, task: Task, error: string, step: Step, details?: string): void {
+    if (task.isReplaced) return this.#runAgain(index, task);
+    const { wallMs, isFull, keepsDetails } = step;
     const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
     if (task.attempt >= maxAttempts) {
       index.move(task, "failed", wallMs);
-      return this.#save(index, task, error.slice(0, isFull ? FULL_ERROR_LENGTH : MAX_ERROR_LENGTH));
+      const fits = !isFull && !isAtMaxBytes(index, step) &&
+        (details?.length ?? 0) <= MAX_DETAILS_LENGTH;
+      error = error.slice(0, isFull ? FULL_ERROR_LENGTH : MAX_ERROR_LENGTH);
+      return this.#save(index, task, error, keepsDetails && fits ? details : undefined);
     }
     const delayMs = retryDelayMs(backoffMs, task.attempt, task.claim![2]);
     index.move(task, delayMs > 0 ? "delayed" : "waiting", wallMs + delayMs);
@@ -161,12 +268,20 @@ export class PartitionQueues {
     );
   }
 
-  #save({ queue }: TaskIndex, task: Task, error?: string): void {
+  #save({ queue }: TaskIndex, task: Task, error?: string, details?: string): void {
     const { name, attempt, sequence, timeMs, status, claim } = task;
     const isDelayed = status === "delayed" || undefined;
-    const state: TaskState = { attempt, sequence, timeMs, isDelayed, claim, error };
+    let state: TaskState = { attempt, sequence, timeMs, isDelayed, claim, error };
+    if (details !== undefined) state = { ...state, details };
+    else if (task.isReplaced) state = { ...state, isReplaced: true };
+    else if (task.isStarted && attempt === 0) state = { ...state, isStarted: true };
     this.#writes.push([stateKey(queue, name), JSON.stringify(state)]);
   }
+}
+
+/** The index also shows the adds that are not committed yet. */
+function isAtMaxBytes({ policy: { maxBytes }, bytes }: TaskIndex, { queueBytes }: Step): boolean {
+  return maxBytes !== undefined && Math.max(queueBytes, bytes) >= maxBytes;
 }
 
 /** Doubles with each attempt, up to an hour or `backoffMs`. A hash of the token takes off up to half, as jitter. */

@@ -24,7 +24,18 @@ const add = of("add", {
   attempts: small(2),
   backoffMs: fc.constantFrom(0, 25),
   data: fc.constantFrom("1", '"é]"'),
-});
+}).chain((fields) =>
+  fc.record(
+    { priority: fc.constantFrom(-1, 1), onDuplicate: fc.constantFrom("error", "replace") },
+    { requiredKeys: [] },
+  ).map((options) => ({ ...fields, ...options }))
+);
+const policy = fc.record({
+  concurrency: small(3),
+  rate: fc.record({ limit: small(2), windowMs: fc.constant(85) }),
+  keepResultMs: small(100),
+  keepFailedMs: small(100),
+}, { requiredKeys: [] });
 const claim = of("claim", { session: small(2), id: small(2), limit: small(3) });
 const command = fc.oneof(
   add,
@@ -34,15 +45,25 @@ const command = fc.oneof(
   of("report", { reports: fc.array(report, { minLength: 10, maxLength: 40 }) }),
   of("cancel", { session: small(2), id: small(2) }),
   of("recover", { session: small(2) }),
+  of("expire", {}),
   of("retry", { name }),
   of("remove", { name }),
 );
 
+/** Turns are the one thing that a new leader does not inherit. */
+function beginRound({ tasks, ready }) {
+  ready.isTurnOfKeys = false;
+  for (const name of [...tasks.keys()].sort()) {
+    const { line } = tasks.get(name);
+    for (const task of line ? [undefined, line.offered] : []) ready.offer(line, task);
+  }
+}
+
 /** Executes commands, each at a new leader if `failsOver`. */
-function play(commands, failsOver) {
+function play(commands, failsOver, policy = {}) {
   const entries = new Entries(new Usage(), keyHash("test"));
   const load = () => {
-    const queues = new PartitionQueues(0, (key) => entries.peek(key).text);
+    const queues = new PartitionQueues(0, (key) => entries.peek(key).text, () => ({ policy }));
     Array.from(loadTasks(entries, queues));
     return queues;
   };
@@ -50,13 +71,20 @@ function play(commands, failsOver) {
   return commands.map((command, position) => {
     const wallMs = 10 * position;
     if (failsOver) queues = load();
+    for (const index of queues.indexes.values()) {
+      index.promote(wallMs, Infinity);
+      beginRound(index);
+    }
     const { writes, result } = queues.step(command, { wallMs, isFull: false });
     for (const [key, text] of writes) entries.apply(key, text, position);
     const indexes = [...queues.indexes.values()].map((index) => {
       index.promote(wallMs, Infinity);
+      beginRound(index);
       const keys = [...index.active.values()].flatMap((tasks) => [...tasks])
         .flatMap(({ name }) => name.split("\0").slice(1));
-      assertEquals(new Set(keys).size, keys.length, "a key has one active task");
+      for (const same of Map.groupBy(keys, String).values()) {
+        assert(same.length <= (policy.concurrency ?? 1));
+      }
       return [index.queue, [
         index.counts,
         index.backlog,
@@ -71,15 +99,29 @@ function play(commands, failsOver) {
 describe("a partition's queues", () => {
   it("behave the same if they are loaded from their entries before each command", () => {
     fc.assert(
-      fc.property(fc.array(command, { minLength: 30, maxLength: 60 }), (commands) => {
-        assertEquals(play(commands, true), play(commands, false));
-      }),
-      { numRuns: 40 },
+      fc.property(
+        fc.array(command, { minLength: 30, maxLength: 60 }),
+        policy,
+        (commands, policy) => {
+          assertEquals(play(commands, true, policy), play(commands, false, policy));
+        },
+      ),
+      { numRuns: 100 },
     );
   });
 
   it("decode what they encode, and execute or reject whatever else arrives", () => {
-    const field = fc.constantFrom("type", "queue", "name", "limit", "reports", "data", "attempts");
+    const field = fc.constantFrom(
+      "type",
+      "queue",
+      "name",
+      "limit",
+      "reports",
+      "data",
+      "attempts",
+      "priority",
+      "onDuplicate",
+    );
     fc.assert(fc.property(command, field, fc.jsonValue(), fc.nat(200), (one, field, value, cut) => {
       assertEquals(decodeCommand(encodeCommand(one)), one);
       const texts = [JSON.stringify(value), encodeCommand({ ...one, [field]: value })];

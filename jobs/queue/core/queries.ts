@@ -6,15 +6,20 @@
 import { END_CURSOR } from "../../../store/core/entries.ts";
 import { TASK_STATES } from "../../../store/core/keys.ts";
 import type { LogTail } from "../../../store/core/log_tail.ts";
-import type { Claimed, FailedPage, Query } from "./commands.ts";
-import { dataOf, parseKey, stateKey, taskKey, type TaskState } from "./records.ts";
+import type { Claimed, FailedPage, Query, TaskOutcome } from "./commands.ts";
+import type { PartitionQueues } from "./partition_queues.ts";
+import { dataOf, parseKey, resultKey, stateKey, taskKey, type TaskState } from "./records.ts";
 import type { TaskIndex } from "./task_index.ts";
 
 const PAGE_BYTES = 128 * 1024;
 const MAX_FOUND = 1_000;
 
 /** The result of a query about a queue that has tasks here. */
-export function evaluateQuery(tail: LogTail, index: TaskIndex, query: Query): unknown {
+export function evaluateQuery(
+  tail: LogTail,
+  index: TaskIndex,
+  query: Exclude<Query, { readonly type: "result" }>,
+): unknown {
   switch (query.type) {
     case "stats":
       return index.counts;
@@ -23,6 +28,24 @@ export function evaluateQuery(tail: LogTail, index: TaskIndex, query: Query): un
     case "failed":
       return failedPage(tail, index, query.cursor);
   }
+}
+
+/** A task that exists hides the result of an earlier one with its name. */
+export function evaluateResult(
+  tail: LogTail,
+  queues: PartitionQueues,
+  { queue, name }: { readonly queue: string; readonly name: string },
+  wallMs: number,
+): TaskOutcome {
+  if (queues.recordOf(queue)?.policy.keepResultMs === undefined) return ["notKept"];
+  const task = queues.indexes.get(queue)?.tasks.get(name);
+  if (task === undefined) {
+    const { text, expiresAtMs } = tail.get(resultKey(queue, name));
+    return text !== null && expiresAtMs > wallMs ? ["done", text] : ["unknown"];
+  }
+  if (task.status !== "failed") return ["pending"];
+  const { error, details }: TaskState = JSON.parse(tail.get(stateKey(queue, name)).text!);
+  return details === undefined ? ["failed", error!] : ["failed", error!, details];
 }
 
 /** Appends the tasks' data to the result of a claim. */
@@ -53,6 +76,7 @@ function failedPage(tail: LogTail, index: TaskIndex, cursor: number): FailedPage
         name,
         data,
         error: state.error!,
+        details: state.details,
         attempts: state.attempt,
         failedMs: state.timeMs,
         sequence: state.sequence,

@@ -1,13 +1,16 @@
 /**
- * How tasks are stored. Each has an entry that never changes, with its data, and from its first
- * claim on a small one with its state.
+ * How tasks are stored. Each has an entry with its data, and from its first claim on a small one
+ * with its state. Results, and the recent claims of rate-limited keys, are entries that expire.
  *
  * @module
  */
-import { groupOf, TASK_STATES, TASKS } from "../../../store/core/keys.ts";
+import { groupOf, TASK_RATES, TASK_RESULTS, TASK_STATES, TASKS } from "../../../store/core/keys.ts";
 
 /** The last token that the partition has issued. */
 export const LAST_TOKEN: string = `${groupOf("queues")}token`;
+
+/** In place of a result, followed by the cause. No JSON begins with it. */
+export const NOT_STORED = "!";
 
 /** What `add` fixes. Times are the leader's wall times. */
 export type TaskHeader = readonly [
@@ -16,6 +19,7 @@ export type TaskHeader = readonly [
   delayMs: number,
   maxAttempts: number,
   backoffMs: number,
+  priority?: number,
 ];
 
 /** Who runs a task. `id` numbers the claim requests of a member. */
@@ -32,6 +36,11 @@ export interface TaskState {
   readonly isDelayed?: true | undefined;
   readonly claim?: Claim | undefined;
   readonly error?: string | undefined;
+  readonly details?: string | undefined;
+  /** A task with a key was claimed before, although no attempt counts. */
+  readonly isStarted?: true | undefined;
+  /** An active task has new data, and runs again at `timeMs`. */
+  readonly isReplaced?: true | undefined;
 }
 
 /** Identifies a task within its queue. An id contains no NUL. */
@@ -55,7 +64,16 @@ export function stateKey(queue: string, name: string): string {
   return `${TASK_STATES}${queue}\0${name}`;
 }
 
-/** The queue and the task of either key. */
+export function resultKey(queue: string, name: string): string {
+  return `${TASK_RESULTS}${queue}\0${name}`;
+}
+
+/** Shaped like the key of a task without an id, so that it is placed with the key's tasks. */
+export function rateKey(queue: string, key: string): string {
+  return `${TASK_RATES}${queue}\0\0${key}`;
+}
+
+/** The queue and the task of any of these keys. */
 export function parseKey(key: string): { queue: string; name: string } {
   const start = key.indexOf("\0", 1) + 1;
   const end = key.indexOf("\0", start);
@@ -90,6 +108,7 @@ export function dataOf(text: string): string {
 
 /** An encoded state for another cluster: an active task waits again, and keeps its attempt. */
 export function withoutClaim(text: string): string {
-  const { claim, ...state } = JSON.parse(text) as TaskState;
+  const { claim, isReplaced, ...state } = JSON.parse(text) as TaskState;
+  if (isReplaced) return JSON.stringify({ ...state, attempt: 0, isDelayed: true });
   return claim === undefined ? text : JSON.stringify({ ...state, attempt: state.attempt - 1 });
 }

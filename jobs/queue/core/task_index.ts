@@ -1,47 +1,21 @@
 /**
  * A leader's index over the tasks of one queue in one partition. It holds no task data, and is
- * rebuilt from the stored entries in each leadership.
+ * rebuilt from the stored entries in each leadership. Each change of a task takes logarithmic time.
  *
  * @module
  */
 import { assert } from "@std/assert";
+import type { QueuePolicy, QueueRecord } from "../../../coordination/core/state.ts";
 import { Heap } from "../../../kit/pure/heap.ts";
 import type { Backlog, TaskCounts } from "./commands.ts";
-import { type Claim, parseTaskName, placementOf } from "./records.ts";
+import { KeyLine } from "./key_line.ts";
+import { addGrant, nextGrantMs } from "./rate.ts";
+import { ReadyTasks } from "./ready_tasks.ts";
+import { type Claim, parseTaskName, placementOf, rateKey } from "./records.ts";
+import { isOlder, type Task, type TaskStatus } from "./task.ts";
 
-/** A task that waits is ready unless an earlier task of its key blocks it. */
-export type TaskStatus = keyof TaskCounts;
-
-/** One task. */
-export class Task {
-  readonly name: string;
-  readonly bytes: number;
-  sequence: number;
-  /** When it became or becomes ready, or when it failed for good. */
-  timeMs: number;
-  status: TaskStatus = "waiting";
-  attempt: number = 0;
-  claim: Claim | undefined;
-  heapIndex: number = -1;
-  /** Its neighbours among the unfinished tasks of its key. */
-  previous: Task | undefined;
-  next: Task | undefined;
-
-  constructor(name: string, bytes: number, sequence: number, timeMs: number) {
-    this.name = name;
-    this.bytes = bytes;
-    this.sequence = sequence;
-    this.timeMs = timeMs;
-  }
-
-  get hasKey(): boolean {
-    return this.name.includes("\0");
-  }
-}
-
-function precedes(a: Task, b: Task): boolean {
-  return a.timeMs < b.timeMs || (a.timeMs === b.timeMs && a.sequence < b.sequence);
-}
+const DEFAULT_POLICY: QueuePolicy = Object.freeze({});
+const isFreeSooner = (a: KeyLine, b: KeyLine): boolean => a.throttledUntilMs! < b.throttledUntilMs!;
 
 /** See the module. */
 export class TaskIndex {
@@ -49,37 +23,70 @@ export class TaskIndex {
   readonly tasks: Map<string, Task> = new Map();
   /** The active tasks of each session. */
   readonly active: Map<number, Set<Task>> = new Map();
+  readonly ready: ReadyTasks = new ReadyTasks();
   /** Of the tasks' names and data. */
   bytes: number = 0;
-  readonly #ready = new Heap(precedes);
-  readonly #delayed = new Heap(precedes);
-  readonly #lastOfKey = new Map<string, Task>();
+  policy: QueuePolicy = DEFAULT_POLICY;
+  readonly #read: (key: string) => string | null;
+  readonly #delayed = new Heap(isOlder);
+  readonly #failed = new Heap(isOlder);
+  /** The keys that only their rate limit blocks. */
+  readonly #throttled = new Heap(isFreeSooner);
+  readonly #lines = new Map<string, KeyLine>();
   /** The tasks that have a key. Nearly every id has just one. */
   readonly #byId = new Map<string, Task | Set<Task>>();
   #activeCount = 0;
-  #failedCount = 0;
+  #isPaused = false;
+  /** Of the last {@link promote}. */
+  #wallMs = 0;
 
-  constructor(queue: string) {
+  /** @param read Reads a key at the end of the log. */
+  constructor(queue: string, read: (key: string) => string | null) {
     this.queue = queue;
+    this.#read = read;
   }
 
   get counts(): TaskCounts {
-    const [delayed, active, failed] = [this.#delayed.size, this.#activeCount, this.#failedCount];
+    const [delayed, active, failed] = [this.#delayed.size, this.#activeCount, this.#failed.size];
     return { waiting: this.tasks.size - delayed - active - failed, delayed, active, failed };
   }
 
   /** The task to claim next. */
-  get oldestReady(): Task | undefined {
-    return this.#ready.first;
+  get next(): Task | undefined {
+    return this.#isPaused ? undefined : this.ready.first;
   }
 
   get backlog(): Backlog {
-    return [this.#ready.size, this.#ready.first?.timeMs ?? 0];
+    return this.next === undefined ? [0, 0] : this.ready.backlog;
   }
 
   /** The wall time at which {@link promote} next has work. */
   get nextDueMs(): number {
-    return this.#delayed.first?.timeMs ?? Infinity;
+    return Math.min(
+      this.#delayed.first?.timeMs ?? Infinity,
+      this.#throttled.first?.throttledUntilMs ?? Infinity,
+    );
+  }
+
+  get oldestFailed(): Task | undefined {
+    return this.#failed.first;
+  }
+
+  /** The wall time at which the retention of {@link oldestFailed} ends. */
+  get nextExpiryMs(): number {
+    return (this.#failed.first?.timeMs ?? Infinity) + (this.policy.keepFailedMs ?? Infinity);
+  }
+
+  /** Active tasks beyond a lower concurrency run on. */
+  configure(record: QueueRecord | undefined): void {
+    const before = this.policy;
+    const { concurrency, rate } = this.policy = record?.policy ?? DEFAULT_POLICY;
+    this.#isPaused = record?.paused === true;
+    if (
+      concurrency === before.concurrency && rate?.limit === before.rate?.limit &&
+      rate?.windowMs === before.rate?.windowMs
+    ) return;
+    for (const line of this.#lines.values()) this.#schedule(line);
   }
 
   /** The tasks with an id, whatever their keys. */
@@ -98,7 +105,7 @@ export class TaskIndex {
       const others = this.#byId.get(id);
       if (others instanceof Set) others.add(task);
       else this.#byId.set(id, others === undefined ? task : new Set([others, task]));
-      if (task.status !== "failed") this.#link(task);
+      if (task.status !== "failed") this.#joinLine(task);
     }
     this.#enter(task);
   }
@@ -108,82 +115,118 @@ export class TaskIndex {
     this.tasks.delete(task.name);
     this.bytes -= task.bytes;
     if (!task.hasKey) return;
-    if (task.status !== "failed") this.#unlink(task);
+    this.#leaveLine(task);
     const { id } = parseTaskName(task.name);
     const same = this.#byId.get(id);
     if (!(same instanceof Set) || (same.delete(task) && same.size === 0)) this.#byId.delete(id);
   }
 
-  /** A task keeps its place in the line of its key until it fails for good, and then rejoins at the end. */
-  move(task: Task, status: TaskStatus, timeMs: number, claim?: Claim): void {
+  /** Makes {@link next} active, and counts that against the rate of its key. */
+  start(task: Task, claim: Claim): void {
+    const { line } = task, { rate } = this.policy;
+    assert(task.status === "waiting", "only a waiting task is claimed");
     this.#leave(task);
-    if (task.hasKey && status === "failed") this.#unlink(task);
-    if (task.hasKey && task.status === "failed") this.#link(task);
-    task.status = status;
-    task.timeMs = timeMs;
+    this.ready.isTurnOfKeys = line === undefined;
+    if (line !== undefined) {
+      if (!task.isStarted) line.unlink(task);
+      task.isStarted = true;
+      if (rate !== undefined) addGrant(line.grants!, rate, this.#wallMs);
+    }
+    task.status = "active";
     task.claim = claim;
     this.#enter(task);
   }
 
-  /** Lets at most `limit` delayed tasks whose time has come wait. The stored entries need no change. */
+  /** A task keeps its place in the line of its key until it fails for good, and then rejoins at the end. */
+  move(task: Task, status: Exclude<TaskStatus, "active">, timeMs: number): void {
+    this.#leave(task);
+    if (status === "failed") this.#leaveLine(task);
+    if (task.status === "failed" && task.hasKey) this.#joinLine(task);
+    task.status = status;
+    task.timeMs = timeMs;
+    task.claim = undefined;
+    this.#enter(task);
+  }
+
+  /** Applies the size and priority of a replacement. */
+  amend(task: Task, bytes: number, priority: number): void {
+    this.#leave(task);
+    this.bytes += bytes - task.bytes;
+    task.bytes = bytes;
+    task.priority = priority;
+    this.#enter(task);
+  }
+
+  /** Frees at most `limit` delayed tasks, and as many throttled keys, whose time has come. The stored entries need no change. */
   promote(wallMs: number, limit: number): void {
-    while (this.nextDueMs <= wallMs && limit-- > 0) {
-      this.move(this.#delayed.first!, "waiting", this.nextDueMs);
+    const delayed = this.#delayed, throttled = this.#throttled;
+    this.#wallMs = wallMs;
+    for (let left = limit; left > 0 && delayed.first && delayed.first.timeMs <= wallMs; left--) {
+      this.move(delayed.first, "waiting", delayed.first.timeMs);
+    }
+    while (limit-- > 0 && throttled.first && throttled.first.throttledUntilMs! <= wallMs) {
+      this.#schedule(throttled.first);
     }
   }
 
   #enter(task: Task): void {
-    switch (task.status) {
-      case "waiting":
-        return task.previous === undefined ? this.#ready.add(task) : undefined;
-      case "delayed":
-        return this.#delayed.add(task);
-      case "failed":
-        return void this.#failedCount++;
-      case "active": {
-        assert(task.previous === undefined, "only the first task of a key is active");
-        const session = task.claim![0];
-        this.active.set(session, (this.active.get(session) ?? new Set()).add(task));
-        this.#activeCount++;
-      }
-    }
+    const { line, status } = task;
+    if (status === "delayed") this.#delayed.add(task);
+    else if (status === "failed") this.#failed.add(task);
+    else if (status === "active") {
+      const session = task.claim![0];
+      this.active.set(session, (this.active.get(session) ?? new Set()).add(task));
+      this.#activeCount++;
+    } else if (line === undefined) this.ready.add(task);
+    if (line === undefined) return;
+    if (task.isStarted) line.enter(task);
+    this.#schedule(line);
   }
 
   #leave(task: Task): void {
-    switch (task.status) {
-      case "waiting":
-        return task.heapIndex >= 0 ? this.#ready.delete(task) : undefined;
-      case "delayed":
-        return this.#delayed.delete(task);
-      case "failed":
-        return void this.#failedCount--;
-      case "active": {
-        const session = task.claim![0];
-        const tasks = this.active.get(session)!;
-        if (tasks.delete(task) && tasks.size === 0) this.active.delete(session);
-        this.#activeCount--;
-      }
-    }
+    const { line, status } = task;
+    if (status === "delayed") this.#delayed.delete(task);
+    else if (status === "failed") this.#failed.delete(task);
+    else if (status === "active") {
+      const session = task.claim![0];
+      const tasks = this.active.get(session)!;
+      if (tasks.delete(task) && tasks.size === 0) this.active.delete(session);
+      this.#activeCount--;
+    } else if (line === undefined) this.ready.delete(task);
+    if (task.isStarted) line!.leave(task);
   }
 
-  #link(task: Task): void {
+  #joinLine(task: Task): void {
     const key = placementOf(task.name);
-    const last = task.previous = this.#lastOfKey.get(key);
-    if (last !== undefined) {
-      assert(last.sequence < task.sequence, "the tasks of a key are linked in order");
-      last.next = task;
-    }
-    this.#lastOfKey.set(key, task);
+    let line = this.#lines.get(key);
+    if (line === undefined) this.#lines.set(key, line = new KeyLine(key));
+    task.line = line;
+    line.size++;
+    if (!task.isStarted) line.link(task);
   }
 
-  #unlink(task: Task): void {
-    const { previous, next } = task;
-    task.previous = task.next = undefined;
-    if (previous !== undefined) previous.next = next;
-    if (next !== undefined) {
-      next.previous = previous;
-      if (previous === undefined && next.status === "waiting") this.#ready.add(next);
-    } else if (previous === undefined) this.#lastOfKey.delete(placementOf(task.name));
-    else this.#lastOfKey.set(placementOf(task.name), previous);
+  #leaveLine(task: Task): void {
+    const { line } = task;
+    if (line === undefined) return;
+    if (!task.isStarted) line.unlink(task);
+    task.line = undefined;
+    task.isStarted = false;
+    if (--line.size === 0) this.#lines.delete(line.key);
+    this.#schedule(line);
+  }
+
+  /** Puts a key among the ready ones, the throttled ones, or neither. */
+  #schedule(line: KeyLine): void {
+    const { concurrency = 1, rate } = this.policy;
+    const task = line.candidate(concurrency);
+    if (line.throttledUntilMs !== undefined) this.#throttled.delete(line);
+    line.throttledUntilMs = undefined;
+    if (task === undefined || rate === undefined) return this.ready.offer(line, task);
+    line.grants ??= JSON.parse(this.#read(rateKey(this.queue, line.key)) ?? "[]");
+    const untilMs = nextGrantMs(line.grants!, rate);
+    if (untilMs <= this.#wallMs) return this.ready.offer(line, task);
+    this.ready.offer(line, undefined);
+    line.throttledUntilMs = untilMs;
+    this.#throttled.add(line);
   }
 }

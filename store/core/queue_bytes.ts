@@ -1,0 +1,46 @@
+import { queueOf } from "./keys.ts";
+import type { SharedBytes, Usage } from "./usage.ts";
+
+interface Counter {
+  readonly queue: string;
+  readonly shared: SharedBytes;
+  bytes: number;
+}
+
+/** Counts the memory of each queue in one replica. Consecutive writes of a queue need no lookup. */
+export class QueueBytes {
+  readonly #usage: Usage;
+  readonly #counters = new Map<string, Counter>();
+  /** The only counter that is kept at 0. */
+  #last: Counter | undefined;
+
+  constructor(usage: Usage) {
+    this.#usage = usage;
+  }
+
+  add(key: string, bytes: number): void {
+    const queue = queueOf(key);
+    const counter = this.#last?.queue === queue ? this.#last : this.#select(queue);
+    counter.bytes += bytes;
+    counter.shared.bytes += bytes;
+  }
+
+  clear(): void {
+    for (const counter of this.#counters.values()) this.#close(counter);
+    this.#last = undefined;
+  }
+
+  #select(queue: string): Counter {
+    if (this.#last?.bytes === 0) this.#close(this.#last);
+    this.#last = this.#counters.get(queue) ??
+      { queue, shared: this.#usage.openQueue(queue), bytes: 0 };
+    this.#counters.set(queue, this.#last);
+    return this.#last;
+  }
+
+  #close({ queue, shared, bytes }: Counter): void {
+    shared.bytes -= bytes;
+    this.#counters.delete(queue);
+    this.#usage.closeQueue(queue);
+  }
+}
