@@ -68,7 +68,7 @@ export interface ClusterClient extends AsyncDisposable {
   /** The objects of a kind that the members declare. `T` has their methods. A call that may have run is never repeated. @throws {TypeError} Without `secret`. */
   objects<T extends object>(kind: string): ClientObjects<T>;
   /**
-   * A queue of the cluster, to add tasks to. If its member is lost, `add` is repeated at another with
+   * A queue of the cluster, to add tasks to and to work on. If its member is lost, `add` is repeated at another with
    * the same id, which adds no second task while the first exists.
    *
    * @example Usage
@@ -89,6 +89,6 @@ export interface ClusterClient extends AsyncDisposable {
    * @throws {TypeError} Without `secret`, or when the name is invalid.
    */
   queue<T = unknown>(name: string): ClientQueue<T>;
-  /** Ends the stream of changes, which keeps a process alive, and all calls under way. Idempotent. */
+  /** Ends the stream of changes, which keeps a process alive, and all calls under way. Running tasks abort and return to their queues. Idempotent. */
   close(): Promise<void>;
 }

@@ -45,6 +45,8 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
   let following: Promise<void> | undefined;
   let data: ClientData | undefined;
   const close = async () => {
+    const stopping = data?.stopWorkers();
+    if (stopping !== undefined) await stopping;
     cache.watchers.end();
     closed.abort();
     await Promise.all([following, data?.close()]);

@@ -8,6 +8,8 @@ export type { ClusterClient } from "./client.ts";
 export type { ClientOptions } from "./options.ts";
 export type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
 export type { AddOptions } from "../jobs/queue/types.ts";
+export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/types.ts";
+export type { LogFields, Logger } from "../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";
 export type { FetchOptions } from "./fetch.ts";
 export type { Attempt, MemberCall, TimedOptions } from "./scope.ts";

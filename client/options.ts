@@ -5,6 +5,7 @@
  */
 import type { Coordination } from "../coordination/coordination.ts";
 import { trimSecret } from "../kit/environment.ts";
+import type { Logger } from "../kit/logger.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { shown } from "../kit/pure/words.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
@@ -31,6 +32,8 @@ export interface ClientOptions {
   readonly secret?: string | undefined;
   /** For members with `tls`; not in a browser. */
   readonly tls?: ClientTlsOptions;
+  /** Receives the failures of queue workers; `false` discards them. @default {LogTape, or else the console} */
+  readonly logger?: Logger | false;
   /** Gives up waiting for the first view. */
   readonly signal?: AbortSignal;
 }
@@ -44,7 +47,7 @@ export type Settings =
 /** The longest time that can be set. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 const ACTION = "create a client";
-const COMMON = ["clusterName", "timeoutMs", "tls", "secret", "signal"];
+const COMMON = ["clusterName", "timeoutMs", "tls", "secret", "logger", "signal"];
 const OVER_HTTP = ["endpoints", "discover", "cacheTtlMs", "connectTimeoutMs", "headers"];
 
 /** The address of the page, in a browser. */
@@ -89,6 +92,10 @@ export function settingsOf(options: ClientOptions): Settings {
       "Cannot create a client with 'secret' in a browser: keep it on your server",
     );
   }
+  const { logger = false } = options;
+  if (
+    logger !== false && (typeof logger?.warn !== "function" || typeof logger.error !== "function")
+  ) fail("'logger' must be a logger or false", logger);
   const headers = Object.fromEntries(new Headers(options.headers));
   const isSecurePage = pageUrl()?.startsWith("https:") === true;
   return {

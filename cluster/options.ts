@@ -7,14 +7,7 @@ import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/pure/ip.ts";
-import {
-  harmless,
-  lastResort,
-  type LogFields,
-  type Logger,
-  logtape,
-  SILENT,
-} from "../kit/logger.ts";
+import { defaultLogger, harmless, type Logger, SILENT } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
@@ -250,19 +243,5 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isSimulated)),
     registry: options.registry,
     member: memberOptions(options),
-  };
-}
-
-/** Tests cause faults on purpose, so only their errors reach the console. */
-function defaultLogger(isTest: boolean): Logger {
-  const logger = logtape();
-  const withFallback = (level: "warn" | "error") => (message: string, fields: LogFields = {}) => {
-    logger[level](message, fields);
-    lastResort(level, message, fields);
-  };
-  return {
-    ...logger,
-    ...(!isTest && { warn: withFallback("warn") }),
-    error: withFallback("error"),
   };
 }

@@ -15,7 +15,7 @@ const EXITED = jsonMethod<{ readonly cluster: string; readonly session: number }
   "control",
 );
 
-interface Context extends Pick<MemberContext, "rpc" | "state"> {
+interface Context extends Pick<MemberContext, "monitor" | "rpc" | "state"> {
   readonly strategy: Strategy;
   readonly watchers: { changed(): void };
 }
@@ -25,14 +25,16 @@ export function serveExits(context: Context): void {
   context.rpc.serve(EXITED, ({ cluster, session }) => {
     const { state, strategy } = context;
     const member = cluster === state.cluster ? memberWithSession(state, session) : undefined;
+    if (cluster === state.cluster) context.monitor.exits.add(session);
     if (member !== undefined) strategy.peerExited?.(member.id, session);
   });
 }
 
 /** Drops the member's lease, aborts the work under it, and then tells the peers, all synchronously. */
-export function announceExit({ rpc, state, strategy, watchers }: Context): void {
+export function announceExit({ monitor, rpc, state, strategy, watchers }: Context): void {
   const { session, member } = strategy;
   if (strategy.forfeit === undefined || session === 0 || levelOf(state) < 3) return;
+  monitor.exits.add(session);
   strategy.forfeit();
   watchers.changed();
   for (const { id, addr } of state.members) {

@@ -44,7 +44,7 @@ export interface MemberContext extends Environment {
     "of" | "tokenOf" | "countOf" | "add" | "abandon"
   >;
   /** What members report about themselves. */
-  readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise">;
+  readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise" | "exits">;
   /** Named requests between members. */
   readonly rpc: MemberRpc;
   /** Authenticated streams between members, by protocol name. */

@@ -10,6 +10,7 @@ import { EventLoopLag } from "./core/event_loop_lag.ts";
 import { levelOf } from "./core/levels.ts";
 import { PeerProbes, type Probe } from "./core/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
+import { KnownExits } from "./known_exits.ts";
 import type { MemberContext } from "./member_context.ts";
 
 /** What a member says about itself. */
@@ -57,6 +58,7 @@ export interface PeerMonitorOptions {
 
 /** See the module. */
 export class PeerMonitor {
+  readonly exits: KnownExits = new KnownExits();
   readonly #context: Context;
   readonly #options: PeerMonitorOptions;
   readonly #probes: PeerProbes;
@@ -184,9 +186,11 @@ export class PeerMonitor {
   #send(probe: Probe): void {
     const { member, session, addr } = probe;
     const version = this.#reports.get(member)?.version ?? 0;
-    this.#context.rpc.connect(addr, PROBE.lane).call(PROBE, version, {
+    const connection = this.#context.rpc.connect(addr, PROBE.lane);
+    connection.call(PROBE, version, {
       resolve: (report) => {
         this.#probes.settled(probe, true);
+        this.exits.responded(addr, session, connection);
         if (!isReport(report)) return;
         this.#reports.set(member, { ...report, session });
         this.#options.changed();

@@ -53,6 +53,20 @@ export function lastResort(level: "warn" | "error", message: string, fields: Log
   console[level](`@ck/cluster: ${message}`, fields);
 }
 
+/** Tests cause faults on purpose, so only their errors reach the console. */
+export function defaultLogger(isTest: boolean): Logger {
+  const logger = logtape();
+  const withFallback = (level: "warn" | "error") => (message: string, fields: LogFields = {}) => {
+    logger[level](message, fields);
+    lastResort(level, message, fields);
+  };
+  return {
+    ...logger,
+    ...(!isTest && { warn: withFallback("warn") }),
+    error: withFallback("error"),
+  };
+}
+
 /** Every pino logger has this key, also children and Fastify's. */
 const PINO = Symbol.for("pino.serializers");
 

@@ -14,9 +14,13 @@ import { clientQueue } from "./queue.ts";
 import { Session } from "./session.ts";
 import { clientStore } from "./store.ts";
 import type { ClientObjects } from "./types.ts";
+import { ClientWorkers } from "./workers.ts";
 
 /** What the secret adds to a client. */
-export type ClientData = Pick<ClusterClient, "store" | "objects" | "queue" | "close">;
+export type ClientData = Pick<ClusterClient, "store" | "objects" | "queue" | "close"> & {
+  /** See {@link ClientWorkers.stop}. Call it while requests are still served. */
+  stopWorkers(): Promise<void> | undefined;
+};
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
 export async function openData(context: ClientContext): Promise<ClientData> {
@@ -28,10 +32,12 @@ export async function openData(context: ClientContext): Promise<ClientData> {
     await session.close();
     throw error;
   }
+  const workers = new ClientWorkers(session);
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
-    queue: (name) => clientQueue(session, name),
+    queue: (name) => clientQueue(session, workers, name),
+    stopWorkers: () => workers.stop(),
     close: () => session.close(),
   };
 }

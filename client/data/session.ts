@@ -6,7 +6,6 @@ import {
 } from "../../cluster/clients/protocol.ts";
 import { backoffMs, pause, rootMessageOf } from "../../cluster/http/retry.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import type { CallOptions } from "../../kit/calls.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import { decodeError } from "../../objects/wire/errors.ts";
 import { dialWithin } from "../../transport/conn/dial_within.ts";
@@ -14,14 +13,14 @@ import { http2 } from "../../transport/http2.ts";
 import { NotServedError, Protocols } from "../../transport/protocols/protocols.ts";
 import { SecretError, secured } from "../../transport/rpc/secret.ts";
 import type { Transport } from "../../transport/transport.ts";
-import { type ClientContext, Scope } from "../scope.ts";
+import { type ClientContext, Scope, type TimedOptions } from "../scope.ts";
 import { Link } from "./link.ts";
 
 /** A response to a request that was executed. */
 export type Served = ClientResponse & { readonly type: "result" | "conflict" };
 
 /** Options of {@link Session.request}. */
-export interface RequestOptions extends CallOptions {
+export interface RequestOptions extends TimedOptions {
   /** Whether it may be sent again after it may have been executed. */
   readonly repeat?: "read" | "deduplicated" | undefined;
 }
@@ -41,6 +40,8 @@ export class Session {
   readonly #open = new Set<Link>();
   readonly #endpoints: readonly string[];
   #preferred: string | undefined;
+  /** The address at which a request last timed out. Its stream may stay open for seconds more. */
+  #suspect: string | undefined;
 
   constructor(context: ClientContext) {
     const { secret, tls, endpoints } = (this.context = context).settings;
@@ -52,8 +53,9 @@ export class Session {
   }
 
   /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
-  async request(request: ClientRequest, { signal, repeat }: RequestOptions = {}): Promise<Served> {
-    const scope = new Scope(this.context, signal === undefined ? {} : { signal });
+  async request(request: ClientRequest, options: RequestOptions = {}): Promise<Served> {
+    const { repeat } = options;
+    const scope = new Scope(this.context, options);
     const failures = new Map<string, Failure>();
     let mayHaveRun = false;
     const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && repeat !== "read");
@@ -66,7 +68,9 @@ export class Session {
               failures.set(addr, failureOf(error));
             }
             if (this.#preferred === addr) this.#preferred = undefined;
-            if (scope.ended === "timeout") throw failure(failures.get(addr)!.reason);
+            if (scope.ended !== "timeout") return;
+            this.#suspect = addr;
+            throw failure(failures.get(addr)!.reason);
           };
           const link = await scope.run(() => this.#link(addr)).catch(failed);
           if (!link) continue;
@@ -113,7 +117,9 @@ export class Session {
     const { settings, cache } = this.context;
     const members = cache.view.members.filter(({ live }) => live && settings.discover);
     const first = this.#preferred === undefined ? [] : [this.#preferred];
-    return new Set([...first, ...this.#endpoints, ...members.map(({ addr }) => addr)]);
+    const all = new Set([...first, ...this.#endpoints, ...members.map(({ addr }) => addr)]);
+    const suspect = this.#suspect;
+    return suspect && suspect !== this.#preferred && all.delete(suspect) ? all.add(suspect) : all;
   }
 
   #link(addr: string): Promise<Link> {

@@ -4,6 +4,7 @@
  * @module
  */
 import type { QueueClient } from "../../jobs/queue/types.ts";
+import type { QueueWorker, TaskHandler, WorkOptions } from "../../messaging/queue/types.ts";
 import type { Remote } from "../../objects/types.ts";
 import type { Store } from "../../store/types.ts";
 
@@ -19,8 +20,34 @@ export interface ClientStoreOptions {
   readonly ttlMs?: number;
 }
 
-/** A queue, for a program that only adds tasks. */
-export type ClientQueue<T> = Pick<QueueClient<T>, "name" | "add">;
+/** A queue, for a program that is not a member. */
+export type ClientQueue<T> = Pick<QueueClient<T>, "name" | "add"> & {
+  /**
+   * Starts a worker in this process, which holds no data and only dials out. Its tasks keep running
+   * when it changes to another member. It takes tasks once the cluster is at protocol level 3.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { createClient } from "@ck/cluster/client";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   * await using client = await createClient({ endpoints: [cluster.self.addr], secret });
+   *
+   * const mail = client.queue<string>("mail");
+   * const sent = Promise.withResolvers<string>();
+   * await using _worker = mail.work(({ data }) => sent.resolve(data), { concurrency: 10 });
+   * await mail.add("ada@example.com");
+   * assertEquals(await sent.promise, "ada@example.com");
+   * ```
+   *
+   * @throws {TypeError | RangeError} When an argument is wrong, or the client has 1,000 workers.
+   * @throws {StoppedError} After the client's `close()`.
+   */
+  work(handler: TaskHandler<T>, options?: WorkOptions): QueueWorker;
+};
 
 /** The objects of one kind, whose methods are those of `T`. */
 export interface ClientObjects<T> {

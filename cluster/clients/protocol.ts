@@ -5,6 +5,7 @@
  * @module
  */
 import { NO_STATE } from "../../coordination/core/state.ts";
+import type { RelayRequest } from "../../jobs/queue/relay.ts";
 import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 
@@ -61,7 +62,8 @@ export type ClientRequest =
   }
   /** `args` are those of a queue's `add`. */
   | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] }
-  | ObjectRequest;
+  | ObjectRequest
+  | { readonly type: "worker"; readonly request: RelayRequest };
 
 /** The result of `scan` and `clear`. */
 export interface ClientPage {

@@ -2,6 +2,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { AddOptions } from "../../jobs/queue/types.ts";
+import type { WorkerRelay } from "../../jobs/queue/relay.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
@@ -44,6 +45,7 @@ export class ClientService {
   readonly #options: ClientServiceOptions;
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
+  #relay: Promise<WorkerRelay> | undefined;
   /** One promise for all requests, so that they go on in the order of their arrival. */
   #queues: Promise<typeof import("../../jobs/queue/client.ts")> | undefined;
 
@@ -98,6 +100,11 @@ export class ClientService {
       case "object":
         return await this.callObject?.(request, this.#host.partition(request.key)) ??
           { type: "refused", why: "noObjects" };
+      case "worker":
+        this.#relay ??= import("../../jobs/queue/relay.ts").then(({ WorkerRelay }) =>
+          new WorkerRelay(this.#context)
+        );
+        return { type: "result", value: await (await this.#relay).handle(request.request) };
       default:
         throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
     }

@@ -8,22 +8,34 @@ export interface Instant {
 }
 
 /** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
-const USABLE_FRACTION = 0.9;
+export const USABLE_FRACTION = 0.9;
 const WALL_RESOLUTION_MS = 1;
 /** A lease spans four renewals. */
 const MAX_READ_LEASES = 4;
 
-/**
- * A member's lease, which runs from when the renewal was sent. Its time is the monotonic clock plus
- * every forward step of the wall clock, since each may have been a suspend.
- */
+/** The monotonic clock plus every forward step of the wall clock, since each may have been a suspend. */
+export class LeaseTime {
+  /** The wall clock minus the monotonic clock, after the last step. */
+  #offsetMs: number | undefined;
+  forwardStepsMs: number = 0;
+
+  at({ monotonicMs, wallMs }: Instant): number {
+    const offsetMs = wallMs - monotonicMs;
+    const stepMs = offsetMs - (this.#offsetMs ??= offsetMs);
+    if (Math.abs(stepMs) > WALL_RESOLUTION_MS) {
+      this.#offsetMs = offsetMs;
+      this.forwardStepsMs += Math.max(0, stepMs);
+    }
+    return monotonicMs + this.forwardStepsMs;
+  }
+}
+
+/** A member's lease, which runs from when the renewal was sent. */
 export class SessionLease {
   readonly #usableMs: number;
   #session = 0;
   #deadlineMs = -Infinity;
-  /** The wall clock minus the monotonic clock, after the last step. */
-  #offsetMs: number | undefined;
-  #forwardStepsMs = 0;
+  readonly #time = new LeaseTime();
   /** Newest first. An older one serves while the member has not applied the version of a newer one. */
   #readLeases: { readonly fromVersion: number; readonly deadlineMs: number }[] = [];
 
@@ -38,18 +50,12 @@ export class SessionLease {
 
   /** When it expires unless renewed, on the monotonic clock. */
   get untilMs(): number {
-    return this.#deadlineMs - this.#forwardStepsMs;
+    return this.#deadlineMs - this.#time.forwardStepsMs;
   }
 
   /** The lease's time at the present instant. It never decreases. */
-  timeOf({ monotonicMs, wallMs }: Instant): number {
-    const offsetMs = wallMs - monotonicMs;
-    const stepMs = offsetMs - (this.#offsetMs ??= offsetMs);
-    if (Math.abs(stepMs) > WALL_RESOLUTION_MS) {
-      this.#offsetMs = offsetMs;
-      this.#forwardStepsMs += Math.max(0, stepMs);
-    }
-    return monotonicMs + this.#forwardStepsMs;
+  timeOf(now: Instant): number {
+    return this.#time.at(now);
   }
 
   /**

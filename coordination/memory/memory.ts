@@ -19,9 +19,9 @@ import { VirtualTime } from "./virtual_time.ts";
 export interface MemoryCoordination extends Coordination {
   /** Lets virtual time pass, and waits for the hooks that run in it: each up to 250 ms of real time. */
   advance(ms: number): Promise<void>;
-  /** Crashes a member, which loses its state. */
+  /** Crashes a member, which loses its state. Peers see its connections and its port close. */
   crash(member: string): void;
-  /** Suspends a member for `ms` milliseconds, like a blocked event loop. */
+  /** Suspends a member for `ms` milliseconds, like a blocked event loop. Its connections stay open, so its workers keep their tasks. */
   pause(member: string, ms: number): void;
   /** Partitions the network into these groups. Without groups, heals it. */
   split(...groups: readonly (readonly string[])[]): void;

@@ -138,18 +138,22 @@ class Leader implements QueueLeader {
   #procedureOf(led: Led, queues: PartitionQueues): Procedure {
     const { data } = this.#context;
     const { tail } = led.leader.core;
+    const { isAbandoned } = this.#recovery;
     return {
       call: ({ text }, { wallMs }, isFull) => {
         const command = decodeCommand(text ?? "");
-        if (command === undefined || isQuery(command)) return { writes: [], result: null };
+        if (command === undefined || command.type === "renew" || isQuery(command)) {
+          return { writes: [], result: null };
+        }
         const outcome = queues.step(command, {
           wallMs: Math.floor(wallMs),
           queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
           keepsDetails: data.level >= 3,
           isFull,
+          isAbandoned,
         });
         this.#publish(led, command.queue);
-        this.#recovery.executed(led.partition, command);
+        this.#recovery.executed(command);
         this.#waiters.written(outcome.writes);
         return outcome;
       },
@@ -161,12 +165,13 @@ class Leader implements QueueLeader {
         const command = result.startsWith("[") ? decodeCommand(text ?? "") : undefined;
         return command?.type === "claim" ? withData(tail, command.queue, result) : result;
       },
-      query({ text }, { wallMs }) {
+      query: ({ text }, { wallMs }) => {
         const query = decodeCommand(text ?? "");
         if (query?.type === "result") {
           return JSON.stringify(evaluateResult(tail, queues, query, wallMs));
         }
         const index = query && queues.indexes.get(query.queue);
+        if (query?.type === "renew") return JSON.stringify(this.#recovery.renew(index, query));
         return index && isQuery(query) ? JSON.stringify(evaluateQuery(tail, index, query)) : null;
       },
     };

@@ -1,16 +1,21 @@
 /**
- * Recovers the tasks of workers that have stopped, in the partitions that this member leads.
+ * Recovers the tasks of workers that have exited or stalled, in the partitions that this member leads.
  *
  * @module
  */
 import { hasSessionEnded, type State } from "../../coordination/core/state.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import type { Command } from "./core/commands.ts";
+import { ClaimExpiry, type HolderStatus, MIN_CLIENT_SESSION } from "./core/claim_expiry.ts";
+import type { Command, Renewal } from "./core/commands.ts";
 import type { PartitionQueues } from "./core/partition_queues.ts";
+import type { Claim } from "./core/records.ts";
+import type { TaskIndex } from "./core/task_index.ts";
 import { verifyClaims } from "./inherited_claims.ts";
 import { sendCommand } from "./send.ts";
+import { SilentMembers } from "./silent_members.ts";
 
+const CHECK_INTERVAL_MS = 100;
 const RETRY_MS = 50;
 
 interface Led {
@@ -21,18 +26,22 @@ interface Led {
   readonly recovering: Set<string>;
 }
 
-/** See the module. */
+/** See the module. Its timer runs only while there are claims that no session covers. */
 export class Recovery {
   readonly #context: StoreContext;
   readonly #signal: AbortSignal;
   readonly #led = new Map<number, Led>();
+  readonly #expiry = new ClaimExpiry();
+  readonly #silent: SilentMembers;
   #members: State["members"] | undefined;
+  #cancelCheck: (() => void) | undefined;
 
   /** @param signal Aborts when the member has closed. */
   constructor(context: StoreContext, signal: AbortSignal) {
     this.#context = context;
     this.#signal = signal;
-    context.watchers.subscribe(() => this.#checkMembers(), () => {});
+    this.#silent = new SilentMembers(context);
+    context.watchers.subscribe(() => this.#checkMembers(), () => this.#cancelCheck?.());
   }
 
   /** Takes over the claims of a partition whose tasks have been loaded. */
@@ -40,12 +49,13 @@ export class Recovery {
     const led = { partition, queues, isCurrent, recovering: new Set<string>() };
     const signal = this.#signal;
     this.#led.set(partition, led);
-    for (const [queue, index] of queues.indexes) {
+    for (const index of queues.indexes.values()) {
       for (const session of index.active.keys()) {
+        if (session >= MIN_CLIENT_SESSION) continue;
         void verifyClaims(this.#context, { partition, index, session, isCurrent, signal });
       }
-      this.#recover(led, queue);
     }
+    this.#check(led);
   }
 
   delete(partition: number): void {
@@ -53,34 +63,67 @@ export class Recovery {
   }
 
   /** Call after each command. */
-  executed(partition: number, command: Command): void {
-    const led = this.#led.get(partition);
-    if (led && command.type === "claim" && hasSessionEnded(this.#context.state, command.session)) {
-      this.#context.defer(() => this.#recover(led, command.queue));
-    }
+  executed(command: Command): void {
+    if (command.type === "claim" && this.#statusOf(command.session) !== "live") this.#checkSoon();
+  }
+
+  /** Evaluated when `recover` executes, which may be after a renewal, or at another leader. */
+  readonly isAbandoned = (claim: Claim): boolean =>
+    this.#expiry.isAbandoned(claim, this.#statusOf(claim[0]));
+
+  /** @returns The tokens of the claims that were renewed. */
+  renew(index: TaskIndex | undefined, { claims }: Renewal): readonly number[] {
+    return claims.filter(([name, token]) => {
+      const claim = index?.tasks.get(name)?.claim;
+      return claim !== undefined && this.#expiry.renew(claim, token, this.#statusOf(claim[0]));
+    }).map(([, token]) => token);
+  }
+
+  #statusOf(session: number): HolderStatus {
+    if (session >= MIN_CLIENT_SESSION) return "silent";
+    if (!hasSessionEnded(this.#context.state, session)) return "live";
+    return this.#context.monitor.exits.has(session) ? "exited" : "silent";
   }
 
   #checkMembers(): void {
     if (this.#members === (this.#members = this.#context.state.members)) return;
-    for (const led of this.#led.values()) {
-      for (const queue of led.queues.indexes.keys()) this.#recover(led, queue);
+    for (const led of this.#led.values()) this.#check(led);
+  }
+
+  #checkSoon(): void {
+    if (this.#signal.aborted) return;
+    this.#cancelCheck ??= this.#context.clock.setTimer(CHECK_INTERVAL_MS, () => {
+      this.#cancelCheck = undefined;
+      for (const led of this.#led.values()) this.#check(led);
+    });
+  }
+
+  #check(led: Led): void {
+    if (!led.isCurrent()) return;
+    this.#expiry.advance(this.#context.clock.now(), this.#context.local.holdsLease);
+    for (const [queue, { active }] of led.queues.indexes) {
+      for (const [session, tasks] of active) {
+        const status = this.#statusOf(session);
+        if (status === "live") continue;
+        let hasAbandoned = false;
+        let addr: string | undefined;
+        for (const { claim } of tasks) {
+          if (this.#expiry.check(claim!, status)) hasAbandoned = true;
+          else addr = claim![4];
+        }
+        if (addr !== undefined) void this.#silent.probe(session, addr);
+        if (hasAbandoned) void this.#recover(led, queue, session);
+        this.#checkSoon();
+      }
     }
   }
 
-  #recover(led: Led, queue: string): void {
-    const context = this.#context;
-    const activeOf = () => led.queues.indexes.get(queue)?.active;
-    for (const session of activeOf()?.keys() ?? []) {
-      const id = `${session} ${queue}`;
-      if (!hasSessionEnded(context.state, session) || led.recovering.has(id)) continue;
-      led.recovering.add(id);
-      void (async () => {
-        while (led.isCurrent() && activeOf()?.has(session)) {
-          await sendCommand(context, led.partition, { type: "recover", queue, session })
-            .catch(() => pauseAtMost(context.clock, RETRY_MS, this.#signal));
-        }
-        led.recovering.delete(id);
-      })();
-    }
+  async #recover({ partition, recovering }: Led, queue: string, session: number): Promise<void> {
+    const id = `${session} ${queue}`;
+    if (recovering.has(id)) return;
+    recovering.add(id);
+    await sendCommand(this.#context, partition, { type: "recover", queue, session })
+      .catch(() => pauseAtMost(this.#context.clock, RETRY_MS, this.#signal));
+    recovering.delete(id);
   }
 }

@@ -10,7 +10,13 @@ import { TASKS } from "../../store/core/keys.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
-import { type Command, encodeCommand, type FailedPage, type Query } from "./core/commands.ts";
+import {
+  type Command,
+  encodeCommand,
+  type FailedPage,
+  type Query,
+  type Renewal,
+} from "./core/commands.ts";
 import { placementOf, taskKey } from "./core/records.ts";
 import { policiesOf } from "./policies.ts";
 
@@ -26,14 +32,19 @@ const resultOf = (served: Served): string | null => (served as Done).result ?? n
 export async function sendCommand(
   context: StoreContext,
   partition: number,
-  command: Command,
+  command: Command | Renewal,
   settings: CallSettings = NO_SETTINGS,
 ): Promise<string | null> {
   const { type } = command;
   const key = settings.isOrdered && type === "add"
     ? taskKey(command.queue, placementOf(command.name))
     : TASKS;
-  const call = operation("call", key, encodeCommand(command), type === "add" ? NEEDS_BUDGET : 0);
+  const call = operation(
+    type === "renew" ? "query" : "call",
+    key,
+    encodeCommand(command),
+    type === "add" ? NEEDS_BUDGET : 0,
+  );
   const send = () => context.requests.run(partition, call, settings, resultOf);
   return await (FOLLOW_POLICY.has(type)
     ? policiesOf(context).whenInForce(command.queue, settings.signal, send)

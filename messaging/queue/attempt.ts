@@ -10,7 +10,6 @@ import type { Task } from "./types.ts";
 /** One run of a task on this member. */
 export class Attempt {
   readonly partition: number;
-  readonly session: number;
   readonly name: string;
   readonly number: number;
   readonly token: number;
@@ -19,9 +18,8 @@ export class Attempt {
   cancelTimeout: (() => void) | undefined;
   readonly #abort: LazyAbort;
 
-  constructor(partition: number, session: number, claimed: Claimed[0][number], logger: Logger) {
+  constructor(partition: number, claimed: Claimed[0][number], logger: Logger) {
     this.partition = partition;
-    this.session = session;
     this.name = claimed[0];
     this.number = claimed[1];
     this.token = claimed[2];

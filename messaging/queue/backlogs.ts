@@ -1,15 +1,12 @@
-import { hasSessionEnded, memberOf, type State } from "../../coordination/core/state.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Backlog } from "../../jobs/queue/core/commands.ts";
 import { Hints } from "../../jobs/queue/core/hints.ts";
-import { WATCH } from "../../jobs/queue/method.ts";
+import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 
 const RETRY_MS = 100;
 
 interface Watched {
   readonly session: number;
-  readonly addr: string;
   version: number;
   isWatching: boolean;
 }
@@ -19,18 +16,18 @@ interface Watched {
  * before it claims, so no order of responses loses a wake-up. A stale hint costs an empty claim.
  */
 export class Backlogs {
-  readonly #context: MemberContext;
+  readonly #host: WorkerHost;
   readonly #queue: string;
   readonly #signal: AbortSignal;
   readonly #changed: () => void;
   readonly #hints = new Hints();
   /** The members that lead partitions, by session. */
   readonly #leaders = new Map<number, Watched>();
-  #state: State | undefined;
+  #sessions: readonly number[] | undefined;
 
   /** @param changed Called when a watch has ended, with or without hints. */
-  constructor(context: MemberContext, queue: string, signal: AbortSignal, changed: () => void) {
-    this.#context = context;
+  constructor(host: WorkerHost, queue: string, signal: AbortSignal, changed: () => void) {
+    this.#host = host;
     this.#queue = queue;
     this.#signal = signal;
     this.#changed = changed;
@@ -57,31 +54,25 @@ export class Backlogs {
 
   /** Makes sure that a watch waits at each leader. */
   watch(): void {
-    if (this.#state !== this.#context.state) this.#findLeaders(this.#state = this.#context.state);
+    const { leaders } = this.#host;
+    if (this.#sessions !== leaders) this.#setLeaders(this.#sessions = leaders);
     for (const leader of this.#leaders.values()) if (!leader.isWatching) void this.#watch(leader);
   }
 
-  #findLeaders(state: State): void {
+  #setLeaders(sessions: readonly number[]): void {
     const leaders = this.#leaders;
-    for (const session of leaders.keys()) {
-      if (hasSessionEnded(state, session)) leaders.delete(session);
-    }
-    for (const { leader } of state.partitions) {
-      if (leader === undefined || leaders.has(leader.session)) continue;
-      const { session } = leader;
-      const addr = memberOf(state, leader.member)?.addr;
-      if (addr !== undefined) {
-        leaders.set(session, { session, addr, version: 0, isWatching: false });
-      }
+    for (const session of leaders.keys()) if (!sessions.includes(session)) leaders.delete(session);
+    for (const session of sessions) {
+      if (!leaders.has(session)) leaders.set(session, { session, version: 0, isWatching: false });
     }
   }
 
   async #watch(leader: Watched): Promise<void> {
-    const { rpc, clock } = this.#context;
+    const { clock } = this.#host;
     const { session, version } = leader;
     const request = { queue: this.#queue, session, version };
     leader.isWatching = true;
-    const ready = await rpc.request(leader.addr, WATCH, request).catch(() => null);
+    const ready = await this.#host.watch(request);
     if (ready === null) await pauseAtMost(clock, RETRY_MS, this.#signal);
     leader.isWatching = false;
     leader.version = ready?.version ?? version;

@@ -84,7 +84,9 @@ describe("a queue under failures", () => {
       return new Promise(() => {});
     });
     world.split(["b"], ["a", "c"]);
-    await world.advance(15_000);
+    await world.advance(3_000);
+    assert(first.started[0].signal.aborted);
+    await world.advance(35_000);
     assertEquals(wasAborted, [true]);
     world.split();
     await world.advance(10_000);

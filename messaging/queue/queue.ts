@@ -1,22 +1,15 @@
-import { abortable } from "@std/async";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
-import { checkedDurationMs, policyOf } from "../../jobs/queue/arguments.ts";
+import { policyOf } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
 import { policiesOf } from "../../jobs/queue/policies.ts";
 import type { QueueOptions } from "../../jobs/queue/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
-import { assertInteger, misuse } from "../../kit/pure/options.ts";
-import { StoppedError } from "../../kit/stopped_error.ts";
+import { assertWorkerLimit, awaitClosed, settingsOf, WORK } from "./handle.ts";
 import type { Queue, QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
 import type { TaskWorker, WorkerSettings } from "./worker.ts";
 import { Workers } from "./workers.ts";
-import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
-
-const WORK = "start a worker";
-const MAX_CONCURRENCY = 10_000;
-const MAX_WORKERS = 1_000;
 
 /** The state that all queues on a member share. */
 interface QueuesPart {
@@ -88,32 +81,13 @@ function queuesPart({ onStart }: Internals): QueuesPart {
   return part;
 }
 
-function settingsOf(
-  queue: string,
-  handler: TaskHandler<unknown>,
-  options: WorkOptions,
-): WorkerSettings {
-  assertFunction(WORK, "handler", handler);
-  assertOptions(WORK, options, ["concurrency", "timeoutMs"]);
-  const { concurrency = 1, timeoutMs = Infinity } = options;
-  assertInteger(WORK, "concurrency", concurrency, MAX_CONCURRENCY);
-  if (timeoutMs !== Infinity && checkedDurationMs(WORK, "timeoutMs", timeoutMs) === 0) {
-    throw new RangeError(misuse(WORK, "'timeoutMs' must be above 0, or Infinity for none", 0));
-  }
-  return { queue, handler, concurrency, timeoutMs };
-}
-
 function startWorker(
   internals: Internals,
   part: QueuesPart,
   settings: WorkerSettings,
 ): QueueWorker {
   assertNotClosed(internals, WORK);
-  if (part.openWorkers >= MAX_WORKERS) {
-    throw new RangeError(
-      `Cannot ${WORK} as this member has ${MAX_WORKERS}: start one for each queue, with a higher 'concurrency'`,
-    );
-  }
+  assertWorkerLimit("member", part.openWorkers);
   part.openWorkers++;
   let isClosed = false;
   let worker: TaskWorker | undefined;
@@ -124,12 +98,8 @@ function startWorker(
     if (!isClosed) part.openWorkers--;
     isClosed = true;
     if (worker === undefined) return;
-    const closed = part.workers!.close(worker);
-    const release = () => worker!.release(new StoppedError("finish a task"));
-    if (signal?.aborted) return release();
-    signal?.addEventListener("abort", release);
-    await internals.waiting(signal ? abortable(closed, signal) : closed).catch(() => {});
-    signal?.removeEventListener("abort", release);
+    const closed = awaitClosed(worker, part.workers!.close(worker), signal);
+    if (!signal?.aborted) await internals.waiting(closed).catch(() => {});
   };
   return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
 }

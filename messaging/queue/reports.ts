@@ -1,41 +1,36 @@
-import { hasSessionEnded } from "../../coordination/core/state.ts";
-import type { Command, Report } from "../../jobs/queue/core/commands.ts";
-import { sendCommand } from "../../jobs/queue/send.ts";
+import type { Report } from "../../jobs/queue/core/commands.ts";
+import type { Claimant, WorkerCommand, WorkerHost } from "../../jobs/queue/worker_host.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
-import type { StoreContext } from "../../store/client/member.ts";
-
-/** What the workers of one member share. */
-export interface SharedByWorkers {
-  /** Aborts when the member has closed. */
-  readonly stopped: AbortSignal;
-  readonly nextClaimId: () => number;
-  /** Batches that no leader has committed yet, including those of closed workers. */
-  readonly unconfirmedReports: Set<readonly Report[]>;
-}
 
 const RETRY_MS = 250;
 const MAX_BATCH = 1_024;
 
 /**
  * Tells leaders how a worker's attempts ended. A task stays active until its leader hears of it, so
- * a report is retried for as long as the session lasts, also after the worker has closed.
+ * a report is retried until it is committed, also after the worker has closed.
  */
 export class Reports {
   /** Reports that are neither committed nor have failed once. */
   size: number = 0;
-  readonly #context: StoreContext;
+  readonly #host: WorkerHost;
   readonly #queue: string;
-  readonly #stopped: AbortSignal;
   readonly #sent: () => void;
   readonly #unconfirmed: Set<readonly Report[]>;
   readonly #batches = new Map<number, Report[]>();
 
-  /** @param sent Called when {@link size} falls. */
-  constructor(context: StoreContext, queue: string, shared: SharedByWorkers, sent: () => void) {
-    this.#context = context;
+  /**
+   * @param unconfirmed Holds the batches that no leader has committed yet.
+   * @param sent Called when {@link size} falls.
+   */
+  constructor(
+    host: WorkerHost,
+    queue: string,
+    unconfirmed: Set<readonly Report[]>,
+    sent: () => void,
+  ) {
+    this.#host = host;
     this.#queue = queue;
-    this.#stopped = shared.stopped;
-    this.#unconfirmed = shared.unconfirmedReports;
+    this.#unconfirmed = unconfirmed;
     this.#sent = sent;
   }
 
@@ -59,26 +54,32 @@ export class Reports {
   }
 
   /**
-   * Undoes a claim whose outcome is unknown. The first command makes the leader reject a copy of the
-   * claim that is still on its way; the second releases what such a copy took before that.
+   * Undoes a claim whose outcome is unknown. A copy of it may still be on its way, so this is
+   * repeated for as long as one can arrive, and often enough that its lease does not expire.
    */
-  async cancel(partition: number, session: number, id: number): Promise<void> {
+  async cancel(partition: number, { session, id }: Claimant, leaseMs: number): Promise<void> {
+    const { clock, lateClaimMs, stopped } = this.#host;
     const command = { type: "cancel", queue: this.#queue, session, id } as const;
+    const untilMs = clock.now() + lateClaimMs;
+    this.size++;
+    await this.#send(partition, command, 1);
     await this.#send(partition, command, 0);
-    await this.#send(partition, command, 0);
+    for (let waitMs = RETRY_MS; clock.now() < untilMs && !stopped.aborted; waitMs *= 2) {
+      await pauseAtMost(clock, Math.min(waitMs, leaseMs / 2), stopped);
+      await this.#send(partition, command, 0);
+    }
   }
 
-  async #send(partition: number, command: Command, count: number): Promise<void> {
-    const context = this.#context;
-    const { session } = context.local;
-    for (let isFirst = true; !this.#stopped.aborted; isFirst = false) {
-      const isSent = await sendCommand(context, partition, command).then(() => true, () => false);
+  async #send(partition: number, command: WorkerCommand, count: number): Promise<void> {
+    const host = this.#host;
+    for (let isFirst = true; !host.stopped.aborted; isFirst = false) {
+      const isSent = await host.send(partition, command).then(() => true, () => false);
       if (isFirst) {
         this.size -= count;
         this.#sent();
       }
-      if (isSent || hasSessionEnded(context.state, session)) return;
-      await pauseAtMost(context.clock, RETRY_MS, this.#stopped);
+      if (isSent) return;
+      await pauseAtMost(host.clock, RETRY_MS, host.stopped);
     }
   }
 }

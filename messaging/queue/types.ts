@@ -14,7 +14,7 @@ export interface Task<T> {
   /** Fencing token: larger than that of every earlier attempt of this task, and of its key. */
   readonly token: number;
   /**
-   * Aborts on a timeout, when this member loses its lease, and when a shutdown cannot wait any longer.
+   * Aborts on a timeout, when the worker cannot confirm its claim, and when a shutdown cannot wait any longer.
    * From then on the handler's result does not count, and another attempt may start.
    */
   readonly signal: AbortSignal;
@@ -29,9 +29,16 @@ export interface WorkOptions {
   readonly concurrency?: number | undefined;
   /** An attempt that takes longer fails with a `TimeoutError`, and its signal aborts. @default {Infinity} */
   readonly timeoutMs?: number | undefined;
+  /**
+   * How long this worker keeps its tasks while it is silent, because its event loop is blocked or its
+   * host is lost: 100 ms or more. Then their attempts fail. Needs protocol level 3.
+   *
+   * @default {30000}
+   */
+  readonly stalledAfterMs?: number | undefined;
 }
 
-/** Takes tasks until it or its member is closed. */
+/** Takes tasks until it, its member or its client is closed. */
 export interface QueueWorker extends AsyncDisposable {
   /**
    * Takes no more tasks, and resolves when the running ones have ended. Awaiting it in a handler

@@ -4,24 +4,23 @@
  *
  * @module
  */
-import { ClusterError } from "../../coordination/errors.ts";
-import { levelOf } from "../../coordination/protocol.ts";
+import { setMaxListeners } from "node:events";
+import type { ClusterError } from "../../coordination/errors.ts";
+import type { ClaimLease } from "../../jobs/queue/core/claim_leases.ts";
 import { type Claimed, MAX_CLAIM, type Report } from "../../jobs/queue/core/commands.ts";
-import { parseTaskName } from "../../jobs/queue/core/records.ts";
-import { type QueueCounters, queueCountersOf } from "../../jobs/queue/counters.ts";
-import { sendCommand } from "../../jobs/queue/send.ts";
+import { type LeaseTerms, parseTaskName } from "../../jobs/queue/core/records.ts";
+import type { QueueCounters } from "../../jobs/queue/counters.ts";
+import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
 import { Timeouts } from "../../jobs/timeouts.ts";
 import { detached } from "../../kit/context.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
-import type { StoreContext } from "../../store/client/member.ts";
 import { Attempt } from "./attempt.ts";
 import { Backlogs } from "./backlogs.ts";
-import { Reports, type SharedByWorkers } from "./reports.ts";
+import { LeaseKeeper } from "./lease_keeper.ts";
+import { Reports } from "./reports.ts";
 import type { TaskHandler } from "./types.ts";
 
-/** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
-const CHECK_INTERVAL_MS = 100;
 /** A claim that takes longer gives up its slots, so that a stalled partition blocks no other. */
 const SLOW_CLAIM_MS = 1_000;
 const CLAIM_RETRY_MS = 250;
@@ -33,18 +32,25 @@ export interface WorkerSettings {
   readonly handler: TaskHandler<unknown>;
   readonly concurrency: number;
   readonly timeoutMs: number;
+  readonly stalledAfterMs: number;
+}
+
+/** The records that a member keeps of its workers. */
+export interface WorkerRecords {
+  readonly counters: QueueCounters;
+  readonly unconfirmedReports: Set<readonly Report[]>;
 }
 
 /** See the module. */
 export class TaskWorker {
-  readonly #context: StoreContext;
+  readonly #host: WorkerHost;
   readonly #settings: WorkerSettings;
-  readonly #nextClaimId: () => number;
-  readonly #counters: QueueCounters;
+  readonly #leases: LeaseKeeper;
+  readonly #counters: QueueCounters | undefined;
   readonly #backlogs: Backlogs;
   readonly #reports: Reports;
   readonly #timeouts: Timeouts;
-  readonly #running = new Set<Attempt>();
+  readonly #running = new Map<Attempt, ClaimLease>();
   /** At most one for each partition. */
   readonly #claims = new Map<
     number,
@@ -56,23 +62,29 @@ export class TaskWorker {
   #claimedSlots = 0;
   #isUpdateDue = false;
   #isShuttingDown = false;
-  #cancelCheck: (() => void) | undefined;
 
-  constructor(context: StoreContext, settings: WorkerSettings, shared: SharedByWorkers) {
-    const { queue } = this.#settings = settings;
-    this.#context = context;
-    this.#nextClaimId = shared.nextClaimId;
-    this.#counters = queueCountersOf(context).of(queue);
-    this.#counters.workers++;
-    this.#backlogs = new Backlogs(context, queue, this.#closing.signal, this.update);
-    this.#reports = new Reports(context, queue, shared, () => this.#finishClosing());
-    this.#timeouts = new Timeouts(context.clock);
+  constructor(host: WorkerHost, settings: WorkerSettings, records?: WorkerRecords) {
+    const { queue, stalledAfterMs } = this.#settings = settings;
+    const unconfirmed = records?.unconfirmedReports ?? new Set();
+    setMaxListeners(0, this.#closing.signal);
+    this.#host = host;
+    this.#counters = records?.counters;
+    if (this.#counters) this.#counters.workers++;
+    this.#backlogs = new Backlogs(host, queue, this.#closing.signal, this.update);
+    this.#reports = new Reports(host, queue, unconfirmed, () => this.#finishClosing());
+    this.#leases = new LeaseKeeper(host, {
+      queue,
+      stalledAfterMs,
+      running: this.#running,
+      checked: () => this.#checkClaims(),
+    });
+    this.#timeouts = new Timeouts(host.clock);
     this.#updateSoon();
   }
 
   /** The attempts whose handlers have not ended. */
   get running(): Iterable<Attempt> {
-    return this.#running;
+    return this.#running.keys();
   }
 
   /** The ids of the claims that wait for a response. */
@@ -82,12 +94,10 @@ export class TaskWorker {
 
   /** Sends reports, and claims for the free slots. */
   readonly update = (): void => {
-    const { state, local } = this.#context;
     this.#isUpdateDue = false;
     this.#reports.flush();
     if (this.#closing.signal.aborted) return this.#finishClosing();
-    if (levelOf(state) < 2 || state.restore !== undefined) return;
-    if (!local.holdsLease) return this.#scheduleCheck();
+    if (!this.#host.canClaim) return this.#leases.scheduleCheck();
     if (this.#freeSlots > 0) this.#backlogs.watch();
     while (this.#freeSlots > 0) {
       const freeSlots = Math.min(this.#freeSlots, MAX_CLAIM);
@@ -101,9 +111,14 @@ export class TaskWorker {
     }
   };
 
+  /** Aborts the attempts whose leases have ended, without waiting for the timer. */
+  checkLeases(): void {
+    this.#leases.check();
+  }
+
   /** Takes no more tasks. Resolves once the running ones have ended and are reported. */
   close(): Promise<void> {
-    if (!this.#closing.signal.aborted) this.#counters.workers--;
+    if (!this.#closing.signal.aborted && this.#counters) this.#counters.workers--;
     this.#closing.abort();
     this.#finishClosing();
     return this.#closed.promise;
@@ -117,14 +132,14 @@ export class TaskWorker {
 
   /** Aborts the running tasks, and returns them to the queue. */
   release(reason: Error): void {
-    for (const attempt of this.#running) {
+    for (const attempt of this.running) {
       this.#end(attempt, [attempt.name, attempt.token, "released"]);
       attempt.abort(reason);
     }
     this.#reports.flush();
   }
 
-  /** The member has closed, so nothing more can be reported. */
+  /** The member or client has closed, so nothing more can be reported. */
   stop(reason: Error): void {
     void this.close();
     this.release(reason);
@@ -136,28 +151,38 @@ export class TaskWorker {
   }
 
   async #claim(partition: number, limit: number): Promise<void> {
-    const context = this.#context;
-    const { clock, local: { session } } = context;
-    const id = this.#nextClaimId();
+    const host = this.#host;
+    const { clock } = host;
+    const claimant = host.nextClaim();
+    const { session, id, isRenewable, addr } = claimant;
+    const { leaseMs } = this.#leases;
     const claim = { id, slots: limit, sentMs: clock.now() };
     this.#claims.set(partition, claim);
     this.#claimedSlots += limit;
-    this.#scheduleCheck();
-    const command = { type: "claim", queue: this.#settings.queue, session, id, limit } as const;
+    const lease = this.#leases.open(claimant);
+    const terms: LeaseTerms = addr === undefined ? [leaseMs] : [leaseMs, addr];
+    const command = {
+      type: "claim",
+      queue: this.#settings.queue,
+      session,
+      id,
+      limit,
+      lease: isRenewable ? terms : undefined,
+    } as const;
     try {
-      const response = await sendCommand(context, partition, command);
+      const response = await host.send(partition, command);
       // With no `await` between, or another claim could take the slots.
       this.#freeSlotsOf(claim);
-      this.#claimed(partition, session, response!.split("\n"));
+      this.#claimed(partition, lease, response!.split("\n"));
     } catch (error) {
       this.#freeSlotsOf(claim);
       if ((error as ClusterError).outcome === "unknown") {
-        void this.#reports.cancel(partition, session, id);
+        void this.#reports.cancel(partition, claimant, leaseMs);
       }
       if (!this.#closing.signal.aborted) this.#log("warn", "tasks could not be claimed", { error });
       this.update();
       await pauseAtMost(clock, CLAIM_RETRY_MS, this.#closing.signal);
-      this.#backlogs.add(partition, [1, context.wallMs()]);
+      this.#backlogs.add(partition, [1, host.wallMs()]);
     }
     this.#claims.delete(partition);
     this.#updateSoon();
@@ -168,14 +193,25 @@ export class TaskWorker {
     claim.slots = 0;
   }
 
-  #claimed(partition: number, session: number, lines: readonly string[]): void {
+  #claimed(partition: number, lease: ClaimLease, lines: readonly string[]): void {
     const [tasks, remaining] = JSON.parse(lines[0]!) as Claimed;
-    const holdsLease = this.#holdsLease(session);
+    const { clock, logger } = this.#host;
+    const receivedMs = clock.now();
+    let admittedMs = receivedMs;
+    let holdsLease = this.#leases.admit(lease, 0);
     this.#backlogs.add(partition, remaining);
     tasks.forEach((claimed, index) => {
       const data = lines[index + 1]!;
+      const nowMs = clock.now();
+      // The handler of the previous task may have blocked.
+      if (nowMs - admittedMs >= 1) {
+        admittedMs = nowMs;
+        holdsLease = this.#leases.admit(lease, nowMs - receivedMs);
+      }
       if (holdsLease && data !== "" && this.#freeSlots > 0 && !this.#closing.signal.aborted) {
-        const attempt = new Attempt(partition, session, claimed, this.#context.logger);
+        const attempt = new Attempt(partition, claimed, logger);
+        attempt.startedMs = nowMs;
+        this.#running.set(attempt, lease);
         void detached(() => this.#run(attempt, data));
       } else this.#reports.add(partition, [claimed[0], claimed[2], "released"]);
     });
@@ -183,8 +219,6 @@ export class TaskWorker {
 
   async #run(attempt: Attempt, data: string): Promise<void> {
     const { queue, handler, timeoutMs } = this.#settings;
-    attempt.startedMs = this.#context.clock.now();
-    this.#running.add(attempt);
     if (timeoutMs < Infinity) {
       attempt.cancelTimeout = this.#timeouts.add(timeoutMs, () => {
         const error = new TaskTimeout(queue, timeoutMs);
@@ -214,8 +248,8 @@ export class TaskWorker {
   #end(attempt: Attempt, report: Report): void {
     if (!this.#running.delete(attempt)) return;
     attempt.cancelTimeout?.();
-    this.#counters.attempts[report[2]]++;
-    this.#counters.durations.add(this.#context.clock.now() - attempt.startedMs);
+    if (this.#counters) this.#counters.attempts[report[2]]++;
+    this.#counters?.durations.add(this.#host.clock.now() - attempt.startedMs);
     this.#reports.add(attempt.partition, report);
     this.#updateSoon();
   }
@@ -224,37 +258,19 @@ export class TaskWorker {
   #updateSoon(): void {
     if (this.#isUpdateDue) return;
     this.#isUpdateDue = true;
-    this.#context.defer(this.update);
+    this.#host.defer(this.update);
   }
 
-  #holdsLease(session: number): boolean {
-    const { local } = this.#context;
-    return local.session === session && local.holdsLease;
-  }
-
-  #scheduleCheck(): void {
-    const { clock, local } = this.#context;
-    const leftMs = local.leaseExpiresMs - clock.now();
-    const waitMs = leftMs > 0 ? Math.min(CHECK_INTERVAL_MS, leftMs) : CHECK_INTERVAL_MS;
-    this.#cancelCheck ??= clock.setTimer(waitMs, this.#check);
-  }
-
-  /** An attempt without a lease is reported only when its handler ends, in case the session survives. */
-  readonly #check = (): void => {
-    this.#cancelCheck = undefined;
-    for (const attempt of this.#running) {
-      if (attempt.abortReason !== undefined || this.#holdsLease(attempt.session)) continue;
-      attempt.abort(new ClusterError("gone", "This member's lease has expired"));
-    }
+  #checkClaims(): void {
     for (const claim of this.#claims.values()) {
-      if (this.#context.clock.now() - claim.sentMs >= SLOW_CLAIM_MS) this.#freeSlotsOf(claim);
+      if (this.#host.clock.now() - claim.sentMs >= SLOW_CLAIM_MS) this.#freeSlotsOf(claim);
     }
-    if (this.#running.size + this.#claims.size > 0) this.#scheduleCheck();
+    if (this.#claims.size > 0) this.#leases.scheduleCheck();
     this.update();
-  };
+  }
 
   #log(level: "warn" | "error", message: string, fields: object): void {
-    const { logger, clock } = this.#context;
+    const { logger, clock } = this.#host;
     const heldBack = this.#throttle.pass(message, clock.now());
     if (heldBack === undefined) return;
     logger[level](message, { queue: this.#settings.queue, ...fields, heldBack });
@@ -266,7 +282,7 @@ export class TaskWorker {
   }
 
   #dispose(): void {
-    this.#cancelCheck?.();
+    this.#leases.close();
     this.#timeouts.close();
     this.#closed.resolve();
   }

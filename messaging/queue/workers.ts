@@ -1,10 +1,13 @@
 import { setMaxListeners } from "node:events";
+import type { Report } from "../../jobs/queue/core/commands.ts";
+import { queueCountersOf } from "../../jobs/queue/counters.ts";
 import { ENDED_CLAIMS, type TaskClaim } from "../../jobs/queue/inherited_claims.ts";
 import { createQueueLeader } from "../../jobs/queue/leader.ts";
 import { queueLeaderOf } from "../../jobs/queue/method.ts";
+import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import type { SharedByWorkers } from "./reports.ts";
+import { memberHost } from "./member_host.ts";
 import { TaskWorker, type WorkerSettings } from "./worker.ts";
 
 /** The workers of one member, and their part in its shutdown. */
@@ -12,25 +15,23 @@ export class Workers {
   readonly #context: StoreContext;
   readonly #workers = new Set<TaskWorker>();
   readonly #stopped = new AbortController();
-  readonly #shared: SharedByWorkers = {
-    stopped: this.#stopped.signal,
-    nextClaimId: () => ++this.#lastClaimId,
-    unconfirmedReports: new Set(),
-  };
-  #lastClaimId = 0;
+  readonly #host: WorkerHost;
+  /** Also those of closed workers. */
+  readonly #unconfirmedReports = new Set<readonly Report[]>();
   #drained: Promise<unknown> | undefined;
   #isDraining = false;
   #cancelRelease: (() => void) | undefined;
 
   constructor(context: StoreContext) {
     this.#context = context;
+    this.#host = memberHost(context, this.#stopped.signal);
     setMaxListeners(0, this.#stopped.signal);
     queueLeaderOf(context, createQueueLeader);
     context.rpc.respond(
       ENDED_CLAIMS,
       ({ session, claims }) => session === context.local.session ? this.#ended(claims) : [],
     );
-    context.watchers.subscribe(() => this.#workers.forEach(({ update }) => update()), () => {});
+    context.watchers.subscribe(() => this.#update(), () => {});
     context.shutdownListeners.add((drainTimeoutMs) => this.#drain(drainTimeoutMs));
     context.drains.add(() => this.#drained);
     context.shutdown.add("callbacks", { isRunning: () => this.#isDraining });
@@ -42,7 +43,10 @@ export class Workers {
   start(settings: WorkerSettings): TaskWorker | undefined {
     const context = this.#context;
     if (this.#stopped.signal.aborted || context.shutdown.hasBegun) return undefined;
-    const worker = new TaskWorker(context, settings, this.#shared);
+    const worker = new TaskWorker(this.#host, settings, {
+      counters: queueCountersOf(context).of(settings.queue),
+      unconfirmedReports: this.#unconfirmedReports,
+    });
     this.#workers.add(worker);
     return worker;
   }
@@ -50,6 +54,12 @@ export class Workers {
   async close(worker: TaskWorker): Promise<void> {
     await worker.close();
     this.#workers.delete(worker);
+  }
+
+  #update(): void {
+    // Peers take the tasks as soon as they receive the announcement of an exit.
+    const isExiting = this.#host.coverOf(this.#context.local.session) === "exited";
+    for (const worker of this.#workers) isExiting ? worker.checkLeases() : worker.update();
   }
 
   /** The claims that are not awaited, running or being reported. */
@@ -60,7 +70,7 @@ export class Workers {
       for (const id of worker.claimIds) awaited.add(id);
       for (const { name, token } of worker.running) attempts.add(`${token} ${name}`);
     }
-    for (const reports of this.#shared.unconfirmedReports) {
+    for (const reports of this.#unconfirmedReports) {
       for (const [name, token] of reports) attempts.add(`${token} ${name}`);
     }
     return claims.filter(([name, id, token]) =>

@@ -49,6 +49,8 @@ export class Connection {
   /** Called once, with the cause. */
   readonly closeListeners: Set<(cause: unknown) => void> = new Set();
   isClosed: boolean = false;
+  /** Whether the stream ended or broke, as opposed to a timeout or a close at this end. */
+  isClosedByPeer: boolean = false;
   /** Whether it stays open while it is idle. */
   isPinned: boolean = false;
   readonly #options: ConnectionOptions;
@@ -73,8 +75,8 @@ export class Connection {
     this.#options = options;
     this.#peer = peer;
     this.#conn = conn;
-    this.#outbox = new Outbox(conn, (error) => this.close(error));
-    conn.then((conn) => this.#read(conn)).catch((error) => this.close(error));
+    this.#outbox = new Outbox(conn, (error) => this.#ended(error));
+    conn.then((conn) => this.#read(conn)).catch((error) => this.#ended(error));
     this.#tick();
   }
 
@@ -150,10 +152,15 @@ export class Connection {
         this.#reader.push(chunk, this.#receive);
       } catch (error) {
         this.#options.onError(error, this.#peer);
-        throw error;
+        return this.close(error);
       }
     }
-    this.close();
+    this.#ended();
+  }
+
+  #ended(cause?: unknown): void {
+    this.isClosedByPeer ||= !this.isClosed;
+    this.close(cause);
   }
 
   readonly #receive = (): void => {

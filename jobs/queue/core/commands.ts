@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { LeaseTerms } from "./records.ts";
 
 /** Queues with tasks in one partition. */
 export const MAX_QUEUES = 1_024;
@@ -53,11 +54,12 @@ export type Command =
       readonly session: number;
       readonly id: number;
       readonly limit: number;
+      readonly lease?: LeaseTerms | undefined;
     }
     | { readonly type: "report"; readonly reports: readonly Report[] }
     /** Releases the tasks of a claim whose response was lost. */
     | { readonly type: "cancel"; readonly session: number; readonly id: number }
-    /** Fails the attempts of a session that has ended. */
+    /** Fails those attempts of a session that the leader considers abandoned. */
     | { readonly type: "recover"; readonly session: number }
     | { readonly type: "retry" | "remove"; readonly name: string }
     /** Deletes failed tasks whose retention has ended. */
@@ -73,6 +75,13 @@ export type Query =
     | { readonly type: "failed"; readonly cursor: number }
     | { readonly type: "find"; readonly id: string }
   );
+
+/** Extends the leases on claims. It writes nothing. The result is the JSON of the tokens that are still valid. */
+export interface Renewal {
+  readonly type: "renew";
+  readonly queue: string;
+  readonly claims: readonly (readonly [name: string, token: number])[];
+}
 
 /** The tasks of a partition that can be claimed now, of the highest priority only. The defaults are 0 and {@link KEYLESS}. */
 export type Backlog = readonly [count: number, sinceMs: number, priority?: number, kinds?: number];
@@ -107,7 +116,7 @@ export interface FailedPage {
   readonly cursor: number;
 }
 
-export function encodeCommand(command: Command | Query): string {
+export function encodeCommand(command: Command | Query | Renewal): string {
   if (command.type !== "add") return JSON.stringify(command);
   const { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate, data } = command;
   const fields = { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate };
@@ -115,7 +124,7 @@ export function encodeCommand(command: Command | Query): string {
 }
 
 /** `undefined`: malformed, or of a later release. */
-export function decodeCommand(text: string): Command | Query | undefined {
+export function decodeCommand(text: string): Command | Query | Renewal | undefined {
   const end = text.indexOf("\n");
   try {
     const command = JSON.parse(end < 0 ? text : text.slice(0, end));
@@ -128,7 +137,7 @@ export function decodeCommand(text: string): Command | Query | undefined {
   }
 }
 
-function hasFields(command: Command | Query): boolean {
+function hasFields(command: Command | Query | Renewal): boolean {
   switch (command.type) {
     case "add":
       return isText(command.name) && isCount(command.delayMs) && isCount(command.attempts) &&
@@ -136,7 +145,12 @@ function hasFields(command: Command | Query): boolean {
         (command.priority === undefined || Number.isSafeInteger(command.priority)) &&
         (command.onDuplicate === undefined || ["error", "replace"].includes(command.onDuplicate));
     case "claim":
-      return isCount(command.session) && isCount(command.id) && isCount(command.limit);
+      return isCount(command.session) && isCount(command.id) && isCount(command.limit) &&
+        (command.lease === undefined || isLease(command.lease));
+    case "renew":
+      return command.claims.every((claim) =>
+        Array.isArray(claim) && isText(claim[0]) && isCount(claim[1])
+      );
     case "report":
       return command.reports.every(isReport);
     case "cancel":
@@ -162,6 +176,11 @@ function isReport(report: Report): boolean {
       ? typeof report[3] === "string" && (report.length < 5 || isText(report[4]))
       : (report[2] === "done" && (report.length < 4 || isText(report[3]))) ||
         report[2] === "released");
+}
+
+function isLease(lease: LeaseTerms): boolean {
+  return Array.isArray(lease) && isCount(lease[0]) &&
+    (lease.length === 1 || (lease.length === 2 && isText(lease[1])));
 }
 
 function isText(value: unknown): boolean {

@@ -7,6 +7,7 @@
 import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Outcome } from "../../../store/core/evaluate.ts";
+import { MIN_CLIENT_SESSION } from "./claim_expiry.ts";
 import {
   type AddRefusal,
   type Claimed,
@@ -20,6 +21,7 @@ import {
 import type { KeyLine } from "./key_line.ts";
 import { endOfWindowMs } from "./rate.ts";
 import {
+  type Claim,
   encodeTask,
   headerOf,
   LAST_TOKEN,
@@ -42,6 +44,7 @@ const MAX_CLAIM_BYTES = 1024 * 1024;
 const MAX_RECOVERED = 4_096;
 const MAX_BACKOFF_MS = 3_600_000;
 const CRASHED = "The worker's member stopped or lost its lease";
+const STALLED = "The client worker stopped, or was silent for 'stalledAfterMs'";
 
 /** The context of one command. */
 export interface Step {
@@ -51,6 +54,8 @@ export interface Step {
   /** From protocol level 3. */
   readonly keepsDetails: boolean;
   readonly isFull: boolean;
+  /** Selects the claims that `recover` ends. @default {all} */
+  readonly isAbandoned?: (claim: Claim) => boolean;
 }
 
 type CommandOf<Type> = Extract<Command, { readonly type: Type }>;
@@ -122,10 +127,7 @@ export class PartitionQueues {
         }
         return;
       case "recover":
-        for (const task of index.active.get(command.session)?.values().take(MAX_RECOVERED) ?? []) {
-          this.#fail(index, task, CRASHED, step);
-        }
-        return;
+        return this.#recover(index, command.session, step);
       default: {
         const task = index.tasks.get(command.name);
         if (task === undefined || task.status === "active") return false;
@@ -177,7 +179,11 @@ export class PartitionQueues {
     else this.#writes.push([stateKey(index.queue, task.name), null]);
   }
 
-  #claim(index: TaskIndex, { session, id, limit }: CommandOf<"claim">, step: Step): Claimed {
+  #claim(
+    index: TaskIndex,
+    { session, id, limit, lease = [] }: CommandOf<"claim">,
+    step: Step,
+  ): Claimed {
     const tasks: Claimed[0][number][] = [];
     const { rate, keepResultMs } = index.policy;
     const limited = rate && new Set<KeyLine>();
@@ -190,7 +196,7 @@ export class PartitionQueues {
       const claimed = [task.name, ++task.attempt, token] as const;
       tasks.push(keepResultMs === undefined ? claimed : [...claimed, true]);
       if (task.line !== undefined) limited?.add(task.line);
-      index.start(task, [session, id, token]);
+      index.start(task, [session, id, token, ...lease]);
       this.#save(index, task);
     }
     for (const { key, grants } of limited ?? []) {
@@ -228,6 +234,16 @@ export class PartitionQueues {
     task.attempt = 0;
     index.move(task, "delayed", task.timeMs);
     this.#save(index, task);
+  }
+
+  #recover(index: TaskIndex, session: number, step: Step): void {
+    const abandoned = index.active.get(session)?.values().filter(({ claim }) =>
+      step.isAbandoned?.(claim!) ?? true
+    );
+    for (const task of abandoned?.take(MAX_RECOVERED) ?? []) {
+      if (session >= MIN_CLIENT_SESSION) this.#fail(index, task, STALLED, step);
+      else this.#fail(index, task, CRASHED, step);
+    }
   }
 
   #release(index: TaskIndex, task: Task): void {

@@ -22,8 +22,11 @@ export type TaskHeader = readonly [
   priority?: number,
 ];
 
-/** Who runs a task. `id` numbers the claim requests of a member. */
-export type Claim = readonly [session: number, id: number, token: number];
+/** How long a claim outlasts its worker's silence, and the address of a worker that is a member. From protocol level 3. */
+export type LeaseTerms = readonly [leaseMs?: number, addr?: string];
+
+/** Who runs a task. `id` numbers the claim requests of a member, or of a client's worker. */
+export type Claim = readonly [session: number, id: number, token: number, ...lease: LeaseTerms];
 
 /** What has happened to a task. With neither `claim` nor `error`, it waits. */
 export interface TaskState {

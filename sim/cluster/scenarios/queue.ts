@@ -64,7 +64,7 @@ export const scenario: Scenario = {
     bug(
       "live-session-recovered",
       "A leader takes tasks from members that still hold their lease.",
-      ["jobs/queue/recovery.ts", "!hasSessionEnded(context.state, session) || ", ""],
+      ["jobs/queue/recovery.ts", 'session)) return "live";', 'session)) return "exited";'],
     ),
     bug(
       "running-claim-disowned",
@@ -79,7 +79,11 @@ export const scenario: Scenario = {
     bug(
       "handler-not-aborted",
       "A task is not aborted when its member's lease ends.",
-      [WORKER, "attempt.abortReason !== undefined || this.#holdsLease(attempt.session)", "true"],
+      [
+        "messaging/queue/lease_keeper.ts",
+        "for (const [attempt] of live) attempt.abort(leaseExpired());",
+        "",
+      ],
     ),
     bug(
       "aborted-task-completes",

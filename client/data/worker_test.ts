@@ -1,0 +1,165 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import fc from "fast-check";
+import { localQueues } from "../../cluster/inventory/queues.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { WorkerRelay } from "../../jobs/queue/relay.ts";
+import { SILENT } from "../../kit/logger.ts";
+import { pause, within } from "../../kit/pause.ts";
+import { queue } from "../../messaging/mod.ts";
+import { EMPTY, gated, keyLedBy } from "../../messaging/queue/_harness.ts";
+import { settingsOf } from "../../messaging/queue/handle.ts";
+import { clusterOf, range } from "../../store/_harness.ts";
+import { runtimeOf } from "../../store/wal/_harness.ts";
+import { ClientWorker } from "./worker.ts";
+
+const lost = () => new ClusterError("unreachable", "no response", { outcome: "unknown" });
+
+/** A client worker in the virtual time of a member. `link.send` stands for its connection. */
+function workerAt(member, handler, options = {}) {
+  const { clock, wallMs, random, defer } = runtimeOf(member);
+  const relay = new WorkerRelay(runtimeOf(member));
+  const link = { send: (request) => relay.handle(request), blockedMs: 0, commands: 0 };
+  const worker = new ClientWorker(
+    {
+      clock: { ...clock, now: () => clock.now() + link.blockedMs },
+      wallMs: () => wallMs() + link.blockedMs,
+      random,
+      defer,
+      logger: SILENT,
+      async request(request, { timeoutMs }) {
+        if (request.kind === "command") link.commands++;
+        return await within(clock, timeoutMs, link.send(request)) ?? Promise.reject(lost());
+      },
+    },
+    settingsOf("q", handler, options),
+    new AbortController().signal,
+  );
+  return { worker, link, relay, clock };
+}
+
+const cluster = (names) => clusterOf(names, { partitions: 6 });
+
+describe("a client's worker", () => {
+  it("batches claims and reports, and counts in its member's inventory", async () => {
+    const { world, members: [a] } = await cluster("ab");
+    await Promise.all(range(1_000).map((i) => queue(a, "q").add(i)));
+    const { worker, link } = workerAt(a, () => {}, { concurrency: 100 });
+    await world.advance(6_000);
+    const counts = () => localQueues(runtimeOf(a)).map(({ workers, done }) => [workers, done]);
+    assertEquals([counts(), await queue(a, "q").stats()], [[[1, 1_000]], EMPTY]);
+    assert(link.commands < 100, `${link.commands} commands`);
+    await worker.close();
+    assertEquals(counts(), [[0, 1_000]]);
+  });
+
+  it("keeps a task for many leases, and through a crash of its leader", async () => {
+    const { world, members: [a, b] } = await cluster("abc");
+    const { started, handler } = gated();
+    workerAt(a, handler, { concurrency: 2, stalledAfterMs: 8_000 });
+    await queue(a, "q").add(1, { key: keyLedBy(b) });
+    await world.advance(12_000);
+    world.crash("b");
+    await world.advance(20_000);
+    await world.advance(100, started[0].finish());
+    assertEquals([started.length, await queue(a, "q").stats()], [1, EMPTY]);
+  });
+
+  it("aborts by its own clock before its task is reassigned", async () => {
+    const { world, members: [a] } = await cluster("a");
+    const [first, second] = [gated(), gated()];
+    const { link } = workerAt(a, first.handler);
+    await queue(a, "q").add(1, { backoffMs: 0 });
+    await world.advance(5_000);
+    workerAt(a, second.handler);
+    link.send = () => new Promise(() => {});
+    await world.advance(26_000);
+    assertEquals(first.started[0].signal.aborted, false);
+    await world.advance(4_000);
+    assertEquals([first.started[0].signal.reason.reason, second.started], ["gone", []]);
+    await world.advance(3_500);
+    assertEquals([second.started[0].attempt, localQueues(runtimeOf(a))[0].workers], [2, 1]);
+  });
+
+  it("aborts a task whose renewal is refused, and no other of that claim", async () => {
+    const { world, members: [a] } = await clusterOf("a", { partitions: 1 });
+    const { started, handler } = gated();
+    for (const id of "xy") await queue(a, "q").add(1, { id });
+    const { relay } = workerAt(a, handler, { concurrency: 2 });
+    await world.advance(100);
+    const reports = [["x", started[0].token, "released"]];
+    await relay.handle({
+      kind: "command",
+      partition: 0,
+      text: JSON.stringify({ type: "report", queue: "q", reports }),
+    });
+    await world.advance(3_200);
+    assertEquals(started.map(({ signal }) => signal.aborted), [true, false]);
+  });
+
+  it("spends no attempt on a claim that arrives after it was cancelled", async () => {
+    const { world, members: [a] } = await cluster("a");
+    const { started, handler } = gated();
+    const { link, clock, worker } = workerAt(a, handler);
+    const { send } = link;
+    link.send = (request) => {
+      if (!request.text?.includes('"claim"')) return send(request);
+      void worker.close();
+      void pause(clock, 5_000).then(() => send(request));
+      return Promise.reject(lost());
+    };
+    await queue(a, "q").add(1, { attempts: 1 });
+    await world.advance(5_500);
+    assertEquals(await queue(a, "q").stats(), { ...EMPTY, active: 1 });
+    workerAt(a, handler);
+    await world.advance(5_000);
+    assertEquals(started.map(({ attempt }) => attempt), [1]);
+  });
+
+  it("reports between handlers that block, which together would outlast the lease", async () => {
+    const { world, members: [a] } = await cluster("a");
+    await Promise.all(range(4).map((i) => queue(a, "q").add(i, { attempts: 1 })));
+    const commandsAtStart = new Set();
+    const { link } = workerAt(a, () => {
+      commandsAtStart.add(link.commands);
+      link.blockedMs += 10_000;
+    }, { concurrency: 4 });
+    await world.advance(2_000);
+    assertEquals([commandsAtStart.size, await queue(a, "q").stats()], [4, EMPTY]);
+  });
+
+  it("is refused a malformed request, or one that only members may send", async () => {
+    const { members: [a] } = await cluster("a");
+    const relay = new WorkerRelay(runtimeOf(a));
+    const refused = async (request) =>
+      void await assertRejects(() => relay.handle(request), TypeError);
+    const claim = { type: "claim", queue: "q", session: 2 ** 52, id: 1, limit: 1, lease: [100] };
+    for (
+      const change of [
+        { session: 1 },
+        { lease: undefined },
+        { lease: ["1"] },
+        { lease: [1, a.self.addr] },
+        { type: "recover" },
+        { type: "renew" },
+        { type: "renew", claims: [{ 0: "x", 1: 1 }] },
+      ]
+    ) {
+      await refused({
+        kind: "command",
+        partition: 0,
+        text: JSON.stringify({ ...claim, ...change }),
+      });
+    }
+    await refused({ kind: "command", partition: 6, text: JSON.stringify(claim) });
+    const [kind, any] = [fc.constantFrom("command", "watch", "other"), fc.jsonValue()];
+    const requests = fc.record({
+      kind,
+      queue: any,
+      session: any,
+      partition: fc.nat(5),
+      text: fc.json(),
+    });
+    await fc.assert(fc.asyncProperty(requests, refused), { seed: 1 });
+  });
+});

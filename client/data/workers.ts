@@ -1,0 +1,54 @@
+import { systemClock } from "../../kit/clock.ts";
+import { detached } from "../../kit/context.ts";
+import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
+import { nextTurn } from "../../kit/next_turn.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/handle.ts";
+import type { QueueWorker } from "../../messaging/queue/types.ts";
+import type { WorkerSettings } from "../../messaging/queue/worker.ts";
+import type { Session } from "./session.ts";
+import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
+
+/** The workers of one client. */
+export class ClientWorkers {
+  readonly #environment: WorkerEnvironment;
+  readonly #workers = new Set<ClientWorker>();
+  readonly #stopped = new AbortController();
+  #isStopping = false;
+
+  constructor(session: Session) {
+    const { logger } = session.context.settings;
+    this.#environment = {
+      clock: systemClock(),
+      wallMs: () => Date.now(),
+      // `Math.random` repeats in processes that start from one snapshot.
+      random: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 12n) / 2 ** 52,
+      defer: nextTurn,
+      logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
+      async request(request, { timeoutMs, isIdempotent }) {
+        const repeat = isIdempotent ? "deduplicated" : undefined;
+        return (await session.request({ type: "worker", request }, { timeoutMs, repeat })).value;
+      },
+    };
+  }
+
+  start(settings: WorkerSettings): QueueWorker {
+    if (this.#isStopping) throw new StoppedError(WORK);
+    assertWorkerLimit("client", this.#workers.size);
+    const worker = detached(() =>
+      new ClientWorker(this.#environment, settings, this.#stopped.signal)
+    );
+    this.#workers.add(worker);
+    const close: QueueWorker["close"] = ({ signal } = {}) =>
+      awaitClosed(worker, worker.close().then(() => void this.#workers.delete(worker)), signal);
+    return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
+  }
+
+  /** Returns the running tasks to their queues. `undefined`: there is nothing to wait for. */
+  stop(): Promise<void> | undefined {
+    this.#isStopping = true;
+    if (this.#workers.size === 0) return void this.#stopped.abort();
+    return Promise.all([...this.#workers].map((worker) => worker.stop()))
+      .then(() => this.#stopped.abort());
+  }
+}

@@ -1,0 +1,48 @@
+import { memberOf, type State } from "../../coordination/core/state.ts";
+import { levelOf } from "../../coordination/protocol.ts";
+import { sendCommand } from "../../jobs/queue/send.ts";
+import { HAS_CLAIMED } from "../../jobs/queue/silent_members.ts";
+import { leadersOf, sendWatch, type WorkerHost } from "../../jobs/queue/worker_host.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+
+/** Creates the host of all workers of a member. */
+export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerHost {
+  const { clock, local, logger, monitor, wallMs, defer } = context;
+  let lastClaimId = 0;
+  let firstSession = Infinity;
+  let known: { readonly state: State; readonly leaders: readonly number[] } | undefined;
+  context.rpc.respond(HAS_CLAIMED, (session) => session >= firstSession);
+  return {
+    clock,
+    wallMs,
+    defer,
+    logger,
+    stopped,
+    sessionLeaseMs: local.leaseMs,
+    // A leader rejects a request once a later one of the same member shows that it was given up.
+    lateClaimMs: 0,
+    get canClaim() {
+      const { state } = context;
+      return levelOf(state) >= 2 && state.restore === undefined && local.holdsLease;
+    },
+    get leaders() {
+      const { state } = context;
+      if (known?.state !== state) known = { state, leaders: leadersOf(state) };
+      return known.leaders;
+    },
+    nextClaim() {
+      const { state, local: { session, member } } = context;
+      const addr = memberOf(state, member)?.addr;
+      firstSession = Math.min(firstSession, session);
+      return { session, id: ++lastClaimId, isRenewable: levelOf(state) >= 3, addr };
+    },
+    coverOf(session) {
+      if (local.session === session && local.holdsLease) {
+        return Math.max(0, local.leaseExpiresMs - clock.now());
+      }
+      return monitor.exits.isCertain(session) ? "exited" : 0;
+    },
+    watch: (request) => sendWatch(context, request),
+    send: (partition, command) => sendCommand(context, partition, command),
+  };
+}

@@ -1,0 +1,94 @@
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { describe, it } from "node:test";
+import { announceExit } from "../../coordination/exits.ts";
+import { clusterOf } from "../../store/_harness.ts";
+import { runtimeOf } from "../../store/wal/_harness.ts";
+import { queue } from "../mod.ts";
+import { EMPTY, gated, keyLedBy } from "./_harness.ts";
+
+/** `b` runs two tasks, of which it leads one. `c` has an idle worker. */
+async function running(options = {}) {
+  const { world, members: [a, b, c] } = await clusterOf("abc", { partitions: 6 });
+  const [first, second, tasks] = [gated(), gated(), queue(a, "q")];
+  queue(b, "q").work(first.handler, { concurrency: 2, ...options });
+  for (const leader of [a, b]) await tasks.add(1, { key: keyLedBy(leader), backoffMs: 0 });
+  await world.advance(500);
+  queue(c, "q").work(second.handler, { concurrency: 2 });
+  return {
+    world,
+    a,
+    b,
+    c,
+    tasks,
+    aborted: () => first.started.map(({ signal }) => signal.aborted),
+    repeated: () => second.started.map(({ attempt }) => attempt),
+    finish: () => world.advance(1_000, first.started.forEach((task) => task.finish())),
+  };
+}
+
+describe("a member's worker that falls silent", () => {
+  it("keeps its tasks through a pause, renews them without its session, and succeeds late", async () => {
+    const { world, b, tasks, aborted, repeated, finish } = await running();
+    const { session } = runtimeOf(b).local;
+    world.pause("b", 25_000);
+    await world.advance(65_000);
+    assert(runtimeOf(b).local.session > session);
+    assertEquals(aborted(), [false, false]);
+    await finish();
+    assertEquals([repeated(), await tasks.stats()], [[], EMPTY]);
+  });
+
+  it("loses them after stalledAfterMs, and aborts when it resumes", async () => {
+    const { world, tasks, aborted, repeated, finish } = await running({ stalledAfterMs: 8_000 });
+    world.pause("b", 14_000);
+    await world.advance(8_000);
+    assertEquals(repeated(), []);
+    await world.advance(6_001);
+    assertEquals([repeated(), aborted()], [[2, 2], [true, true]]);
+    await finish();
+    assertEquals(await tasks.stats(), { ...EMPTY, active: 2 });
+  });
+
+  it("aborts when it resumes and cannot confirm its claims", async () => {
+    const { world, aborted, repeated } = await running();
+    world.pause("b", 4_000);
+    world.split(["b"], ["a", "c"]);
+    await world.advance(14_100);
+    assertEquals([repeated(), aborted()], [[], [true, true]]);
+  });
+
+  it("loses them with its session when its connections close, even if its address vanishes", async () => {
+    const { world, repeated } = await running();
+    world.crash("b");
+    await world.advance(10);
+    world.split(["a", "c"]);
+    await world.advance(4_000);
+    assertEquals(repeated(), [2, 2]);
+  });
+
+  it("loses them when it is killed during a long pause", async () => {
+    const { world, repeated } = await running();
+    world.pause("b", 60_000);
+    await world.advance(10_000);
+    world.crash("b");
+    await world.advance(1_500);
+    assertEquals(repeated(), [2, 2]);
+  });
+
+  it("aborts and loses them at once when it announces its exit, also just after a pause", async () => {
+    const { world, b, aborted, repeated } = await running();
+    world.pause("b", 1_000);
+    await world.advance(1_500);
+    announceExit(runtimeOf(b));
+    assertEquals(aborted(), [true, true]);
+    await world.advance(1_000);
+    assertEquals(repeated(), [2, 2]);
+  });
+
+  it("needs a valid stalledAfterMs", async () => {
+    const { members: [a] } = await clusterOf("a", { partitions: 1 });
+    const work = (stalledAfterMs) => () => queue(a, "q").work(() => {}, { stalledAfterMs });
+    for (const ms of [99, -1, NaN, Infinity]) assertThrows(work(ms), RangeError, "stalledAfterMs");
+    assertThrows(work("30s"), TypeError, "stalledAfterMs");
+  });
+});
