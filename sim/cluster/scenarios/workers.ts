@@ -1,0 +1,59 @@
+import { bug } from "../../planted/cluster.ts";
+import type { Scenario } from "../scenario.ts";
+import { WorkersWorkload } from "../workers/workload.ts";
+
+const EXPIRY = "jobs/queue/core/claim_expiry.ts";
+const LEASES = "jobs/queue/core/claim_leases.ts";
+const RECOVERY = "jobs/queue/recovery.ts";
+
+/** Queue workers on members and clients: a silent one keeps its tasks, and a running one aborts before it loses them. */
+export const scenario: Scenario = {
+  workloads: (world) => [new WorkersWorkload(world)],
+  bugs: [
+    bug(
+      "silence-taken-for-exit",
+      "A member's claims end with its session, although its connections are open.",
+      [RECOVERY, '? "exited" : "silent"', '? "exited" : "exited"'],
+    ),
+    bug(
+      "exit-taken-for-silence",
+      "A member that has crashed keeps its claims for stalledAfterMs.",
+      [RECOVERY, '? "exited" : "silent"', '? "silent" : "silent"'],
+    ),
+    bug(
+      "blocked-worker-aborts",
+      "A member that was blocked aborts its tasks without trying to confirm them.",
+      [LEASES, "this.#resumedMs = nowMs;", "return;"],
+    ),
+    bug("claim-renewal-ignored", "A leader confirms a renewal without extending the lease.", [
+      EXPIRY,
+      "this.#silentSinceMs.delete(claim);",
+      "",
+    ]),
+    bug("claim-never-expires", "A leader restarts a lease at each check.", [
+      EXPIRY,
+      " && !this.#silentSinceMs.has(claim)",
+      "",
+    ]),
+    bug("worker-outlasts-claim", "A worker aborts later than its leader reassigns.", [
+      LEASES,
+      "this.leaseMs * USABLE_FRACTION",
+      "this.leaseMs * 1.5",
+    ]),
+    bug("worker-ignores-suspend", "A worker measures its leases on the monotonic clock only.", [
+      "messaging/queue/lease_keeper.ts",
+      "this.#host.wallMs()",
+      "this.#host.clock.now()",
+    ]),
+    bug("renewed-claims-recovered", "One expired claim ends all claims of its worker.", [
+      "jobs/queue/core/partition_queues.ts",
+      "step.isAbandoned?.(claim!) ?? true",
+      "true",
+    ]),
+    bug("lost-claim-kept", "A worker does not cancel a claim whose response was lost.", [
+      "messaging/queue/worker.ts",
+      "void this.#reports.cancel(partition, claimant, leaseMs);",
+      "",
+    ]),
+  ],
+};

@@ -1,0 +1,113 @@
+/**
+ * Single faults in a healthy cluster. Only there is it certain that a task keeps its attempt, or is
+ * freed in time.
+ *
+ * @module
+ */
+import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
+import { type Process, TIMES } from "../process.ts";
+import type { ClusterWorld } from "../world.ts";
+import type { SimClient } from "./client.ts";
+
+const QUEUE = "drill";
+const STALLED_AFTER_MS = 8_000;
+const OPTIONS = { stalledAfterMs: STALLED_AFTER_MS };
+
+class Drill {
+  readonly world: ClusterWorld;
+  readonly client: SimClient;
+  readonly member: Process;
+  readonly runs: Task<unknown>[] = [];
+  readonly #finished = Promise.withResolvers<void>();
+
+  constructor(world: ClusterWorld, client: SimClient) {
+    this.world = world;
+    this.client = client;
+    this.member = [...world.living.values()][world.int(world.living.size)]!;
+  }
+
+  readonly handle = (task: Task<unknown>): Promise<void> => {
+    this.runs.push(task);
+    return this.#finished.promise;
+  };
+
+  /** The queue on a member that the drill has not harmed. */
+  get tasks(): Queue<unknown> {
+    return queue(this.world.living.values().find((one) => one !== this.member)!.cluster, QUEUE);
+  }
+
+  async start(host: "member" | "client"): Promise<void> {
+    if (host === "client") this.client.work(QUEUE, this.handle, OPTIONS);
+    else queue(this.member.cluster, QUEUE).work(this.handle, OPTIONS);
+    await this.tasks.add(0, { backoffMs: 0 });
+    while (this.runs.length === 0) await this.wait(100);
+  }
+
+  wait(ms: number): Promise<void> {
+    const { time } = this.world;
+    return new Promise((resolve) => void time.at(time.nowMs + ms, resolve));
+  }
+
+  async succeedsOnce(): Promise<boolean> {
+    this.#finished.resolve();
+    await this.wait(2 * TIMES.leaseMs);
+    const { waiting, active } = await this.tasks.stats();
+    return waiting + active === 0 && this.runs.length === 1;
+  }
+}
+
+/** By the guarantee that each checks. */
+const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
+  async "a blocked member keeps its task"(drill) {
+    const { world, member } = drill;
+    await drill.start("member");
+    world.pause(member, TIMES.leaseMs * (1.5 + 2 * world.random()), world.chance(0.3));
+    await drill.wait(1.5 * STALLED_AFTER_MS);
+    return await drill.succeedsOnce();
+  },
+  async "a crash frees a task with the session"(drill) {
+    await drill.start("member");
+    drill.client.work(QUEUE, drill.handle, OPTIONS);
+    drill.world.kill(drill.member);
+    await drill.wait(STALLED_AFTER_MS);
+    return drill.runs.length === 2;
+  },
+  async "a client keeps its task through a deploy"(drill) {
+    const { world } = drill;
+    await drill.start("client");
+    const untilMs = world.time.nowMs + 1.5 * STALLED_AFTER_MS;
+    for (const slot of world.slots) {
+      if (world.time.nowMs > untilMs) break;
+      world.end(world.living.get(slot.addr)!, "close");
+      while (world.living.has(slot.addr)) await drill.wait(100);
+      world.start(slot);
+      do await drill.wait(250); while (world.unsettled() !== undefined);
+    }
+    await drill.wait(Math.max(0, untilMs - world.time.nowMs));
+    return await drill.succeedsOnce();
+  },
+  async "reconnects cost no attempt"(drill) {
+    const { world, client, runs, tasks } = drill;
+    client.work(QUEUE, (task) => void runs.push(task), { ...OPTIONS, concurrency: 4 });
+    await drill.wait(TIMES.leaseMs);
+    for (let i = 0; i < 20; i++) {
+      await tasks.add(0, { attempts: 1 });
+      await drill.wait(4 * world.random() * world.network.latencyMs());
+      client.disconnect();
+      await drill.wait(300);
+    }
+    await drill.wait(STALLED_AFTER_MS / 2);
+    return runs.length === 20;
+  },
+};
+
+/** Runs a random drill. @returns A violation. */
+export async function runDrill(
+  world: ClusterWorld,
+  client: SimClient,
+): Promise<string | undefined> {
+  const drills = Object.entries(DRILLS);
+  const [guarantee, run] = drills[world.int(drills.length)]!;
+  world.report(`drills: ${guarantee}`);
+  return await run(new Drill(world, client)) ? undefined : `expected that ${guarantee}`;
+}
