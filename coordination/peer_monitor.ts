@@ -21,7 +21,12 @@ export interface MemberReport {
   readonly isStarting: boolean;
   /** Health reasons, which name the member. */
   readonly problems: readonly string[];
+  /** The one of them that was raised as {@link DATABASE_PROBLEM}. */
+  readonly databaseProblem?: string | undefined;
 }
+
+/** The key of the problem that keeps a member from writing to its database, or from loading. */
+export const DATABASE_PROBLEM = "database";
 
 interface Versioned extends MemberReport {
   readonly version: number;
@@ -159,7 +164,8 @@ export class PeerMonitor {
       if (nowMs < untilMs) problems.push(text);
       else this.#problems.delete(key);
     }
-    if (!isSame(problems, this.#own.problems)) this.#update({ problems });
+    if (isSame(problems, this.#own.problems)) return;
+    this.#update({ problems, databaseProblem: this.#problems.get(DATABASE_PROBLEM)?.text });
   }
 
   #update(changes: Partial<MemberReport>): void {
@@ -205,8 +211,9 @@ function isSame(a: readonly string[], b: readonly string[]): boolean {
 }
 
 function isReport(value: unknown): value is Versioned {
-  const { kinds, problems } = Object(value) as Partial<Versioned>;
-  return [kinds, problems].every((list) =>
-    Array.isArray(list) && list.every((one) => typeof one === "string")
-  );
+  const { kinds, problems, databaseProblem = "" } = Object(value) as Partial<Versioned>;
+  return typeof databaseProblem === "string" &&
+    [kinds, problems].every((list) =>
+      Array.isArray(list) && list.every((one) => typeof one === "string")
+    );
 }

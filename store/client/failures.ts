@@ -61,9 +61,7 @@ function causeOfTimeout(
   if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
   const tooFew = tooFewReplicas(state, call.partition);
   if (tooFew !== undefined) return ["tooFewReplicas", tooFew];
-  const problem = monitor.reportOf(leader.member)?.problems.find((one) =>
-    one.includes("PostgreSQL")
-  );
+  const problem = monitor.reportOf(leader.member)?.databaseProblem;
   if (problem !== undefined || loading) {
     return ["databaseUnavailable", problem ?? "it is still loading from PostgreSQL. Try again"];
   }

@@ -8,6 +8,7 @@ import { abortable } from "@std/async";
 import type { Command } from "../../coordination/core/commands.ts";
 import type { PartitionStorage } from "../../coordination/core/partition_storage.ts";
 import { isPersistedStore, nameOf, type State } from "../../coordination/core/state.ts";
+import { DATABASE_PROBLEM } from "../../coordination/peer_monitor.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { KeyValueError } from "../../coordination/external/key_value.ts";
 import { ProblemWarnings } from "../../coordination/external/warnings.ts";
@@ -107,7 +108,7 @@ export class Database implements DatabaseAccess {
     for (const partition of [...this.#reloading.keys()]) this.#proposeReload(partition);
     this.announce();
     const problem = ownProblem(this, nameOf(local.member), clock.now() - local.leaseMs / 2);
-    if (problem !== undefined) monitor.raise("database", problem, local.leaseMs / 2);
+    if (problem !== undefined) monitor.raise(DATABASE_PROBLEM, problem, local.leaseMs / 2);
   }
 
   /** Waits while this member loads a partition. A shutdown does not wait for that. */
