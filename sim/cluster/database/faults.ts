@@ -1,3 +1,4 @@
+import { synchronizeClocks } from "../clocks.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -56,8 +57,7 @@ export class DatabaseFaults implements Workload {
     time.at(time.nowMs + 5 * TIMES.leaseMs, () => this.endFaults());
     const awake = [...living.values()].filter(({ sim }) => sim.awake);
     if (!awake.some(({ cluster }) => /synchronize it/.test(cluster.health.reasons.join()))) return;
-    const wallMs = Math.max(...awake.map(({ sim }) => sim.wallMs()));
-    for (const { sim } of awake) sim.setWall(wallMs - sim.wallMs());
+    synchronizeClocks(awake);
   }
 
   unsettled(): string | undefined {

@@ -4,6 +4,7 @@ import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import type { Value } from "../../../store/core/operation.ts";
 import { MAX_SKEW_MS } from "../../../store/server/expiry_clock.ts";
+import { synchronizeClocks } from "../clocks.ts";
 import type { EtcdModel } from "../etcd_model.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
@@ -121,8 +122,7 @@ export class LocalReadChecks implements Workload {
   readonly #expire = async (leader: Process, follower: Process): Promise<void> => {
     const world = this.#world;
     const key = keyIn(0, "expiring");
-    const wallMs = Math.max(...world.living.values().map(({ sim }) => sim.wallMs()));
-    for (const { sim } of world.living.values()) sim.setWall(wallMs - sim.wallMs());
+    synchronizeClocks(world.living.values());
     const behindMs = MAX_SKEW_MS * (world.chance(0.5) ? 0.5 : 10);
     world.report(`sets the clock of ${follower.name} by ${-behindMs}`);
     follower.sim.setWall(-behindMs);

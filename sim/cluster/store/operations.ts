@@ -1,6 +1,7 @@
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
+import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -92,9 +93,7 @@ export class Operations implements Workload {
 
   /** Applies the remedies that health recommends: synchronizes the clock and lifts the limit. */
   #repair(process: Process): void {
-    const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
-      process.sim.wallMs();
-    if (behindMs > SKEW_MS) process.sim.setWall(behindMs);
+    synchronizeClocks(this.#world.living.values(), { targets: [process], toleranceMs: SKEW_MS });
     const runtime = runtimeOf(process)!;
     if (!runtime.state.stores?.some(({ name }) => name === "limited")) return;
     runtime.propose({ type: "configureStore", name: "limited", evict: false }).catch(() => {});

@@ -1,0 +1,15 @@
+import type { Process } from "./process.ts";
+
+/** Steps the wall clock of each target forward to the latest among `processes`, if it lags by more than the tolerance. */
+export function synchronizeClocks(
+  processes: Iterable<Process>,
+  options: { readonly targets?: readonly Process[]; readonly toleranceMs?: number } = {},
+): void {
+  const all = [...processes];
+  const { targets = all, toleranceMs = 0 } = options;
+  const latestMs = Math.max(...all.map(({ sim }) => sim.wallMs()));
+  for (const { sim } of targets) {
+    const behindMs = latestMs - sim.wallMs();
+    if (behindMs > toleranceMs) sim.setWall(behindMs);
+  }
+}
