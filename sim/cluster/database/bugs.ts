@@ -61,6 +61,18 @@ export const databaseBugs: readonly ClusterBug[] = [
     " || isLoading())",
     ")",
   ]),
+  {
+    ...bug(
+      "jobs-not-loaded",
+      "A load skips the state of jobs and locks, which the database still has.",
+      [
+        LOAD,
+        "entries.apply(key, text, position, expiresAtMs);",
+        `if (!key.startsWith('["jobs"]', 1)) entries.apply(key, text, position, expiresAtMs);`,
+      ],
+    ),
+    trips: "twice: ",
+  },
   // Deduplication records
   bug("ids-not-loaded", "A load forgets the calls with an id.", [
     LOAD,
