@@ -15,6 +15,7 @@ import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
 import { evaluateQuery, evaluateResult, withData } from "./core/queries.ts";
+import { taskKey } from "./core/records.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
@@ -160,6 +161,10 @@ class Leader implements QueueLeader {
       grows({ text }) {
         const command = decodeCommand(text ?? "");
         return command?.type === "add" && queues.grows(command);
+      },
+      budgetKeyOf({ key, text }) {
+        const command = decodeCommand(text ?? "");
+        return command === undefined ? key : taskKey(command.queue, "");
       },
       respond({ text }, result) {
         const command = result.startsWith("[") ? decodeCommand(text ?? "") : undefined;

@@ -234,7 +234,8 @@ export class Executor<Caller> {
   #call({ operation, caller }: ClientRequest<Caller>, now: Now): void {
     const { limits } = this.#options;
     const { key, text, argument, request } = operation;
-    const full = limits.refuseGrowth(key);
+    const full = limits.refuseGrowth(key) &&
+      limits.refuseGrowth(this.procedure!.budgetKeyOf(operation));
     const refusal = limits.hasDiskFailed
       ? REFUSED.diskFailed
       : (full && argument === NEEDS_BUDGET && this.procedure!.grows(operation)

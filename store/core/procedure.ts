@@ -16,6 +16,8 @@ export interface Procedure {
   call(operation: Operation, now: Now, isFull: boolean): Outcome;
   /** Whether a call with {@link NEEDS_BUDGET} would take more memory. If not, a full member accepts it. */
   grows(operation: Operation): boolean;
+  /** A key of the consumer that a call is charged to. Only a full member needs it. */
+  budgetKeyOf(operation: Operation): string;
   /** The response to a call or to its retry. It may add what the log need not hold twice. */
   respond(operation: Operation, result: string): string;
   query(operation: Operation, now: Now): string | null;

@@ -40,6 +40,14 @@ export class Usage {
     return this.dataBytes - this.evictableBytes;
   }
 
+  get namespaces(): ReadonlyMap<string, Readonly<NamespaceUsage>> {
+    return this.#namespaces;
+  }
+
+  get queues(): ReadonlyMap<string, Readonly<SharedBytes>> {
+    return this.#queues;
+  }
+
   bytesOf(namespace: string): number {
     return this.#namespaces.get(namespace)?.bytes ?? 0;
   }

@@ -1,6 +1,7 @@
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { storeNamespace } from "../core/keys.ts";
+import { describeConsumer, largeConsumers, RESERVE_SHARE } from "../core/reserve.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
 import { defaultMaxDataBytes } from "./default_budget.ts";
@@ -9,8 +10,10 @@ const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
 export const ALL_DATA = "";
 const WARNING_SHARE = 0.8;
-/** Writes in flight can overshoot the budget by this much, so a full member's successor must take as much. */
+/** Writes in flight can overshoot the budget by this much. */
 const OVERSHOOT_SHARE = 1.1;
+/** A full member's successor must take its reserve too. */
+const NEW_REPLICA_SHARE = 1 + RESERVE_SHARE;
 /** Not even a repair takes a member above this. */
 const HARD_LIMIT_SHARE = 1.5;
 /** At protocol level 1 only objects and jobs have a limit by default. */
@@ -48,12 +51,10 @@ export class MemoryBudget {
   get healthReasons(): readonly string[] {
     const { usage: { pinnedBytes }, maxBytes } = this.replicas;
     const remedy = "delete data, add members or raise maxDataBytes";
-    const reasons = [...this.pressures].flatMap(([member, { full }]) =>
+    const reasons = [...this.pressures].flatMap(([member, { full, large }]) =>
       full.map((namespace) =>
         namespace === ALL_DATA
-          ? `the memory budget of ${
-            nameOf(member)
-          } is full, so writes that add data fail: ${remedy}`
+          ? `the memory budget of ${nameOf(member)} is full, so ${consequenceOf(large)}: ${remedy}`
           : `the store ${JSON.stringify(namespace.slice(0, -1))} is full on ${
             nameOf(member)
           }: delete entries or raise its maxBytes`
@@ -103,7 +104,12 @@ export class MemoryBudget {
       if (!usage.isEvictable(namespace)) full.push(namespace);
       else if (bytes > limit * OVERSHOOT_SHARE + MIB) throttled.push(namespace);
     }
-    const pressure = full.length + throttled.length === 0 ? NO_PRESSURE : { full, throttled };
+    const large = full[0] === ALL_DATA && this.level >= 3
+      ? largeConsumers(usage, maxBytes)
+      : undefined;
+    const pressure = full.length + throttled.length === 0
+      ? NO_PRESSURE
+      : { full, throttled, large };
     if (pressure === this.#own || JSON.stringify(pressure) === JSON.stringify(this.#own)) return;
     this.#own = pressure;
     this.#report();
@@ -117,10 +123,15 @@ export class MemoryBudget {
     }
   }
 
-  record(member: MemberId, { full, throttled }: Pressure): void {
+  record(member: MemberId, { full, throttled, large }: Pressure): void {
     const { clock, local } = this.#context;
     if (full.length + throttled.length === 0) this.pressures.delete(member);
-    else this.pressures.set(member, { full, throttled, untilMs: clock.now() + local.leaseMs });
+    else {this.pressures.set(member, {
+        full,
+        throttled,
+        large,
+        untilMs: clock.now() + local.leaseMs,
+      });}
   }
 
   /** Whether a snapshot may be received. A rolling upgrade keeps everything. */
@@ -139,7 +150,7 @@ export class MemoryBudget {
     // Deletes reach an outdated replica only by a snapshot, so one that adds nothing always fits.
     const fits = bytes <= replacedBytes ||
       (otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
-        (isUrgent || otherBytes < replicas.maxBytes * OVERSHOOT_SHARE));
+        (isUrgent || otherBytes < replicas.maxBytes * NEW_REPLICA_SHARE));
     if (fits) this.#incomingBytes.set(partition, bytes);
     else this.#refusedUntilMs = this.#context.clock.now() + this.#context.local.leaseMs;
     return fits;
@@ -166,4 +177,11 @@ export class MemoryBudget {
       }
     }
   }
+}
+
+function consequenceOf(large: Pressure["large"]): string {
+  if (!Array.isArray(large)) return "writes that add data fail";
+  if (large.length === 0) return "writes that add data fail once its reserve is used up";
+  const names = large.map((consumer) => describeConsumer(String(consumer)));
+  return `writes that add data fail for ${names.join(", ")}`;
 }

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
+import { queue } from "../../messaging/mod.ts";
 import { exclusive } from "../../objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../_harness.ts";
 import { runtimeOf, withDisks } from "../wal/_harness.ts";
@@ -37,6 +38,40 @@ describe("the memory budget", () => {
     for (const i of range(12)) await store.delete(`${i}`);
     await store.set("new", PAGE);
     assertMatch(`${b.health.status} ${b.health.reasons}`, /^degraded data takes [89]\d %/);
+  });
+
+  for (const data of [PAGE, 1]) {
+    it(`keeps a reserve beside a queue of failed tasks of length ${`${data}`.length}`, async () => {
+      const { world, members: [a, b] } = await clusterOf("ab", {
+        maxDataBytes: data === PAGE ? MIB : MIB / 4,
+        partitions: 2,
+      });
+      const [hooks, mail] = [queue(a, "hooks"), queue(a, "mail")];
+      while (await hooks.add(data, { attempts: 1 }).catch(() => false));
+      const fail = () => Promise.reject(new Error("410 Gone"));
+      hooks.work(fail, { concurrency: 100 });
+      mail.work(fail);
+      await world.advance(5_000);
+      assertEquals((await hooks.stats()).waiting, 0);
+      for (const i of range(20)) await b.store("sessions").set(`${i}`, i);
+      await mail.add(1, { attempts: 1 });
+      await world.advance(1_000);
+      assertMatch((await Array.fromAsync(mail.failed()))[0].failure.stack, /budget_test/);
+      await assertRefused(hooks.add(1), "full");
+      await assertRefused(hooks.add(1, { key: "k" }), "full");
+      assertMatch(a.health.reasons.join(), /budget of b is full.* fail for the queue "hooks":/);
+    });
+  }
+
+  it("bounds a follower's reserve, for one store and for all", async () => {
+    const { world, members: [a], join } = await clusterOf("a", { partitions: 1 });
+    const b = await join("b", { maxDataBytes: 2 * MIB });
+    await world.advance(5_000);
+    const counts = [];
+    for (const name of "stuv") counts.push(await fill(a.store(name)));
+    assert(counts[1] >= 13 && counts[1] <= 16 && counts[2] > 0 && counts[3] === 0, `${counts}`);
+    assert(usageOf(b).dataBytes < 1.3 * 2 * MIB);
+    assertEquals(await exclusive(a, "lock", () => a.store("s").take("0")), PAGE);
   });
 
   it("of a peer stops degrading a member without data once its reports end", async () => {

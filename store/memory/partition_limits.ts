@@ -5,6 +5,8 @@ import type { Limits } from "../core/executor.ts";
 import { groupOf, isGrouped, namespaceOf } from "../core/keys.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
+import { fitsReserve } from "../core/reserve.ts";
+import type { Pressure } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 
 const MIB = 1024 * 1024;
@@ -58,13 +60,13 @@ export class PartitionLimits implements Limits {
     const namespace = namespaceOf(key);
     if (namespace === JOBS && usage.bytesOf(JOBS) < RESERVE_BYTES) return undefined;
     if (level < 2 && maxBytes === Infinity && !isGrouped(key)) return undefined;
-    const applies = (list: readonly string[]) =>
-      list.includes(ALL_DATA) || list.includes(namespace);
-    if (applies(own.full)) return REFUSED.full;
+    const refuses = ({ full, large }: Pressure) =>
+      full.includes(namespace) || (full.includes(ALL_DATA) && !fitsReserve(key, large));
+    const throttles = ({ throttled }: Pressure) =>
+      throttled.includes(namespace) || throttled.includes(ALL_DATA);
+    if (refuses(own)) return REFUSED.full;
     const reports = this.#record().synced.flatMap(({ member }) => pressures.get(member) ?? []);
-    if (reports.some(({ full }) => applies(full))) return REFUSED.followerFull;
-    return !isGrouped(key) && reports.some(({ throttled }) => applies(throttled))
-      ? REFUSED.busy
-      : undefined;
+    if (reports.some(refuses)) return REFUSED.followerFull;
+    return !isGrouped(key) && reports.some(throttles) ? REFUSED.busy : undefined;
   }
 }

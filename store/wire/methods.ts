@@ -55,6 +55,8 @@ export interface Pressure {
   readonly full: readonly string[];
   /** Eviction has fallen behind the writes. */
   readonly throttled: readonly string[];
+  /** From protocol level 3, while a full member has a reserve left: the consumers that may not use it. */
+  readonly large?: readonly string[] | undefined;
 }
 
 /** From a member to all leaders, when its pressure changes and for as long as it lasts. */

@@ -1,6 +1,8 @@
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
+import { queue } from "../../../messaging/mod.ts";
 import { exclusive } from "../../../objects/mod.ts";
+import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import {
   keyIn,
@@ -142,10 +144,7 @@ export class Budget implements Workload {
 
   /** Applies the remedies that health recommends: deletes data and synchronizes the clock. */
   async #repair(process: Process): Promise<void> {
-    const { sim } = process;
-    const behindMs = Math.max(...this.#world.living.values().map(({ sim }) => sim.wallMs())) -
-      sim.wallMs();
-    if (behindMs > SKEW_MS) sim.setWall(behindMs);
+    synchronizeClocks(this.#world.living.values(), { targets: [process], toleranceMs: SKEW_MS });
     if (replicasOf(process).usage.pinnedBytes > BUDGET_BYTES / 2) await keptOn(process).clear();
   }
 }
@@ -168,10 +167,7 @@ async function checkEviction(processes: readonly Process[]): Promise<string | un
 async function checkRefusal(processes: readonly Process[]): Promise<string | undefined> {
   const first = processes[0]!;
   const store = keptOn(first);
-  const fullest = () =>
-    Math.max(
-      ...processes.map(replicasOf).map(({ usage, maxBytes }) => usage.pinnedBytes / maxBytes),
-    );
+  const fullest = () => fullestOf(processes);
   const keys: string[] = [];
   for (;;) {
     const key = keyIn(0, `last ${keys.length}/`);
@@ -186,6 +182,8 @@ async function checkRefusal(processes: readonly Process[]): Promise<string | und
   if (!first.cluster.health.reasons.some((reason) => reason.includes("memory budget"))) {
     return "health does not name the full budget";
   }
+  const violation = await checkReserve(processes);
+  if (violation !== undefined) return violation;
   await Promise.all(
     Array.from({ length: 8 }, (_, i) => exclusive(first.cluster, `${i}`, () => {})),
   );
@@ -195,4 +193,32 @@ async function checkRefusal(processes: readonly Process[]): Promise<string | und
   await sleep(first, TIMES.leaseMs);
   await store.set(keys[0]!, valueOf(""));
   return undefined;
+}
+
+/** Checks that a full member accepts the writes of small stores and queues, until they have used up its reserve. */
+async function checkReserve(processes: readonly Process[]): Promise<string | undefined> {
+  const last = processes.at(-1)!;
+  const key = keyIn(0, "small");
+  const isRefused = (write: Promise<unknown>) =>
+    write.then(() => false, (error) => isFull(error) || Promise.reject(error));
+  const startShare = fullestOf(processes);
+  if (await isRefused(last.cluster.store("small").set(key, 1))) {
+    return `a small store was refused at ${startShare} of the budget`;
+  }
+  if (await isRefused(queue(last.cluster, "small").add(1, { id: key }))) {
+    return `a small queue was refused at ${fullestOf(processes)} of the budget`;
+  }
+  for (let i = 0; !await isRefused(last.cluster.store(`small ${i}`).set(key, 1)); i++) {
+    await sleep(last, 200);
+    if (fullestOf(processes) > startShare + 0.3) return "small stores grow beyond the reserve";
+  }
+  const endShare = fullestOf(processes);
+  return endShare < 1.2 ? `the reserve ended at ${endShare} of the budget` : undefined;
+}
+
+/** The largest share of its budget that any member uses. */
+function fullestOf(processes: readonly Process[]): number {
+  return Math.max(
+    ...processes.map(replicasOf).map(({ usage, maxBytes }) => usage.pinnedBytes / maxBytes),
+  );
 }

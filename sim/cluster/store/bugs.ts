@@ -381,7 +381,7 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
     "follower-pressure-ignored",
     "A leader accepts writes for a follower that is full.",
     "memory/partition_limits",
-    "reports.some(({ full }) => applies(full))",
+    "reports.some(refuses)",
     "false",
   ),
   bug(
@@ -396,6 +396,43 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
     "A full member refuses writes that free memory.",
     "core/executor",
     " && grows(this.#tail, writes)",
+    "",
+  ),
+  {
+    ...bug(
+      "reserve-not-reported",
+      "A full member refuses the writes of small stores.",
+      "memory/budget",
+      "this.level >= 3",
+      "false",
+    ),
+    trips: "a small store",
+  },
+  {
+    ...bug(
+      "reserve-without-queues",
+      "A full member refuses the tasks of small queues.",
+      "core/executor",
+      "this.procedure!.budgetKeyOf(operation)",
+      "key",
+    ),
+    trips: "a small queue",
+  },
+  {
+    ...bug(
+      "reserve-unbounded",
+      "Small stores grow without a common limit.",
+      "core/reserve",
+      "usage.dataBytes < endBytes",
+      "true",
+    ),
+    trips: "the reserve",
+  },
+  bug(
+    "reserve-for-all",
+    "The store that filled the budget takes the reserve too.",
+    "core/reserve",
+    " && !large.includes(consumerOf(key))",
     "",
   ),
   bug(
