@@ -100,6 +100,7 @@ export class QueueWorkload implements Workload {
     const worker = tasks.work(handle, {
       concurrency: 1 + Math.floor(random() * 4),
       timeoutMs: TIMEOUT_MS,
+      stalledAfterMs: 300,
     });
     process.sim.clock.setTimer(random() * 20_000, () => {
       if (process.closing || this.#faultsEnded) return;

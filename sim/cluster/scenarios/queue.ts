@@ -1,13 +1,15 @@
 import { bug } from "../../planted/cluster.ts";
+import { controlBugs } from "../queue/bugs.ts";
+import { ControlsWorkload } from "../queue/controls.ts";
 import { QueueWorkload } from "../queue/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
 const CORE = "jobs/queue/core/partition_queues.ts";
 const WORKER = "messaging/queue/worker.ts";
 
-/** A queue: no acknowledged task is lost, none is active under two live leases, and each key's order is kept. */
+/** A queue: no acknowledged task is lost, none is active under two live leases, each key's order is kept, and the controls hold. */
 export const scenario: Scenario = {
-  workloads: (world) => [new QueueWorkload(world)],
+  workloads: (world) => [new QueueWorkload(world), new ControlsWorkload(world)],
   bugs: [
     bug(
       "call-acknowledged-before-commit",
@@ -100,5 +102,6 @@ export const scenario: Scenario = {
       "A worker forgets the backlog that remains after a claim.",
       [WORKER, "this.#backlogs.add(partition, remaining);", ""],
     ),
+    ...controlBugs,
   ],
 };
