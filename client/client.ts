@@ -1,4 +1,5 @@
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
+import type { QueueOptions } from "../jobs/queue/types.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
@@ -86,9 +87,10 @@ export interface ClusterClient extends AsyncDisposable {
    * assertEquals((await queue(cluster, "mail").stats()).delayed, 1);
    * ```
    *
-   * @throws {TypeError} Without `secret`, or when the name is invalid.
+   * @param options The queue's policy. This client's calls and new workers wait until it is in force.
+   * @throws {TypeError | RangeError} Without `secret`, or when the name or the policy is invalid.
    */
-  queue<T = unknown>(name: string): ClientQueue<T>;
+  queue<T = unknown, R = unknown>(name: string, options?: QueueOptions): ClientQueue<T, R>;
   /** Ends the stream of changes, which keeps a process alive, and all calls under way. Running tasks abort and return to their queues. Idempotent. */
   close(): Promise<void>;
 }

@@ -145,7 +145,7 @@ function clientOf(
     },
     store: (name, options) => (data ?? needsSecret("use a store")).store(name, options),
     objects: (kind) => (data ?? needsSecret("use objects")).objects(kind),
-    queue: (name) => (data ?? needsSecret("use a queue")).queue(name),
+    queue: (name, options) => (data ?? needsSecret("use a queue")).queue(name, options),
     close,
     [Symbol.asyncDispose]: close,
   });

@@ -7,7 +7,18 @@ export { createClient } from "./create.ts";
 export type { ClusterClient } from "./client.ts";
 export type { ClientOptions } from "./options.ts";
 export type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
-export type { AddOptions } from "../jobs/queue/types.ts";
+export type {
+  AddOptions,
+  FailedTask,
+  KeyLimits,
+  QueueClient,
+  QueueControls,
+  QueueOptions,
+  QueueStats,
+  ResultOptions,
+  TaskFailure,
+  TaskOptions,
+} from "../jobs/queue/types.ts";
 export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/types.ts";
 export type { LogFields, Logger } from "../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";

@@ -24,6 +24,7 @@ const clientAt = (addr: string, options = {}) =>
     secret,
     timeoutMs: 30_000,
     connectTimeoutMs: 30_000,
+    logger: false,
     ...options,
   });
 
@@ -178,8 +179,8 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     for (const _ of range(2)) assertEquals(await mail.add(1, { id: "x", delayMs: 600_000 }), "x");
     await assertRejects(() => mail.add(1, { delay: 1 }), TypeError, "delay");
     await assertRejects(() => mail.add(1, { id: "" }), TypeError, "'id'");
-    for (const delayMs of [-1, NaN, Infinity]) await assertRejects(() => mail.add(1, { delayMs }));
-    await assertRejects(() => mail.add(undefined), TypeError);
+    for (const delayMs of [NaN, Infinity]) await assertRejects(() => mail.add(1, { delayMs }));
+    await assertRejects(() => mail.add(() => {}), TypeError);
     await assertRejects(() => mail.add(1, { signal: AbortSignal.abort(new URIError()) }), URIError);
     await assertFails(mail.add("x".repeat(2 ** 20)), "tooLarge", "not-done");
     assertThrows(() => client.queue("a\0b"), TypeError, "NUL");
@@ -192,6 +193,52 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     });
     await promise;
     assertEquals(seen, ids.flatMap((id, i) => [[id, i], [id, i]]));
+  });
+
+  it("sets a queue's policy, and has all its controls", async () => {
+    assertThrows(() => client.queue("controls", { perKey: { rate: 5 } }), TypeError, "perKey.rate");
+    await assertFails(client.queue("controls").result("x"), "resultsNotKept", "not-done");
+    const perKey = { concurrency: Infinity, rate: { limit: 3, windowMs: 600_000 } };
+    const tasks = client.queue("controls", { perKey, keepResultMs: 600_000 });
+    const key = "k",
+      sameLeader = range(99).map(String).find((id) => a.partition(id) === a.partition(key));
+    await Promise.all(
+      ["absent", "url", "bad", "throttled"].map((id) =>
+        tasks.add(undefined, { id, key, attempts: 1 })
+      ),
+    );
+    await tasks.add(new URL("a:b"), { id: "url", key, onDuplicate: "replace", delayMs: -1 });
+    await tasks.add(0, { id: "urgent", key: sameLeader, priority: 1 });
+    await assertFails(
+      tasks.add(1, { id: "url", key, onDuplicate: "error" }),
+      "duplicate",
+      "not-done",
+    );
+    await tasks.pause();
+    const seen = [];
+    await using _worker = tasks.work(({ id, data }) => {
+      seen.push(id);
+      if (id === "bad") throw new RangeError("outer", { cause: { status: 429 } });
+      return data;
+    });
+    const results = Promise.all(["absent", "url"].map((id) => tasks.result(id, { key })));
+    await assertRejects(() => tasks.result("url", { key, signal: AbortSignal.timeout(20) }));
+    assertEquals([await tasks.isPaused(), await queue(b, "controls").isPaused(), seen], [
+      true,
+      true,
+      [],
+    ]);
+    await tasks.resume();
+    assertEquals(await results, [undefined, "a:b"]);
+    const { cause } = await assertRejects(() => tasks.result("bad", { key }), RangeError, "outer");
+    const failed = await Array.fromAsync(tasks.failed(), ({ failure }) => failure.cause);
+    assertEquals([cause, ...failed], [{ status: 429 }, { status: 429 }]);
+    assertEquals([await tasks.retry("bad"), await tasks.remove("throttled", { key })], [
+      true,
+      true,
+    ]);
+    assertEquals(await tasks.stats(), { waiting: 1, delayed: 0, active: 0, failed: 0 });
+    assertEquals(seen, ["urgent", "absent", "url", "bad"]);
   });
 
   it("adds one task when it repeats the call", async () => {

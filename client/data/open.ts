@@ -11,6 +11,7 @@ import { assertName } from "../../objects/values.ts";
 import type { ClusterClient } from "../client.ts";
 import type { ClientContext } from "../scope.ts";
 import { clientQueue } from "./queue.ts";
+import { DeclaredPolicies } from "./queue_calls.ts";
 import { Session } from "./session.ts";
 import { clientStore } from "./store.ts";
 import type { ClientObjects } from "./types.ts";
@@ -32,11 +33,12 @@ export async function openData(context: ClientContext): Promise<ClientData> {
     await session.close();
     throw error;
   }
-  const workers = new ClientWorkers(session);
+  const policies = new DeclaredPolicies(session);
+  const workers = new ClientWorkers(session, policies);
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
-    queue: (name) => clientQueue(session, workers, name),
+    queue: (name, options) => clientQueue({ session, workers, policies }, name, options),
     stopWorkers: () => workers.stop(),
     close: () => session.close(),
   };

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { QueueClient } from "../../jobs/queue/types.ts";
+import type { QueueClient, QueueControls } from "../../jobs/queue/types.ts";
 import type { QueueWorker, TaskHandler, WorkOptions } from "../../messaging/queue/types.ts";
 import type { Remote } from "../../objects/types.ts";
 import type { Store } from "../../store/types.ts";
@@ -21,7 +21,7 @@ export interface ClientStoreOptions {
 }
 
 /** A queue, for a program that is not a member. */
-export type ClientQueue<T> = Pick<QueueClient<T>, "name" | "add"> & {
+export type ClientQueue<T, R = unknown> = QueueClient<T> & QueueControls<R> & {
   /**
    * Starts a worker in this process, which holds no data and only dials out. Its tasks keep running
    * when it changes to another member. It takes tasks once the cluster is at protocol level 3.
@@ -46,7 +46,7 @@ export type ClientQueue<T> = Pick<QueueClient<T>, "name" | "add"> & {
    * @throws {TypeError | RangeError} When an argument is wrong, or the client has 1,000 workers.
    * @throws {StoppedError} After the client's `close()`.
    */
-  work(handler: TaskHandler<T>, options?: WorkOptions): QueueWorker;
+  work(handler: TaskHandler<T, R>, options?: WorkOptions): QueueWorker;
 };
 
 /** The objects of one kind, whose methods are those of `T`. */

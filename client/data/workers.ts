@@ -6,6 +6,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/handle.ts";
 import type { QueueWorker } from "../../messaging/queue/types.ts";
 import type { WorkerSettings } from "../../messaging/queue/worker.ts";
+import type { DeclaredPolicies } from "./queue_calls.ts";
 import type { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
 
@@ -16,7 +17,7 @@ export class ClientWorkers {
   readonly #stopped = new AbortController();
   #isStopping = false;
 
-  constructor(session: Session) {
+  constructor(session: Session, policies: DeclaredPolicies) {
     const { logger } = session.context.settings;
     this.#environment = {
       clock: systemClock(),
@@ -27,7 +28,12 @@ export class ClientWorkers {
       logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
       async request(request, { timeoutMs, isIdempotent }) {
         const repeat = isIdempotent ? "deduplicated" : undefined;
-        return (await session.request({ type: "worker", request }, { timeoutMs, repeat })).value;
+        const send = () => session.request({ type: "worker", request }, { timeoutMs, repeat });
+        // A worker claims nothing before its first heartbeat.
+        const sent = request.kind === "heartbeat"
+          ? policies.whenInForce(request.queue, undefined, send)
+          : send();
+        return (await sent).value;
       },
     };
   }

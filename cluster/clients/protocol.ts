@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { NO_STATE } from "../../coordination/core/state.ts";
+import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
+import type { FailedPage } from "../../jobs/queue/core/commands.ts";
 import type { RelayRequest } from "../../jobs/queue/relay.ts";
 import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
@@ -32,6 +33,26 @@ export interface ObjectRequest {
   readonly method: string;
   readonly args: readonly string[];
   readonly trace: string;
+}
+
+/** A call of a queue, other than `add`. */
+export type QueueCall =
+  | { readonly method: "stats" | "pause" | "resume" | "isPaused" }
+  | { readonly method: "retry" | "remove"; readonly id: string; readonly key: string | undefined }
+  /** The result is a `TaskOutcome`, which is `pending` if the task has not ended within `waitMs`. */
+  | {
+    readonly method: "result";
+    readonly id: string;
+    readonly key: string | undefined;
+    readonly waitMs: number;
+  }
+  | { readonly method: "configure"; readonly policy: QueuePolicy }
+  | { readonly method: "failed"; readonly partition: number; readonly cursor: number };
+
+/** The result of `failed`. */
+export interface ClientFailedPage extends Pick<FailedPage, "tasks"> {
+  /** Absent after the last page of the last partition. */
+  readonly next?: { readonly partition: number; readonly cursor: number };
 }
 
 /** `args`, `expected` and `value` are written by {@link pack}. */
@@ -62,6 +83,8 @@ export type ClientRequest =
   }
   /** `args` are those of a queue's `add`. */
   | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] }
+  /** The result is JSON, or empty. */
+  | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
   | ObjectRequest
   | { readonly type: "worker"; readonly request: RelayRequest };
 

@@ -1,7 +1,6 @@
 import { assertConsensus } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
-import type { AddOptions } from "../../jobs/queue/types.ts";
 import type { WorkerRelay } from "../../jobs/queue/relay.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
@@ -47,7 +46,7 @@ export class ClientService {
   readonly #rpc: MemberRpc;
   #relay: Promise<WorkerRelay> | undefined;
   /** One promise for all requests, so that they go on in the order of their arrival. */
-  #queues: Promise<typeof import("../../jobs/queue/client.ts")> | undefined;
+  #queues: Promise<typeof import("./queue_calls.ts")> | undefined;
 
   constructor(context: StoreContext, options: ClientServiceOptions) {
     const { clock, defer, logger, protocols } = this.#context = context;
@@ -95,8 +94,8 @@ export class ClientService {
       case "clear":
         return { type: "result", value: JSON.stringify(await this.#page(request)) };
       case "addTask":
-        await this.#addTask(request);
-        return { type: "result", value: "" };
+      case "queue":
+        return { type: "result", value: JSON.stringify(await this.#callQueue(request)) ?? "" };
       case "object":
         return await this.callObject?.(request, this.#host.partition(request.key)) ??
           { type: "refused", why: "noObjects" };
@@ -116,10 +115,11 @@ export class ClientService {
     return (handle[method] as (...args: unknown[]) => Promise<unknown>)(...args.map(unpack));
   }
 
-  async #addTask({ queue, args }: RequestOf<"addTask">): Promise<void> {
-    const { queueClientOf } = await (this.#queues ??= import("../../jobs/queue/client.ts"));
-    const [data, options] = args.map(unpack);
-    await queueClientOf(queue, this.#host).add(data, options as AddOptions);
+  async #callQueue(request: RequestOf<"addTask" | "queue">): Promise<unknown> {
+    const { addTask, callQueue } = await (this.#queues ??= import("./queue_calls.ts"));
+    return await (request.type === "addTask"
+      ? addTask(this.#host, request.queue, request.args)
+      : callQueue(this.#host, request.queue, request.call));
   }
 
   /** Comparing values is enough, as the client's `change` sees nothing else. */

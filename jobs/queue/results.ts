@@ -13,6 +13,7 @@ import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import { Timeouts } from "../timeouts.ts";
 import type { TaskOutcome } from "./core/commands.ts";
 import { stateKey } from "./core/records.ts";
+import { policiesOf } from "./policies.ts";
 import { sendQuery } from "./send.ts";
 
 const MAX_WAITERS = 65_536;
@@ -39,7 +40,9 @@ export async function outcomeOf(
   const { clock, rpc } = context;
   for (const untilMs = clock.now() + maxWaitMs;;) {
     const query = { type: "result", queue, name } as const;
-    const outcome = (await sendQuery<TaskOutcome>(context, partition, query, signal))!;
+    // A partition that has never had data evaluates no query.
+    const outcome: TaskOutcome = await sendQuery(context, partition, query, signal) ??
+      [policiesOf(context).recordOf(queue)?.policy.keepResultMs ? "unknown" : "notKept"];
     const leftMs = untilMs - clock.now();
     if (outcome[0] !== "pending" || leftMs < 1) return outcome;
     const { state } = context;

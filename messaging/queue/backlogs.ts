@@ -45,6 +45,10 @@ export class Backlogs {
     this.#hints.delete(partition);
   }
 
+  restore(partition: number): void {
+    this.#hints.restore(partition, this.#host.wallMs());
+  }
+
   /** The partition to claim from. */
   next(
     except: { has(partition: number): boolean },

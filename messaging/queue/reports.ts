@@ -1,9 +1,10 @@
-import type { Report } from "../../jobs/queue/core/commands.ts";
+import { lengthOfReport, type Report } from "../../jobs/queue/core/commands.ts";
 import type { Claimant, WorkerCommand, WorkerHost } from "../../jobs/queue/worker_host.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
 
 const RETRY_MS = 250;
 const MAX_BATCH = 1_024;
+const MAX_UNSENT_LENGTH = 256 * 1024;
 
 /**
  * Tells leaders how a worker's attempts ended. A task stays active until its leader hears of it, so
@@ -17,6 +18,7 @@ export class Reports {
   readonly #sent: () => void;
   readonly #unconfirmed: Set<readonly Report[]>;
   readonly #batches = new Map<number, Report[]>();
+  #unsentLength = 0;
 
   /**
    * @param unconfirmed Holds the batches that no leader has committed yet.
@@ -42,7 +44,8 @@ export class Reports {
       const reports = [report];
       this.#batches.set(partition, reports);
       this.#unconfirmed.add(reports);
-    } else if (batch.push(report) === MAX_BATCH) this.flush();
+    } else if (batch.push(report) === MAX_BATCH) return this.flush();
+    if ((this.#unsentLength += lengthOfReport(report)) > MAX_UNSENT_LENGTH) this.flush();
   }
 
   flush(): void {
@@ -51,6 +54,7 @@ export class Reports {
         .then(() => this.#unconfirmed.delete(reports));
     }
     this.#batches.clear();
+    this.#unsentLength = 0;
   }
 
   /**

@@ -182,7 +182,7 @@ export class TaskWorker {
       if (!this.#closing.signal.aborted) this.#log("warn", "tasks could not be claimed", { error });
       this.update();
       await pauseAtMost(clock, CLAIM_RETRY_MS, this.#closing.signal);
-      this.#backlogs.add(partition, [1, host.wallMs()]);
+      this.#backlogs.restore(partition);
     }
     this.#claims.delete(partition);
     this.#updateSoon();

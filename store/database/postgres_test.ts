@@ -10,6 +10,7 @@ import { needsPostgres, startPostgres } from "../../coordination/postgres/_harne
 import { PostgresKeyValue, PostgresStorage } from "../../coordination/postgres/mod.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
+import { assertControls, useControls } from "../../messaging/queue/_harness_controls.ts";
 import { Cluster, ClusterError, postgres, raft } from "../../mod.ts";
 import { Tables } from "../../sim/cluster/database/tables.ts";
 
@@ -145,6 +146,13 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
       assertEquals(sorted(await storage.verify("x", partitions)), sorted(model.verify(partitions)));
     }
     assertEquals(await storage.verify("another cluster", [0]), []);
+  });
+
+  it("a queue keeps its policy, pause, rates, priorities, results and failures", async ({ join }) => {
+    const a = await join("a", { partitions: 1 });
+    await useControls(a);
+    await a.close();
+    await assertControls(await join("b", { partitions: 1 }));
   });
 
   it("one copy that stops and starts keeps any key, large values, TTLs and ids", async ({ join, rows, members }) => {

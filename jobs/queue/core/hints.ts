@@ -7,6 +7,8 @@ import { type Backlog, KEYED, KEYLESS } from "./commands.ts";
 export class Hints {
   /** A claim deletes its partition's hint, so the order of insertion is that of the rotation. */
   readonly #hints = new Map<number, Backlog>();
+  /** The hint that led to the last claim in each partition. */
+  readonly #claimed = new Map<number, Backlog>();
   #isTurnOfKeys = false;
 
   get size(): number {
@@ -25,8 +27,15 @@ export class Hints {
 
   /** Call before each claim. */
   delete(partition: number): void {
+    this.#claimed.set(partition, this.#hints.get(partition)!);
     this.#hints.delete(partition);
     this.#isTurnOfKeys = !this.#isTurnOfKeys;
+  }
+
+  /** Call after a claim has failed. The partition goes behind the others of its priority. */
+  restore(partition: number, wallMs: number): void {
+    const backlog = this.#claimed.get(partition)!;
+    this.add(partition, [1, wallMs, priorityOf(backlog), kindsOf(backlog)]);
   }
 
   /** The partition to claim from. */

@@ -1,0 +1,165 @@
+import { abortable } from "@std/async";
+import { type ClientFailedPage, pack, type QueueCall } from "../../cluster/clients/protocol.ts";
+import type { QueuePolicy } from "../../coordination/core/state.ts";
+import { ADD_OPTIONS, assertName, taskSettingsOf } from "../../jobs/queue/arguments.ts";
+import type { TaskOutcome } from "../../jobs/queue/core/commands.ts";
+import { encodeData } from "../../jobs/queue/data.ts";
+import { failedTaskOf, resultOf } from "../../jobs/queue/responses.ts";
+import type {
+  QueueClient,
+  QueueControls,
+  QueueStats,
+  TaskOptions,
+} from "../../jobs/queue/types.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { assertOptions } from "../../kit/pure/arguments.ts";
+import type { RequestOptions, Session } from "./session.ts";
+
+const ADD = "add a task";
+/** Twice the number of policies that a cluster holds. */
+const MAX_DECLARED = 2_048;
+
+/** The policies that a client has declared. It commits each once, and after a failure with the next call. */
+export class DeclaredPolicies {
+  readonly #session: Session;
+  readonly #declared = new Map<
+    string,
+    { readonly policy: QueuePolicy; committed: Promise<unknown> | undefined }
+  >();
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  declare(queue: string, policy: QueuePolicy): void {
+    const before = this.#declared.get(queue);
+    if (JSON.stringify(before?.policy) === JSON.stringify(policy)) return;
+    this.#declared.set(queue, { policy, committed: undefined });
+    this.#commit(queue, before?.committed);
+    if (this.#declared.size > MAX_DECLARED) {
+      this.#declared.delete(this.#declared.keys().next().value!);
+    }
+  }
+
+  /** Calls `send` in call order, once the queue's declared policy is in force. Rejects if that fails. */
+  whenInForce<T>(
+    queue: string,
+    signal: AbortSignal | undefined,
+    send: () => Promise<T>,
+  ): Promise<T> {
+    const sent = this.#commit(queue)?.then(send);
+    if (sent === undefined) return send();
+    sent.catch(() => {}); // after an abort
+    return signal ? abortable(sent, signal) : sent;
+  }
+
+  #commit(queue: string, previous?: Promise<unknown>): Promise<unknown> | undefined {
+    const declared = this.#declared.get(queue);
+    if (declared === undefined || declared.committed !== undefined) return declared?.committed;
+    const call = { method: "configure", policy: declared.policy } as const;
+    const send = () =>
+      this.#session.request({ type: "queue", queue, call }, { repeat: "deduplicated" });
+    declared.committed = previous?.then(send, send) ?? send();
+    declared.committed.catch(() => declared.committed = undefined);
+    return declared.committed;
+  }
+}
+
+/** The methods of `client.queue()` that need no worker. */
+export function queueCalls<T, R>(
+  session: Session,
+  policies: DeclaredPolicies,
+  queue: string,
+): QueueClient<T> & QueueControls<R> {
+  async function send<Value>(
+    call: QueueCall,
+    { signal }: CallOptions,
+    repeat?: RequestOptions["repeat"],
+  ): Promise<Value> {
+    const request = () =>
+      session.request({ type: "queue", queue, call }, { ...(signal && { signal }), repeat });
+    const { value } = await policies.whenInForce(queue, signal, request);
+    return value === "" ? undefined as Value : JSON.parse(value);
+  }
+
+  async function onQueue<Value>(
+    method: "stats" | "pause" | "resume" | "isPaused",
+    options: CallOptions = {},
+  ): Promise<Value> {
+    assertOptions(`call ${method}() of a queue`, options, ["signal"]);
+    return await send(
+      { method },
+      options,
+      method === "pause" || method === "resume" ? "deduplicated" : "read",
+    );
+  }
+
+  /** A repetition could report that there was no such task, so there is none. */
+  async function onTask(
+    method: "retry" | "remove",
+    id: string,
+    options: TaskOptions = {},
+  ): Promise<boolean> {
+    assertOptions(`${method} a task`, options, ["key", "signal"]);
+    assertTask(`${method} a task`, id, options.key);
+    return await send({ method, id, key: options.key }, options);
+  }
+
+  return {
+    name: queue,
+    async add(data, options = {}) {
+      assertOptions(ADD, options, ADD_OPTIONS);
+      // With an id of the client's, a repetition at another member finds the first task.
+      const { id = crypto.randomUUID(), key, signal } = options;
+      assertTask(ADD, id, key);
+      const settings = taskSettingsOf(options);
+      const onDuplicate = options.id === undefined ? undefined : settings.onDuplicate;
+      const args = [
+        data === undefined ? "" : encodeData(data),
+        pack({ ...settings, id, key, onDuplicate }),
+      ];
+      // A repetition would take its own task for a duplicate.
+      const repeat = onDuplicate === "error" ? undefined : "deduplicated";
+      const request = () =>
+        session.request({ type: "addTask", queue, args }, { ...(signal && { signal }), repeat });
+      await policies.whenInForce(queue, signal, request);
+      return id;
+    },
+    async result(id, options = {}) {
+      const action = "get a task's result";
+      assertOptions(action, options, ["key", "signal"]);
+      assertTask(action, id, options.key);
+      const waitMs = session.context.settings.timeoutMs / 4;
+      for (;;) {
+        const outcome = await send<TaskOutcome>(
+          { method: "result", id, key: options.key, waitMs },
+          options,
+          "read",
+        );
+        if (outcome[0] !== "pending") return resultOf(outcome, queue, id) as R;
+      }
+    },
+    async *failed(options = {}) {
+      assertOptions("list failed tasks", options, ["signal"]);
+      for (let next: ClientFailedPage["next"] = { partition: 0, cursor: 0 }; next !== undefined;) {
+        const page: ClientFailedPage = await send({ method: "failed", ...next }, options, "read");
+        for (const task of page.tasks) {
+          options.signal?.throwIfAborted();
+          yield failedTaskOf<T>(task);
+        }
+        next = page.next;
+      }
+    },
+    stats: async (options) => Object.freeze(await onQueue<QueueStats>("stats", options)),
+    pause: (options) => onQueue("pause", options),
+    resume: (options) => onQueue("resume", options),
+    isPaused: (options) => onQueue("isPaused", options),
+    retry: (id, options) => onTask("retry", id, options),
+    remove: (id, options) => onTask("remove", id, options),
+  };
+}
+
+function assertTask(action: string, id: string, key: string | undefined): void {
+  assertName(action, "'id'", id);
+  if (key !== undefined) assertName(action, "'key'", key);
+}
