@@ -12,6 +12,9 @@ import { type Remote, startRemote } from "../../tests/support/remote.ts";
 /** For each process. */
 const TASKS = 20_000;
 const WAITING = 334_000;
+const KEYS = 100_000;
+/** A run reaches neither, so it measures their bookkeeping. */
+const LIMITS = { concurrency: 5, rate: { limit: 100, windowMs: 60_000 } };
 const SLOW_TASKS = 1_000;
 
 type Processes = readonly Remote<ReturnType<typeof loadOf>>[];
@@ -62,11 +65,12 @@ async function withProcesses<F extends typeof member | typeof bullmq>(
   { command }: Bench,
   program: string,
   prepare: (all: readonly Remote<F>[]) => Promise<unknown>,
+  run: typeof measure = measure,
 ): Promise<Record<string, number>> {
   const all = [0, 1, 2].map(() => startRemote<F>(command, new URL(program, import.meta.url)));
   try {
     await prepare(all);
-    return await measure(all as unknown as Processes);
+    return await run(all as unknown as Processes);
   } finally {
     await Promise.all(all.map((one) => one.end()));
   }
@@ -90,6 +94,32 @@ export async function besideBullmq(bench: Bench): Promise<Rows> {
     Object.entries(ours).map(([name, figure]) => [
       name,
       { "`queue`": figure, BullMQ: theirs[name]!, ratio: figure / theirs[name]! },
+    ]),
+  );
+}
+
+/** A queue with keys alone and one with limits on them, each on new members. @param waiting For each process. */
+export async function limitsPerKey(bench: Bench, waiting: number = WAITING): Promise<Rows> {
+  const behindBacklog = async (all: Processes) => {
+    const shapes = Object.entries(SHAPES).filter(([, [, bulk]]) => bulk === 1);
+    const figures: Record<string, number> = {};
+    await each(all, (one) => one.call("add", waiting, 2, 500));
+    await throughput(all, shapes.at(-1)![1], TASKS); // warms the code
+    for (const [name, shape] of shapes) figures[name] = await throughput(all, shape, TASKS);
+    return figures;
+  };
+  const under = (perKey: typeof LIMITS | null) =>
+    withProcesses<typeof member>(bench, "./queue/member.ts", async (all) => {
+      const seeds = await freePorts(3);
+      await Promise.all(all.map((one, i) => one.call("join", { port: seeds[i]!, seeds })));
+      await Promise.all(all.map((one) => one.call("settled", all.length)));
+      await Promise.all(all.map((one) => one.call("useKeys", KEYS, perKey)));
+    }, behindBacklog);
+  const [alone, limited] = [await under(null), await under(LIMITS)];
+  return Object.fromEntries(
+    Object.entries(limited).map(([name, figure]) => [
+      `tasks a second, 100,000 keys and a million waiting, ${name}`,
+      { "with limits": figure, "keys alone": alone[name]!, "%": 100 * figure / alone[name]! },
     ]),
   );
 }

@@ -1,5 +1,5 @@
 /** A member with a queue. */
-import { queue } from "../../../messaging/mod.ts";
+import { type KeyLimits, queue } from "../../../messaging/mod.ts";
 import { cluster, member } from "../../../tests/support/store_member.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 import { type Data, loadOf, type Subject } from "./load.ts";
@@ -15,6 +15,17 @@ function create(): Subject {
   };
 }
 
-export const functions = { ...member, ...loadOf(() => subject ??= create()) };
+/** Spreads the tasks evenly over a number of keys. */
+function useKeys(count: number, perKey: KeyLimits | null): void {
+  const tasks = queue<Data>(cluster, "load", { perKey: perKey ?? undefined });
+  let added = 0;
+  subject = {
+    ...create(),
+    add: (all) =>
+      Promise.all(all.map((one) => tasks.add(one, { key: `tenant ${added++ % count}` }))),
+  };
+}
+
+export const functions = { ...member, useKeys, ...loadOf(() => subject ??= create()) };
 
 serveCalls(functions);
