@@ -3,7 +3,7 @@
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
  * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
  * `mixed`, default reads with 5 % writes and a Hono route that reads twice, beside one Redis;
- * `queue`, beside BullMQ on it; `queue-limits`, the cost of limits per key;
+ * `queue`, beside BullMQ on it; `queue-clients`, only its rows for client workers; `queue-limits`, the cost of limits per key;
  * `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause. With `persist`, on a PostgreSQL
@@ -23,7 +23,7 @@ import { capacity } from "./data/capacity.ts";
 import { plainRoute } from "./data/http.ts";
 import { mounted } from "./data/mounted.ts";
 import { observed } from "./data/observed.ts";
-import { besideBullmq, limitsPerKey } from "./data/queue.ts";
+import { besideBullmq, clientWorkers, limitsPerKey } from "./data/queue.ts";
 import { readMostly } from "./data/read_mostly.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
@@ -44,6 +44,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["capacity", capacity],
   ["backup", backup],
   ["queue", besideBullmq],
+  ["queue-clients", clientWorkers],
   ["queue-limits", limitsPerKey],
   ["partitions", partitions],
   ["contention", contention],

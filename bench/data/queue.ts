@@ -5,6 +5,7 @@ import { installPeers } from "../objects/peers/packages.ts";
 import { startRedis } from "../objects/redis.ts";
 import type { Bench, Rows } from "./bench.ts";
 import type { functions as bullmq } from "./queue/bullmq.ts";
+import type { functions as client } from "./queue/client.ts";
 import type { loadOf } from "./queue/load.ts";
 import type { functions as member } from "./queue/member.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
@@ -31,14 +32,19 @@ const each = <T>(all: Processes, call: (one: Processes[number]) => Promise<T>) =
   Promise.all(all.map(call));
 
 /** Tasks a second, from the first `add` until as many are done. */
-async function throughput(all: Processes, [callers, bulk, concurrency]: Shape, quota: number) {
+async function throughput(
+  all: Processes,
+  [callers, bulk, concurrency]: Shape,
+  quota: number,
+  workers: Processes = all,
+) {
   const sinceMs = performance.now();
-  await each(all, (one) => one.call("work", concurrency, quota));
+  await each(workers, (one) => one.call("work", concurrency, quota));
   await each(all, (one) => one.call("add", TASKS, callers, bulk));
-  const done = async () => (await each(all, (one) => one.call("done"))).reduce((a, b) => a + b);
+  const done = async () => (await each(workers, (one) => one.call("done"))).reduce((a, b) => a + b);
   while (await done() < all.length * TASKS) await setTimeout(10);
   const perSecond = 1_000 * all.length * TASKS / (performance.now() - sinceMs);
-  await each(all, (one) => one.call("stop"));
+  await each(workers, (one) => one.call("stop"));
   return perSecond;
 }
 
@@ -61,7 +67,7 @@ async function measure(all: Processes): Promise<Record<string, number>> {
   return figures;
 }
 
-async function withProcesses<F extends typeof member | typeof bullmq>(
+async function withProcesses<F extends typeof member | typeof client | typeof bullmq>(
   { command }: Bench,
   program: string,
   prepare: (all: readonly Remote<F>[]) => Promise<unknown>,
@@ -90,6 +96,40 @@ export async function besideBullmq(bench: Bench): Promise<Rows> {
     "./queue/bullmq.ts",
     (all) => Promise.all(all.map((one) => one.call("connect", redis.port))),
   );
+  return { ...compared(ours, theirs), ...await clientWorkers(bench) };
+}
+
+/** Three processes add tasks, and three others run them. Ours are members and clients. */
+export async function clientWorkers(bench: Bench): Promise<Rows> {
+  installPeers();
+  const addingAt = (producers: Processes) => async (workers: Processes) => {
+    const shapes = Object.entries(SHAPES).filter(([, [, bulk]]) => bulk === 1);
+    const figures: Record<string, number> = {};
+    await throughput(producers, shapes.at(-1)![1], 0, workers); // warms the code
+    for (const [name, shape] of shapes) {
+      figures[`with client workers, ${name}`] = await throughput(producers, shape, 0, workers);
+    }
+    return figures;
+  };
+  const [seeds, secret] = [await freePorts(3), crypto.randomUUID()];
+  const dial = (all: readonly Remote<typeof client>[]) =>
+    Promise.all(all.map((one, i) => one.call("connect", seeds[i]!, secret)));
+  const ours = await withProcesses<typeof member>(bench, "./queue/member.ts", async (all) => {
+    await Promise.all(all.map((one, i) => one.call("join", { port: seeds[i]!, seeds, secret })));
+    await Promise.all(all.map((one) => one.call("settled", all.length)));
+  }, (members) => withProcesses(bench, "./queue/client.ts", dial, addingAt(members)));
+  await using redis = await startRedis(false);
+  const withBullmq = (run: typeof measure) =>
+    withProcesses<typeof bullmq>(
+      bench,
+      "./queue/bullmq.ts",
+      (all) => Promise.all(all.map((one) => one.call("connect", redis.port))),
+      run,
+    );
+  return compared(ours, await withBullmq((producers) => withBullmq(addingAt(producers))));
+}
+
+function compared(ours: Rows[string], theirs: Rows[string]): Rows {
   return Object.fromEntries(
     Object.entries(ours).map(([name, figure]) => [
       name,

@@ -38,11 +38,9 @@ function workerAt(member, handler, options = {}) {
   return { worker, link, relay, clock };
 }
 
-const cluster = (names) => clusterOf(names, { partitions: 6 });
-
 describe("a client's worker", () => {
   it("batches claims and reports, and counts in its member's inventory", async () => {
-    const { world, members: [a] } = await cluster("ab");
+    const { world, members: [a] } = await clusterOf("ab");
     await Promise.all(range(1_000).map((i) => queue(a, "q").add(i)));
     const { worker, link } = workerAt(a, () => {}, { concurrency: 100 });
     await world.advance(6_000);
@@ -54,7 +52,7 @@ describe("a client's worker", () => {
   });
 
   it("keeps a task for many leases, and through a crash of its leader", async () => {
-    const { world, members: [a, b] } = await cluster("abc");
+    const { world, members: [a, b] } = await clusterOf("abc");
     const { started, handler } = gated();
     workerAt(a, handler, { concurrency: 2, stalledAfterMs: 8_000 });
     await queue(a, "q").add(1, { key: keyLedBy(b) });
@@ -66,7 +64,7 @@ describe("a client's worker", () => {
   });
 
   it("aborts by its own clock before its task is reassigned", async () => {
-    const { world, members: [a] } = await cluster("a");
+    const { world, members: [a] } = await clusterOf("a");
     const [first, second] = [gated(), gated()];
     const { link } = workerAt(a, first.handler);
     await queue(a, "q").add(1, { backoffMs: 0 });
@@ -98,7 +96,7 @@ describe("a client's worker", () => {
   });
 
   it("spends no attempt on a claim that arrives after it was cancelled", async () => {
-    const { world, members: [a] } = await cluster("a");
+    const { world, members: [a] } = await clusterOf("a");
     const { started, handler } = gated();
     const { link, clock, worker } = workerAt(a, handler);
     const { send } = link;
@@ -117,7 +115,7 @@ describe("a client's worker", () => {
   });
 
   it("reports between handlers that block, which together would outlast the lease", async () => {
-    const { world, members: [a] } = await cluster("a");
+    const { world, members: [a] } = await clusterOf("a");
     await Promise.all(range(4).map((i) => queue(a, "q").add(i, { attempts: 1 })));
     const commandsAtStart = new Set();
     const { link } = workerAt(a, () => {
@@ -128,8 +126,30 @@ describe("a client's worker", () => {
     assertEquals([commandsAtStart.size, await queue(a, "q").stats()], [4, EMPTY]);
   });
 
+  it("takes no task at protocol level 2", async () => {
+    const { world, members: [a] } = await clusterOf("a", { maxProtocol: 2 });
+    const { relay } = workerAt(a, () => {});
+    await queue(a, "q").add(1);
+    await world.advance(2_000);
+    assertEquals(await queue(a, "q").stats(), { ...EMPTY, waiting: 1 });
+    await assertRejects(() => relay.handle({ kind: "heartbeat" }), ClusterError, "level 3");
+  });
+
+  it("loses only the claim that it could not renew", async () => {
+    const { world, members: [a] } = await clusterOf("a", { partitions: 1 });
+    const { link } = workerAt(a, gated().handler, { concurrency: 2, stalledAfterMs: 1_000 });
+    const { send } = link;
+    link.send = (request) =>
+      request.text?.includes('"lost"') ? Promise.reject(lost()) : send(request);
+    for (const id of ["lost", "kept"]) {
+      await queue(a, "q").add(1, { id, attempts: 1 });
+      await world.advance(900);
+    }
+    assertEquals(await queue(a, "q").stats(), { ...EMPTY, active: 1, failed: 1 });
+  });
+
   it("is refused a malformed request, or one that only members may send", async () => {
-    const { members: [a] } = await cluster("a");
+    const { members: [a] } = await clusterOf("a");
     const relay = new WorkerRelay(runtimeOf(a));
     const refused = async (request) =>
       void await assertRejects(() => relay.handle(request), TypeError);

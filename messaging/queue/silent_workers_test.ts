@@ -7,8 +7,8 @@ import { queue } from "../mod.ts";
 import { EMPTY, gated, keyLedBy } from "./_harness.ts";
 
 /** `b` runs two tasks, of which it leads one. `c` has an idle worker. */
-async function running(options = {}) {
-  const { world, members: [a, b, c] } = await clusterOf("abc", { partitions: 6 });
+async function running(options = {}, memberOptions = {}) {
+  const { world, members: [a, b, c] } = await clusterOf("abc", memberOptions);
   const [first, second, tasks] = [gated(), gated(), queue(a, "q")];
   queue(b, "q").work(first.handler, { concurrency: 2, ...options });
   for (const leader of [a, b]) await tasks.add(1, { key: keyLedBy(leader), backoffMs: 0 });
@@ -83,6 +83,13 @@ describe("a member's worker that falls silent", () => {
     assertEquals(aborted(), [true, true]);
     await world.advance(1_000);
     assertEquals(repeated(), [2, 2]);
+  });
+
+  it("loses them with its session at protocol level 2", async () => {
+    const { world, aborted, repeated } = await running({}, { maxProtocol: 2 });
+    world.pause("b", 5_000);
+    await world.advance(5_001);
+    assertEquals([repeated(), aborted()], [[2, 2], [true, true]]);
   });
 
   it("needs a valid stalledAfterMs", async () => {

@@ -16,6 +16,7 @@ export interface MemberStart extends RaftCoordinationOptions {
   readonly hosts?: Readonly<Record<number, string>>;
   readonly partitions?: number;
   readonly replicas?: number;
+  readonly secret?: string;
   readonly maxDataBytes?: number;
   /** Whether it runs in a Hono app on the runtime's default server. @default {false} */
   readonly isMounted?: boolean;
@@ -35,7 +36,7 @@ async function mounted(options: ClusterOptions, port: number): Promise<Cluster> 
 
 export const member = {
   async join(
-    { port, seeds, hosts, partitions = 64, replicas = 3, maxDataBytes, isMounted, ...rest }:
+    { port, seeds, hosts, partitions = 64, replicas = 3, maxDataBytes, secret, isMounted, ...rest }:
       MemberStart,
   ) {
     const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
@@ -45,6 +46,7 @@ export const member = {
       partitions,
       replicas,
       ...(maxDataBytes !== undefined && { maxDataBytes }),
+      ...(secret !== undefined && { secret }),
       logger: { debug: silent, info: silent, warn: silent, error: silent },
     };
     const signal = AbortSignal.timeout(90_000);

@@ -1,0 +1,102 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import fc from "fast-check";
+import { ClaimExpiry } from "./claim_expiry.ts";
+import { ClaimLeases } from "./claim_leases.ts";
+
+describe("a leader's lease on a claim", () => {
+  const claim = [1, 2, 7, 1_500];
+  const checkAt = (expiry, ms, holder = "silent", isServing = true) => {
+    expiry.advance(ms, isServing);
+    return expiry.check(claim, holder);
+  };
+
+  it("runs from the first check of a silent holder, and again after a valid renewal", () => {
+    const expiry = new ClaimExpiry();
+    assertEquals(checkAt(expiry, 0, "live"), false);
+    assertEquals([1_000, 2_000, 2_499, 2_500].map((ms) => checkAt(expiry, ms)), [
+      false,
+      false,
+      false,
+      true,
+    ]);
+    assertEquals([expiry.renew(claim, 6, "silent"), expiry.renew(claim, 7, "exited")], [
+      false,
+      false,
+    ]);
+    assert(expiry.isAbandoned(claim, "silent"));
+    assert(expiry.renew(claim, 7, "silent"));
+    assert(!expiry.isAbandoned(claim, "silent"));
+    assert(expiry.isAbandoned(claim, "exited"));
+    assert(expiry.isAbandoned([1, 2, 7], "silent"));
+  });
+
+  it("does not run while the leader is paused or has no lease", () => {
+    const expiry = new ClaimExpiry();
+    checkAt(expiry, 0);
+    assertEquals([
+      checkAt(expiry, 60_000),
+      checkAt(expiry, 61_000, "silent", false),
+      checkAt(expiry, 61_500),
+    ], [false, false, true]);
+  });
+
+  it("outlasts that of a client whose clock is 10 % slow, whichever renewals get through", () => {
+    const steps = fc.array(
+      fc.tuple(fc.nat(600), fc.constantFrom("lost", "arrives", "confirmed", "lost")),
+      { minLength: 30 },
+    );
+    fc.assert(
+      fc.property(steps, (all) => {
+        const [leader, worker] = [new ClaimExpiry(), new ClaimLeases(1_000, Infinity)];
+        const [lease, claim] = [worker.open(1, true, 0), [1, 2, 7, worker.leaseMs]];
+        let nowMs = 0;
+        for (const [elapsedMs, renewal] of all) {
+          leader.advance(nowMs += elapsedMs, true);
+          if (renewal !== "lost") leader.renew(claim, 7, "silent");
+          if (renewal === "confirmed") worker.renewed(lease, 0.9 * nowMs);
+          if (leader.check(claim, "silent")) return worker.check(lease, 0, 0.9 * nowMs) < 1e-6;
+        }
+      }),
+      { seed: 1 },
+    );
+  });
+});
+
+describe("a worker's lease on a claim", () => {
+  it("ends with a member's own lease, unless the member was blocked", () => {
+    const leases = new ClaimLeases(30_000, 1_000);
+    const lease = leases.open(1, true, 0);
+    assertEquals([leases.leaseMs, leases.check(lease, 900, 100)], [30_000, 900]);
+    leases.timerFired(801, 1_000);
+    assert(leases.check(lease, 0, 1_000) <= 0);
+    leases.timerFired(800, 1_000);
+    assertEquals([0, "exited", 1].map((cover) => leases.admit({ ...lease }, cover, 1_000, 0)), [
+      false,
+      false,
+      true,
+    ]);
+    assertEquals(
+      [leases.check(lease, 0, 1_000), leases.check(leases.open(1, false, 0), 0, 1_000)],
+      [4_000, 0],
+    );
+    assertEquals([0, 1].map((cover) => leases.isRenewalDue(lease, cover, 1_000)), [true, false]);
+    leases.timerFired(1_100, 27_000);
+    assertEquals(leases.check(lease, 0, 27_000), 1_000);
+    leases.renewed(lease, 27_500);
+    assertEquals([leases.check(lease, 0, 28_500), leases.isRenewalDue(lease, 0, 28_500)], [
+      3_000,
+      true,
+    ]);
+  });
+
+  it("lets a client start a task only with half of it left, and not behind a handler that blocked", () => {
+    const leases = new ClaimLeases(1_000, Infinity);
+    const lease = leases.open(1, true, 10);
+    assertEquals(
+      [[449, 99], [450, 0], [200, 100]].map((times) => leases.admit(lease, 0, ...times)),
+      [true, false, false],
+    );
+    assertEquals([109, 110].map((ms) => leases.isRenewalDue(lease, 0, ms)), [false, true]);
+  });
+});
