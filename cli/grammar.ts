@@ -78,7 +78,7 @@ const DEFINITIONS = {
     options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
   },
   queues: {
-    help: "list queues; the verbs failed, retry and remove act on tasks",
+    help: "list queues; verbs: pause, resume, failed, show, retry, remove",
     rest: "[VERB QUEUE [ID [KEY]]]",
     options: ["prefix", "limit", "all", "secret-file", ...REMOTE_OPTIONS],
   },

@@ -63,10 +63,14 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     ]);
   });
 
-  it("list queues and failed tasks, and retry and remove those", SLOW, async () => {
+  it("list and pause queues, and show, retry and remove failed tasks", SLOW, async () => {
     await using cluster = await join({ secret: "s" });
     const mail = queue(cluster, "<i>mail");
-    const worker = mail.work(() => Promise.reject(new Error(ODD)));
+    const worker = mail.work(function sendMail() {
+      throw Object.assign(new Error(ODD, { cause: new TypeError("private") }), {
+        code: "private",
+      });
+    });
     for (const id of "abcd") {
       await mail.add({ to: "private".repeat(20) }, { id, key: "k", attempts: 1 });
     }
@@ -100,7 +104,31 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     });
     const page = await response.text();
     assert(page.includes("<b>&lt;i&gt;mail</b>") && !page.includes("private"));
-    await Promise.all([queues(0, "retry", ["a"]), queues(0, "remove", ["b", "k"])]);
+    assertMatch(page, /<pre>[^<]*sendMail[^<]*\[cause\] TypeError\n +at /);
+    assertStringIncludes(page, "4 tasks have failed in the queue");
+    assertEquals(JSON.parse(first.out).failure.cause.name, "TypeError");
+    const [shown, paused] = await Promise.all([
+      queues(0, "show", ["c"]),
+      queues(0, "pause", []),
+      queues(1, "show", ["c", "other key"]),
+    ]);
+    assertMatch(
+      shown.out,
+      /^Task "c" with the key "k".*sendMail.*\[cause\].*\n +code: "private"\n$/s,
+    );
+    assert(!shown.out.includes("\x1b") && !shown.out.includes('Task "d"'));
+    const [listed] = await Promise.all([
+      run(0, cluster, ["queues"], ""),
+      queues(6, "resume", [], ""),
+    ]);
+    assertMatch(listed.out, /\n<i>mail +paused +0 /);
+    assertEquals([await mail.isPaused(), paused.err], [true, ""]);
+    await Promise.all([
+      queues(0, "resume", []),
+      queues(0, "retry", ["a"]),
+      queues(0, "remove", ["b", "k"]),
+    ]);
+    assertEquals(await mail.isPaused(), false);
     assertEquals(await mail.stats(), { waiting: 1, delayed: 0, active: 0, failed: 2 });
     assertEquals(JSON.parse((await queues(0, "retry", ["--all", "--json"])).out).count, 2);
     assertEquals(await mail.stats(), { waiting: 3, delayed: 0, active: 0, failed: 0 });

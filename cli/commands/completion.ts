@@ -76,7 +76,9 @@ async function candidates(
     (await new Remote(invocation).status()).inventory?.[list].map((one) => one.name) ?? [];
   switch (OPTIONS[previous]?.value ?? signature?.split(" ")[rest.length]) {
     case "VERB":
-      return name === "jobs" ? ["run", "show"] : ["failed", "retry", "remove"];
+      return name === "jobs"
+        ? ["run", "show"]
+        : ["pause", "resume", "failed", "show", "retry", "remove"];
     case "JOB":
       return await names("jobs");
     case "QUEUE":

@@ -19,7 +19,13 @@ const DEFAULT_LIMIT = 100;
 /** The part of a task's data that the table shows. */
 const MAX_DATA_LENGTH = 60;
 
-/** `queues`, `queues failed QUEUE`, `queues retry|remove QUEUE ID [KEY]`, `queues retry QUEUE --all`. */
+interface TaskAddress {
+  readonly queue: string;
+  readonly id: string;
+  readonly key: string | undefined;
+}
+
+/** `queues`, `queues pause|resume|failed QUEUE`, `queues show|retry|remove QUEUE ID [KEY]`, `queues retry QUEUE --all`. */
 export async function queues(invocation: Invocation): Promise<Outcome> {
   const [, verb, queue, id, key, ...surplus] = invocation.words;
   // An option of another form is refused: `remove QUEUE ID --all` must not look as if it had worked.
@@ -27,16 +33,20 @@ export async function queues(invocation: Invocation): Promise<Outcome> {
   const allows = (option?: string) => options.every((one) => one === option);
   if (verb === undefined && allows("prefix")) return await list(invocation);
   if (queue !== undefined && id === undefined) {
+    if ((verb === "pause" || verb === "resume") && allows()) {
+      return await setPaused(invocation, verb, queue);
+    }
     if (verb === "failed" && allows("limit")) return await listFailed(invocation, queue);
     if (verb === "retry" && options.join() === "all") return await retryAll(invocation, queue);
   }
-  const isChange = verb === "retry" || verb === "remove";
-  if (isChange && id !== undefined && surplus.length === 0 && allows()) {
-    return await change(invocation, verb, { queue: queue!, id, key });
+  if (id !== undefined && surplus.length === 0 && allows()) {
+    const task = { queue: queue!, id, key };
+    if (verb === "show") return await showFailed(invocation, task);
+    if (verb === "retry" || verb === "remove") return await change(invocation, verb, task);
   }
   throw new Failure(
     "usage",
-    `queues takes [--prefix TEXT], failed QUEUE [--limit N], retry QUEUE --all, retry QUEUE ID [KEY] or remove QUEUE ID [KEY]: see ${PROGRAM} queues --help`,
+    `queues takes [--prefix TEXT], pause QUEUE, resume QUEUE, failed QUEUE [--limit N], show QUEUE ID [KEY], retry QUEUE --all, retry QUEUE ID [KEY] or remove QUEUE ID [KEY]: see ${PROGRAM} queues --help`,
   );
 }
 
@@ -44,6 +54,7 @@ async function list(invocation: Invocation): Promise<Outcome> {
   const inventory = await inventoryOf(invocation);
   const rows = inventory.queues.map((queue): readonly Cell[] => [
     queue.name,
+    queue.isPaused ? ["paused", "warn"] : "",
     queue.waiting,
     queue.delayed,
     queue.active,
@@ -57,6 +68,7 @@ async function list(invocation: Invocation): Promise<Outcome> {
   ]);
   const head = [
     "QUEUE",
+    "STATE",
     "WAITING",
     "DELAYED",
     "ACTIVE",
@@ -79,11 +91,8 @@ async function listFailed(invocation: Invocation, queue: string): Promise<Outcom
   let isTruncated = false;
   for await (const task of operator.results<EncodedFailedTask | null>(request)) {
     if (task === null) isTruncated = true;
-    else if (invocation.has("json")) {
-      const { text, ...rest } = task;
-      printJson({ ...rest, data: JSON.parse(text) });
-      await flushed();
-    } else tasks.push({ ...task, text: shortened(task.text) });
+    else if (invocation.has("json")) await printTaskJson(task);
+    else tasks.push({ ...task, text: shortened(task.text) });
   }
   if (!invocation.has("json")) {
     const nowMs = Date.now();
@@ -102,6 +111,71 @@ async function listFailed(invocation: Invocation, queue: string): Promise<Outcom
   return "done";
 }
 
+async function showFailed(invocation: Invocation, address: TaskAddress): Promise<Outcome> {
+  const operator = await Operator.of(invocation, Infinity);
+  let count = 0;
+  for await (
+    const task of operator.results<EncodedFailedTask>({ type: "failedTask", ...address })
+  ) {
+    count++;
+    if (invocation.has("json")) await printTaskJson(task);
+    else print([...count > 1 ? [""] : [], ...linesOf(task).map(printable)]);
+  }
+  if (count > 0) return "done";
+  throw new Failure(
+    "failed",
+    `the queue ${shown(address.queue)} has no failed task ${
+      describeTask(address)
+    }: see queues failed`,
+  );
+}
+
+function linesOf(task: EncodedFailedTask): readonly string[] {
+  const { failedMs, attempts, text, error, trace = error, failure = "{}" } = task;
+  const fields = Object.entries(JSON.parse(failure)).filter(([name]) =>
+    !["name", "message", "stack"].includes(name) && !trace.includes(`\n  [${name}] `)
+  );
+  return [
+    `Task ${describeTask(task)} failed ${relative(failedMs, Date.now())}, after ${
+      counted(attempts, "attempt")
+    }.`,
+    `Data: ${text}`,
+    // Indented, so that a message with line breaks cannot pass for another task.
+    ...trace.split("\n").map((line) => `  ${line}`),
+    ...fields.map(([name, value]) => `    ${name}: ${JSON.stringify(value)}`),
+  ];
+}
+
+function describeTask({ id, key }: Pick<EncodedFailedTask, "id" | "key">): string {
+  return key === undefined ? shown(id) : `${shown(id)} with the key ${shown(key)}`;
+}
+
+async function printTaskJson(
+  { text, failure, trace: _, ...rest }: EncodedFailedTask,
+): Promise<void> {
+  printJson({ ...rest, failure: failure && JSON.parse(failure), data: JSON.parse(text) });
+  await flushed();
+}
+
+async function setPaused(
+  invocation: Invocation,
+  verb: "pause" | "resume",
+  queue: string,
+): Promise<Outcome> {
+  const operator = await Operator.of(invocation);
+  const { queues } = await inventoryOf(invocation, queue);
+  await operator.result({ type: `${verb}Queue`, queue });
+  const isPaused = verb === "pause";
+  if (invocation.has("json")) printJson({ queue, isPaused });
+  else {print([
+      printable(isPaused ? `Paused ${queue}. Its active tasks run on.` : `Resumed ${queue}.`),
+    ]);}
+  if (!queues.some(({ name }) => name === queue)) {
+    note([printable(`The queue ${queue} has neither tasks nor workers: check its name.`)]);
+  }
+  return "done";
+}
+
 /** Copies the characters, as a slice would keep up to 1 MiB alive. */
 function shortened(text: string): string {
   if (text.length <= MAX_DATA_LENGTH) return text;
@@ -111,12 +185,12 @@ function shortened(text: string): string {
 async function change(
   invocation: Invocation,
   verb: "retry" | "remove",
-  task: { readonly queue: string; readonly id: string; readonly key: string | undefined },
+  task: TaskAddress,
 ): Promise<Outcome> {
-  const { queue, id, key } = task;
+  const { queue, id } = task;
   const operator = await Operator.of(invocation);
   if (!await operator.result<boolean>({ type: `${verb}Task`, ...task })) {
-    const which = key === undefined ? shown(id) : `${shown(id)} with the key ${shown(key)}`;
+    const which = describeTask(task);
     const why = verb === "retry"
       ? `has no failed task ${which}: see queues failed`
       : `has no task ${which}, or it is active`;

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { isInventory } from "../../dashboard/core/inventory_merge.ts";
+import { queueNoticesOf } from "../../dashboard/core/inventory_words.ts";
 import { queue } from "../../messaging/mod.ts";
 import { elapse, Members, SLOW } from "../../objects/jobs/_harness.ts";
 import { elect, exclusive, objects, once } from "../../objects/mod.ts";
@@ -185,7 +186,7 @@ describe("the inventory", () => {
     );
     await world.advance(2_000);
     const found = await inventory();
-    const [unread, { bytes: _, ...worked }, idle] = found.queues;
+    const [unread, { bytes: _, lastFailure, ...worked }, idle] = found.queues;
     assertEquals(worked, {
       name: "mail",
       waiting: 0,
@@ -211,8 +212,36 @@ describe("the inventory", () => {
       ),
     );
     assert(!JSON.stringify(found).includes("private"));
+    assertStringIncludes(lastFailure.trace, "inventory_test.ts");
+    assert(!/private|lastFailure/.test(JSON.stringify(await inventory({ details: false }))));
+    assertEquals(queueNoticesOf(found.queues), [
+      '1 task has failed in the queue "mail".',
+      '50 tasks wait without a worker in the queue "unread".',
+    ]);
     assertEquals((await inventory({ limit: 1 })).truncated, ["queues"]);
     assertEquals((await inventory({ prefix: "i" })).queues, [idle]);
+    await members.finish(Promise.all([queue(a, "unread").pause(), queue(a, "empty").pause()]));
+    await world.advance(1_000);
+    assertEquals(queueNoticesOf((await inventory()).queues).slice(1), [
+      'The queues "empty", "unread" are paused.',
+    ]);
+  });
+
+  it("shows the latest failure that is still kept", SLOW, async () => {
+    const { members, world, inventory } = await clusterOf({ partitions: 6 });
+    const mail = queue(members.all[0], "mail");
+    mail.work(({ id }) => Promise.reject({ name: `${id}Error`, message: "" }));
+    const latest = async () => (await inventory()).queues[0].lastFailure?.trace.split("\n")[0];
+    for (const id of "abcdefghij") {
+      await members.finish(mail.add(1, { id, attempts: 1 }));
+      await world.advance(200);
+      assertEquals(await latest(), `${id}Error`);
+    }
+    for (const id of "jihgfedcba") {
+      assertEquals(await latest(), `${id}Error`);
+      await members.finish(mail.remove(id));
+    }
+    assertEquals(await latest(), undefined);
   });
 
   it("names a member that is down while it has the only replicas", SLOW, async () => {

@@ -24,7 +24,7 @@ import {
   type ObjectStatus,
   ownedObjects,
 } from "./objects.ts";
-import { localQueues } from "./queues.ts";
+import { localQueues, withLastFailures } from "./queues.ts";
 import { failuresOf, Traffic } from "./traffic.ts";
 
 /** From protocol level 2. */
@@ -71,6 +71,7 @@ export class LocalInventory {
     const work = service?.inventory ?? NO_JOBS;
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
       rows.filter(({ name }) => name.startsWith(prefix));
+    const queues = selected(localQueues(this.#context));
     const own: Inventory = {
       jobs: selected(work.jobs).map((job) =>
         details ? job : { ...job, runs: job.runs.map(({ error: _, ...run }) => run) }
@@ -86,7 +87,7 @@ export class LocalInventory {
       }),
       stores: selected(this.#stores()),
       kinds: selected(this.#objects?.kinds() ?? []),
-      queues: selected(localQueues(this.#context)),
+      queues: details ? withLastFailures(this.#context, queues) : queues,
       memory: [this.#memory()],
       traffic: this.traffic.samples,
       truncated: [],

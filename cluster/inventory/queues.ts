@@ -3,17 +3,23 @@
  *
  * @module
  */
+import type { State } from "../../coordination/core/state.ts";
 import type { QueueStatus } from "../../dashboard/core/inventory.ts";
 import type { QueueCounters } from "../../jobs/queue/counters.ts";
 import { COUNTERS_SERVICE, QUEUE_SERVICE, type QueueLeader } from "../../jobs/queue/method.ts";
 import type { NamedCounters } from "../../kit/pure/named_counters.ts";
+import { compareNames } from "../../kit/pure/names.ts";
 import { failuresOf } from "./traffic.ts";
 
 interface Services {
   findService<T>(name: string): T | undefined;
+  readonly state: State;
   readonly wallMs: () => number;
 }
 
+/** The dashboard asks every second, so stack traces are bounded in number and length. */
+const MAX_TRACES = 20;
+const MAX_TRACE_LENGTH = 3_000;
 const NO_TASKS = { waiting: 0, delayed: 0, active: 0, failed: 0, bytes: 0 };
 
 /** The counters of the queues that this member has added to or worked on. */
@@ -26,13 +32,15 @@ export function localQueues(context: Services): readonly QueueStatus[] {
   const queues = context.findService<QueueLeader>(QUEUE_SERVICE)?.queues;
   const led = new Map(queues?.map((queue) => [queue.name, queue]));
   const used = usedQueues(context);
-  return [...new Set([...used.keys(), ...led.keys()])].map((name) => {
+  const paused = new Set(context.state.queues?.flatMap(({ name, paused }) => paused ? name : []));
+  return [...new Set([...used.keys(), ...led.keys(), ...paused])].map((name) => {
     const { readySinceMs, ...tasks } = led.get(name) ?? { ...NO_TASKS, readySinceMs: undefined };
     const counters = used.get(name);
     return {
       name,
       ...tasks,
-      oldestReadyAgeMs: readySinceMs === undefined
+      ...(paused.has(name) && { isPaused: true }),
+      oldestReadyAgeMs: readySinceMs === undefined || paused.has(name)
         ? undefined
         : Math.max(0, Math.round(context.wallMs() - readySinceMs)),
       workers: counters?.workers ?? 0,
@@ -40,5 +48,20 @@ export function localQueues(context: Services): readonly QueueStatus[] {
       done: counters?.attempts.done ?? 0,
       failedAttempts: counters?.attempts.failed ?? 0,
     };
+  });
+}
+
+/** Adds `lastFailure` to the first queues, by name, that have failed tasks. */
+export function withLastFailures(
+  context: Services,
+  queues: readonly QueueStatus[],
+): readonly QueueStatus[] {
+  const leader = context.findService<QueueLeader>(QUEUE_SERVICE);
+  let left = MAX_TRACES;
+  return queues.toSorted((a, b) => compareNames(a.name, b.name)).map((queue) => {
+    const failure = queue.failed > 0 && left-- > 0 && leader?.lastFailureOf(queue.name);
+    if (!failure) return queue;
+    const trace = failure.trace.slice(0, MAX_TRACE_LENGTH).toWellFormed();
+    return { ...queue, lastFailure: { ...failure, trace } };
   });
 }

@@ -78,6 +78,9 @@ export async function* execute(
       return;
     }
     case "failedTasks":
+    case "failedTask":
+    case "pauseQueue":
+    case "resumeQueue":
     case "retryTask":
     case "removeTask":
     case "retryFailed":

@@ -29,6 +29,10 @@ export type QueueRequest =
   & (
     /** Each result is an {@link EncodedFailedTask}. A last one of `null` says that there are more. */
     | { readonly type: "failedTasks"; readonly limit: number }
+    /** Each result is an {@link EncodedFailedTask} with this id. */
+    | { readonly type: "failedTask"; readonly id: string; readonly key?: string | undefined }
+    /** The result is `null`. */
+    | { readonly type: "pauseQueue" | "resumeQueue" }
     /** The result is whether there was such a task. */
     | {
       readonly type: "retryTask" | "removeTask";
@@ -59,6 +63,10 @@ export interface EncodedFailedTask {
   /** Its data; see `store/values.ts`. */
   readonly text: string;
   readonly error: string;
+  /** The error's stack and causes. Members before 0.3.0 send neither this nor `failure`. */
+  readonly trace?: string;
+  /** A `TaskFailure`, encoded like `text`. */
+  readonly failure?: string;
   readonly attempts: number;
   readonly failedMs: number;
 }

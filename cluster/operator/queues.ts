@@ -5,8 +5,12 @@
  */
 import { assertName } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
+import type { FailedPage } from "../../jobs/queue/core/commands.ts";
 import { parseTaskName, placementOf } from "../../jobs/queue/core/records.ts";
+import { encodeData } from "../../jobs/queue/data.ts";
+import { failureOf } from "../../jobs/queue/failures.ts";
 import { failedPage, sendCommand } from "../../jobs/queue/send.ts";
+import { traceOf } from "../../jobs/queue/trace.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
@@ -26,6 +30,8 @@ export async function* executeOnQueue(
   const context = host.running(ACTION);
   assertName(ACTION, "the name of a queue", queue);
   if (context.state.restore !== undefined) throw restoring(ACTION);
+  const fetch = (partition: number, cursor: number) =>
+    failedPage(context, queue, partition, cursor, signal);
   switch (request.type) {
     case "retryTask":
     case "removeTask": {
@@ -37,19 +43,46 @@ export async function* executeOnQueue(
         yield await retryFailed(context, queue, partition, signal);
       }
       return;
+    case "pauseQueue":
+    case "resumeQueue":
+      await queueClientOf(queue, host)[request.type === "pauseQueue" ? "pause" : "resume"]({
+        signal,
+      });
+      return yield null;
+    case "failedTask":
+      assertName(ACTION, "'id'", request.id);
+      for await (const { tasks } of pages(host, fetch)) {
+        for (const task of tasks) {
+          const { id, key } = parseTaskName(task.name);
+          if (id === request.id && key === (request.key ?? key)) yield encodeFailedTask(task);
+        }
+        await nextTurn(context);
+      }
+      return;
     case "failedTasks": {
       let left = request.limit;
-      const fetch = (partition: number, cursor: number) =>
-        failedPage(context, queue, partition, cursor, signal);
       for await (const { tasks } of pages(host, fetch)) {
-        for (const { name, data, error, attempts, failedMs } of tasks) {
+        for (const task of tasks) {
           if (!(left-- > 0)) return yield null;
-          const task = { ...parseTaskName(name), text: data, error, attempts, failedMs };
-          yield task satisfies EncodedFailedTask;
+          yield encodeFailedTask(task);
         }
       }
     }
   }
+}
+
+function encodeFailedTask(task: FailedPage["tasks"][number]): EncodedFailedTask {
+  const { name, data, error, details, attempts, failedMs } = task;
+  const failure = failureOf(error, details);
+  return {
+    ...parseTaskName(name),
+    text: data,
+    error,
+    trace: traceOf(failure),
+    failure: encodeData(failure),
+    attempts,
+    failedMs,
+  };
 }
 
 /** Lists first, so that the tasks of a key return in their former order, and each only once. */

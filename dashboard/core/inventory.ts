@@ -63,6 +63,10 @@ export interface QueueStatus {
   readonly done: number;
   /** Attempts whose handler threw or timed out. */
   readonly failedAttempts: number;
+  /** Present while the queue is paused. None of its tasks is ready then. */
+  readonly isPaused?: boolean | undefined;
+  /** Only with details: the wall time and the stack trace, with causes but without messages, of the latest failed task. */
+  readonly lastFailure?: { readonly atMs: number; readonly trace: string } | undefined;
 }
 
 /** The memory of one member's replicas. */

@@ -5,7 +5,7 @@
  */
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
-import { type Check, date, list, number, optional, record, text } from "./checks.ts";
+import { type Check, date, flag, list, number, optional, record, text } from "./checks.ts";
 import {
   type HolderStatus,
   type Inventory,
@@ -75,7 +75,13 @@ const INVENTORY = record({
   stores: list(record({ name: text, ...numbers(STORE_COUNTERS), maxBytes: optional(number) })),
   kinds: list(record({ name: text, ...numbers(KIND_COUNTERS) })),
   queues: list(
-    record({ name: text, ...numbers(QUEUE_COUNTERS), oldestReadyAgeMs: optional(number) }),
+    record({
+      name: text,
+      ...numbers(QUEUE_COUNTERS),
+      oldestReadyAgeMs: optional(number),
+      isPaused: optional(flag),
+      lastFailure: optional(record({ atMs: date, trace: text })),
+    }),
   ),
   memory: list(record({
     member: text,
@@ -137,7 +143,7 @@ export function mergeInventories(
     queues: merged(
       "queues",
       combineQueues,
-      (queue) => workersToneOf(queue) ? 0 : queue.failed > 0 ? 1 : 2,
+      (queue) => workersToneOf(queue) ? 0 : queue.failed > 0 || queue.isPaused ? 1 : 2,
     ),
     memory: parts.flatMap(({ memory }) => memory).sort((a, b) => compareNames(a.member, b.member)),
     traffic: [...Map.groupBy(parts.flatMap(({ traffic }) => traffic), ({ atMs }) => atMs).values()]
@@ -181,7 +187,14 @@ function combineSingletons(rows: readonly HolderStatus[]): HolderStatus {
 }
 
 function combineQueues(rows: readonly QueueStatus[]): QueueStatus {
-  return { ...sum(rows, QUEUE_COUNTERS), oldestReadyAgeMs: largest(rows, "oldestReadyAgeMs") };
+  const [lastFailure] = rows.flatMap((row) => row.lastFailure ?? []).sort((a, b) =>
+    b.atMs - a.atMs
+  );
+  return {
+    ...sum(rows, QUEUE_COUNTERS),
+    oldestReadyAgeMs: largest(rows, "oldestReadyAgeMs"),
+    ...(lastFailure && { lastFailure }),
+  };
 }
 
 function combineSamples(samples: readonly TrafficSample[]): TrafficSample {

@@ -4,10 +4,10 @@
  * @module
  */
 import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
-import { listed } from "../../kit/pure/words.ts";
+import { listed, shown } from "../../kit/pure/words.ts";
 import type { HolderStatus, MemoryStatus, QueueStatus, StoreStatus } from "./inventory.ts";
 import type { Tone } from "./reading.ts";
-import { duration, percent, size } from "./words.ts";
+import { counted, duration, percent, size } from "./words.ts";
 
 /** The tone of each outcome. */
 export const RUN_TONES: Readonly<Record<RunStatus["outcome"], Tone>> = {
@@ -84,6 +84,30 @@ export function oldestReadyOf({ oldestReadyAgeMs }: QueueStatus): string {
 /** Warns of tasks that are ready while the queue has no worker. */
 export function workersToneOf({ workers, oldestReadyAgeMs }: QueueStatus): Tone | undefined {
   return workers === 0 && oldestReadyAgeMs !== undefined ? "warn" : undefined;
+}
+
+/** A sentence each on failed tasks, backlogs without a worker, and paused queues. */
+export function queueNoticesOf(queues: readonly QueueStatus[]): readonly string[] {
+  const named = (some: readonly QueueStatus[]) =>
+    `${some.length === 1 ? "queue" : "queues"} ${
+      listed(some.map(({ name }) => shown(name)), ", ")
+    }`;
+  const total = (some: readonly QueueStatus[], state: "failed" | "waiting") =>
+    some.reduce((sum, queue) => sum + queue[state], 0);
+  const failing = queues.filter(({ failed }) => failed > 0);
+  const unserved = queues.filter(workersToneOf);
+  const paused = queues.filter(({ isPaused }) => isPaused);
+  return [
+    failing.length > 0 &&
+    `${counted(total(failing, "failed"), "task has", "tasks have")} failed in the ${
+      named(failing)
+    }.`,
+    unserved.length > 0 &&
+    `${counted(total(unserved, "waiting"), "task waits", "tasks wait")} without a worker in the ${
+      named(unserved)
+    }.`,
+    paused.length > 0 && `The ${named(paused)} ${paused.length === 1 ? "is" : "are"} paused.`,
+  ].filter((notice) => notice !== false);
 }
 
 /** Only data that cannot be evicted can make writes fail. */

@@ -25,6 +25,7 @@ import { compact, counted, size } from "../core/words.ts";
 import type { Status } from "../status.ts";
 import { legend, type Markup, markup, time } from "./markup.ts";
 import { latencyPlot, ratePlot } from "./plots.ts";
+import { queueFailures } from "./queue_failures.ts";
 
 const MARKS: Readonly<Record<RunStatus["outcome"], string>> = {
   done: "✓",
@@ -128,9 +129,9 @@ function outcomeOf({ outcome }: RunStatus): Markup {
   return markup`<span class="${RUN_TONES[outcome]}">${outcome}</span>`;
 }
 
-function queues(inventory: Inventory): Markup {
+function queues(inventory: Inventory, nowMs: number): Markup {
   const rows = inventory.queues.map((queue) => [
-    markup`<b>${queue.name}</b>`,
+    markup`<b>${queue.name}</b>${queue.isPaused && markup` <small class="warn">paused</small>`}`,
     ...[queue.waiting, queue.delayed, queue.active].map((count) => count.toLocaleString("en")),
     markup`<span class="${queue.failed > 0 && "bad"}">${queue.failed.toLocaleString("en")}</span>`,
     size(queue.bytes),
@@ -152,7 +153,7 @@ function queues(inventory: Inventory): Markup {
     "Failed attempts",
   ];
   return markup`${head("Queues", inventory, ["queues"])}
-${scrolling("Queues", facts(titles, rows))}`;
+${scrolling("Queues", facts(titles, rows))}${queueFailures(inventory, nowMs)}`;
 }
 
 function stores(inventory: Inventory): Markup {

@@ -155,6 +155,8 @@ path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round;
 .facts td { font-variant-numeric: tabular-nums }
 #stores td, #kinds td, #queues td, #locks [data-label=since] { white-space: nowrap }
 :is(#stores, #kinds, #queues) tr > :not(:first-child) { text-align: right }
+#queues details, #queues > p { padding-top: 6px }
+#queues pre { margin: 6px 0 0; padding-left: 12px; border-left: 2px solid var(--line); font-size: .75rem; white-space: pre-wrap; overflow-wrap: anywhere }
 #stores { flex: 4 1 31rem }
 #locks { flex: 3 1 25rem }
 #kinds { flex: 1 1 19rem }

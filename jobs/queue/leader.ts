@@ -15,12 +15,14 @@ import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
 import { evaluateQuery, evaluateResult, withData } from "./core/queries.ts";
-import { taskKey } from "./core/records.ts";
+import { stateKey, taskKey, type TaskState } from "./core/records.ts";
+import { failureOf } from "./failures.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
 import { ENDED, ResultWaiters, type TaskAddress } from "./results.ts";
 import { sendCommand } from "./send.ts";
+import { traceOf, withoutMessage } from "./trace.ts";
 import { Watches } from "./watches.ts";
 
 /** Timers do not follow the wall clock, so due times are checked at least this often. */
@@ -82,6 +84,19 @@ class Leader implements QueueLeader {
       }
       return { ...sum, readySinceMs: sinceMs < Infinity ? sinceMs : undefined };
     });
+  }
+
+  lastFailureOf(queue: string): ReturnType<QueueLeader["lastFailureOf"]> {
+    let atMs = -Infinity, text: string | null = null;
+    for (const { queues, leader } of this.#led.values()) {
+      const task = queues?.indexes.get(queue)?.latestFailed;
+      if (task === undefined || task.timeMs <= atMs) continue;
+      atMs = task.timeMs;
+      text = leader.core.tail.get(stateKey(queue, task.name)).text;
+    }
+    if (text === null) return undefined;
+    const { error = "", details }: TaskState = JSON.parse(text);
+    return { atMs, trace: traceOf(failureOf(error, details), withoutMessage) };
   }
 
   watch(request: Watch): Promise<Ready | null> {

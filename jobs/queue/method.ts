@@ -42,6 +42,8 @@ export interface LedQueue extends TaskCounts {
 /** The side of queues that leaders run. */
 export interface QueueLeader {
   readonly queues: readonly LedQueue[];
+  /** The time and stack trace, without messages, of a queue's latest failed task in the partitions that this member leads. */
+  lastFailureOf(queue: string): { readonly atMs: number; readonly trace: string } | undefined;
   watch(request: Watch): Promise<Ready | null>;
   /** Starts or stops serving a partition, to match the member's leadership. */
   update(partition: number): void;

@@ -15,6 +15,7 @@ import { type Claim, parseTaskName, placementOf, rateKey } from "./records.ts";
 import { isOlder, type Task, type TaskStatus } from "./task.ts";
 
 const DEFAULT_POLICY: QueuePolicy = Object.freeze({});
+const later = (a: Task, b: Task): Task => isOlder(a, b) ? b : a;
 const isFreeSooner = (a: KeyLine, b: KeyLine): boolean => a.throttledUntilMs! < b.throttledUntilMs!;
 
 /** See the module. */
@@ -35,6 +36,8 @@ export class TaskIndex {
   readonly #lines = new Map<string, KeyLine>();
   /** The tasks that have a key. Nearly every id has just one. */
   readonly #byId = new Map<string, Task | Set<Task>>();
+  /** Unset until it is read, and after that task has left. */
+  #latestFailed: Task | undefined;
   #activeCount = 0;
   #isPaused = false;
   /** Of the last {@link promote}. */
@@ -70,6 +73,10 @@ export class TaskIndex {
 
   get oldestFailed(): Task | undefined {
     return this.#failed.first;
+  }
+
+  get latestFailed(): Task | undefined {
+    return this.#latestFailed ??= this.#failed.first && this.#failed.items.reduce(later);
   }
 
   /** The wall time at which the retention of {@link oldestFailed} ends. */
@@ -172,8 +179,10 @@ export class TaskIndex {
   #enter(task: Task): void {
     const { line, status } = task;
     if (status === "delayed") this.#delayed.add(task);
-    else if (status === "failed") this.#failed.add(task);
-    else if (status === "active") {
+    else if (status === "failed") {
+      this.#failed.add(task);
+      this.#latestFailed &&= later(this.#latestFailed, task);
+    } else if (status === "active") {
       const session = task.claim![0];
       this.active.set(session, (this.active.get(session) ?? new Set()).add(task));
       this.#activeCount++;
@@ -186,8 +195,10 @@ export class TaskIndex {
   #leave(task: Task): void {
     const { line, status } = task;
     if (status === "delayed") this.#delayed.delete(task);
-    else if (status === "failed") this.#failed.delete(task);
-    else if (status === "active") {
+    else if (status === "failed") {
+      this.#failed.delete(task);
+      if (task === this.#latestFailed) this.#latestFailed = undefined;
+    } else if (status === "active") {
       const session = task.claim![0];
       const tasks = this.active.get(session)!;
       if (tasks.delete(task) && tasks.size === 0) this.active.delete(session);
