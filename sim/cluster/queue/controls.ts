@@ -1,5 +1,6 @@
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
+import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import { PARTITIONS, type Process, runtimeOf, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -58,6 +59,16 @@ export class ControlsWorkload implements Workload {
 
   endFaults(): void {
     this.#faultsEnded = true;
+    this.#repairClocks();
+  }
+
+  /** Results and rates expire, so health reports a skewed clock. This applies the remedy that it names. */
+  #repairClocks(): void {
+    const living = [...this.#world.living.values()].filter(({ sim }) => sim.awake);
+    if (living.some((process) => runtimeOf(process)?.data.expiryClock.skewMs)) {
+      synchronizeClocks(living);
+    }
+    this.#world.time.at(this.#world.time.nowMs + 5_000, () => this.#repairClocks());
   }
 
   async finish(): Promise<undefined> {

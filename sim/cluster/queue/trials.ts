@@ -4,6 +4,8 @@
  * @module
  */
 import { ClusterError } from "../../../coordination/errors.ts";
+import type { TaskOutcome } from "../../../jobs/queue/core/commands.ts";
+import { sendQuery } from "../../../jobs/queue/send.ts";
 import type { Trial } from "./trial.ts";
 
 /** Longer than most trials, also by skewed clocks. */
@@ -86,10 +88,10 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     const id = await trial.queue.add("task", { id: trial.key() });
     await trial.report((await trial.claim()).attempts.map((attempt) => attempt.done("receipt")));
     await trial.gap();
-    // If the claim was taken back, the task would wait for a worker.
-    if (trial.isVoid || Object.values(await trial.queue.stats()).some((count) => count > 0)) return;
-    const result = trial.queue.result(id);
-    const isKept = !await isRefused(result, "unknownTask") && await result === "receipt";
+    const query = { type: "result", queue: trial.name, name: id } as const;
+    const outcome = await sendQuery<TaskOutcome>(trial.context, trial.partition, query, undefined);
+    // If the claim was taken back, the task waits for a worker.
+    const isKept = outcome?.[1] === '"receipt"' || (outcome?.[0] === "pending" && !trial.isHealthy);
     trial.expect(isKept || !isWithinLong(trial), "a result was lost");
   },
 
