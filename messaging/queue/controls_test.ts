@@ -109,7 +109,7 @@ describe("the policy of a queue", () => {
     for (const i of range(10)) await add(i);
     await world.advance(300);
     await assertRefused(add(10), "full", "maxBytes");
-    await queue(a, "other").add(1);
+    await queue(a, "q2").add(1, { key: "0" });
     tasks.work(({ key }) => assert(key < 5));
     await world.advance(1_900);
     assertEquals(await tasks.stats(), { ...EMPTY, failed: 5 });

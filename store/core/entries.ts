@@ -128,7 +128,7 @@ export class Entries {
       const indexBytes = table.prefix === TASKS_NAMESPACE
         ? (table.size - size) * (TASK_INDEX_BYTES + 2 * key.length)
         : 0;
-      this.#queueBytes.add(key, table.bytes - bytes + indexBytes);
+      this.#queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       return this.#addIndexBytes(indexBytes);
     }
     if (table.size !== size && isGrouped(key)) this.#index(key, table.size - size);

@@ -18,9 +18,12 @@ export class QueueBytes {
     this.#usage = usage;
   }
 
-  add(key: string, bytes: number): void {
-    const queue = queueOf(key);
-    const counter = this.#last?.queue === queue ? this.#last : this.#select(queue);
+  /** @param namespace That of the key, in which `]\0` and the queue follow it. */
+  add(namespace: string, key: string, bytes: number): void {
+    const last = this.#last, start = namespace.length + 2;
+    const isLast = last !== undefined && key.charCodeAt(start + last.queue.length) === 0 &&
+      key.startsWith(last.queue, start);
+    const counter = isLast ? last : this.#select(queueOf(key));
     counter.bytes += bytes;
     counter.shared.bytes += bytes;
   }

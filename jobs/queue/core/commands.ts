@@ -119,7 +119,10 @@ export interface FailedPage {
 export function encodeCommand(command: Command | Query | Renewal): string {
   if (command.type !== "add") return JSON.stringify(command);
   const { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate, data } = command;
-  const fields = { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate };
+  const fields = { type, queue, name, delayMs, attempts, backoffMs };
+  if (priority !== undefined || onDuplicate !== undefined) {
+    Object.assign(fields, { priority, onDuplicate });
+  }
   return `${JSON.stringify(fields)}\n${data}`;
 }
 

@@ -287,7 +287,9 @@ export class PartitionQueues {
   #save({ queue }: TaskIndex, task: Task, error?: string, details?: string): void {
     const { name, attempt, sequence, timeMs, status, claim } = task;
     const isDelayed = status === "delayed" || undefined;
-    let state: TaskState = { attempt, sequence, timeMs, isDelayed, claim, error };
+    let state: TaskState = claim === undefined
+      ? { attempt, sequence, timeMs, isDelayed, error }
+      : { attempt, sequence, timeMs, claim };
     if (details !== undefined) state = { ...state, details };
     else if (task.isReplaced) state = { ...state, isReplaced: true };
     else if (task.isStarted && attempt === 0) state = { ...state, isStarted: true };
