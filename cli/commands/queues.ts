@@ -7,6 +7,7 @@ import type { EncodedFailedTask } from "../../cluster/operator/protocol.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import { oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
+import { encodeData } from "../../jobs/queue/data.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { PROGRAM } from "../grammar.ts";
@@ -92,7 +93,7 @@ async function listFailed(invocation: Invocation, queue: string): Promise<Outcom
   for await (const task of operator.results<EncodedFailedTask | null>(request)) {
     if (task === null) isTruncated = true;
     else if (invocation.has("json")) await printTaskJson(task);
-    else tasks.push({ ...task, text: shortened(task.text) });
+    else tasks.push({ ...task, text: shortened(dataOf(task.text)) });
   }
   if (!invocation.has("json")) {
     const nowMs = Date.now();
@@ -139,11 +140,15 @@ function linesOf(task: EncodedFailedTask): readonly string[] {
     `Task ${describeTask(task)} failed ${relative(failedMs, Date.now())}, after ${
       counted(attempts, "attempt")
     }.`,
-    `Data: ${text}`,
+    `Data: ${dataOf(text)}`,
     // Indented, so that a message with line breaks cannot pass for another task.
     ...trace.split("\n").map((line) => `  ${line}`),
     ...fields.map(([name, value]) => `    ${name}: ${JSON.stringify(value)}`),
   ];
+}
+
+function dataOf(text: string): string {
+  return text === encodeData(undefined) ? "none" : text;
 }
 
 function describeTask({ id, key }: Pick<EncodedFailedTask, "id" | "key">): string {
