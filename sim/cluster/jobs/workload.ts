@@ -13,6 +13,7 @@ const SINGLETONS = ["duty 1", "duty 2"];
 const [JOB, RETRIED] = ["job", "retried job"];
 /** A resumed process needs this long to notice that its lease has expired. */
 const RESUME_MS = 120;
+const CLAIM_TTL_MS = 600_000;
 
 interface Holder extends Held {
   readonly process: Process;
@@ -35,7 +36,10 @@ export class JobsWorkload implements Workload {
   readonly #rewound = new Map<number, number | undefined>();
   readonly #clusters = new Set<string>();
   readonly #delaysReplication: boolean;
+  /** The time of the request that won each claim. */
+  readonly #claimedMs = new Map<string, number>();
   #faultsEnded = false;
+  #isFinished = false;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -89,12 +93,11 @@ export class JobsWorkload implements Workload {
   }
 
   async run(process: Process, random: Prng): Promise<void> {
+    if (this.#isFinished) return await this.#repeatClaims(process);
     while (!process.closing && !this.#faultsEnded) {
       this.#waiting.add(process);
       await (random() < 0.75 ? this.#lock(process, random) : this.#claim(process)).catch(
-        (error) => {
-          if (!["ClusterError", "StoppedError", "AbortError"].includes(error.name)) throw error;
-        },
+        rethrowUnexpected,
       );
       this.#waiting.delete(process);
       await elapse(process, random() * 1_000);
@@ -133,6 +136,7 @@ export class JobsWorkload implements Workload {
       if (whileHeld !== undefined) return `ifAvailable ${whileHeld} while ${name} was held`;
       if (await tryLock() !== "ran") return `ifAvailable did not get ${name} after its release`;
     }
+    this.#isFinished = true;
     return undefined;
   }
 
@@ -179,9 +183,23 @@ export class JobsWorkload implements Workload {
     };
   }
 
-  async #claim(process: Process): Promise<void> {
-    const name = `claim ${Math.floor(this.#world.time.nowMs / 4_000)}`;
-    if (!await coordinator(process.cluster).shouldRun(name, 600_000)) return;
+  /** A member that starts after the final checks, as when all are replaced, must find the earlier claims taken. */
+  async #repeatClaims(process: Process): Promise<void> {
+    this.#waiting.add(process);
+    for (const [name, claimedMs] of this.#claimedMs) {
+      if (this.#world.time.nowMs - claimedMs > CLAIM_TTL_MS / 2) continue;
+      await this.#claim(process, name).catch(rethrowUnexpected);
+    }
+    this.#waiting.delete(process);
+  }
+
+  async #claim(
+    process: Process,
+    name: string = `claim ${Math.floor(this.#world.time.nowMs / 4_000)}`,
+  ): Promise<void> {
+    const { nowMs } = this.#world.time;
+    if (!await coordinator(process.cluster).shouldRun(name, CLAIM_TTL_MS)) return;
+    this.#claimedMs.set(name, nowMs);
     this.#world.report(`claims: ${process.name} has ${name}`);
     this.#onlyOnce(process, name, name);
   }
@@ -228,6 +246,10 @@ export class JobsWorkload implements Workload {
   #fail(process: Process, name: string, violation: string): void {
     if (this.#isGuaranteed(process, name)) this.#world.fail(violation);
   }
+}
+
+function rethrowUnexpected(error: Error): void {
+  if (!["ClusterError", "StoppedError", "AbortError"].includes(error.name)) throw error;
 }
 
 function isRunning({ process, signal }: Holder): boolean {
