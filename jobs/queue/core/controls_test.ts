@@ -236,6 +236,21 @@ describe("fairness", () => {
     assertEquals(hints.next(new Set([0, 1, 2, 3, 4, 5])), undefined);
   });
 
+  it("includes partition 0 in the rotation", () => {
+    const hints = new Hints();
+    const backlogs = [[9, 2, 0, KEYED], [9, 1, 0, KEYED]];
+    backlogs.forEach((backlog, partition) => hints.add(partition, backlog));
+    assertEquals(claims(hints, backlogs, 3), [0, 1, 0]);
+  });
+
+  it("reports the age of the oldest ready task, whichever key's turn it is", () => {
+    const q = new Partition({ concurrency: 9 });
+    q.add("a1 a2");
+    q.step.wallMs++;
+    q.add("b1");
+    assertEquals([q.claim(1), q.index.ready.sinceMs], ["a1", 1_000]);
+  });
+
   it("keeps a priority or a key that a late response or a failed claim does not show", () => {
     const hints = new Hints();
     const backlogs = [[9, 1], [9, 5], [9, 5]];
