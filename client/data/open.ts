@@ -34,13 +34,13 @@ export async function openData(context: ClientContext): Promise<ClientData> {
     throw error;
   }
   const policies = new DeclaredPolicies(session);
-  const workers = new ClientWorkers(session, policies);
+  const workers = new ClientWorkers(context, policies);
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
     queue: (name, options) => clientQueue({ session, workers, policies }, name, options),
     stopWorkers: () => workers.stop(),
-    close: () => session.close(),
+    close: async () => void await Promise.all([session.close(), workers.close()]),
   };
 }
 

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { Hono } from "hono";
 import { after, before, describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { queue } from "../../messaging/mod.ts";
@@ -9,6 +10,8 @@ import { Cluster } from "../../mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import { thisRuntime } from "../../tests/support/program.ts";
 import { startRemote } from "../../tests/support/remote.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { defaultServer } from "../../transport/http1/_harness.ts";
 import { createClient, StoppedError } from "../mod.ts";
 
 const SLOW = { timeout: 180_000 };
@@ -86,6 +89,20 @@ describe(
         assertEquals(await ended(tasks), { ...EMPTY, failed: 1 });
       },
     );
+
+    it("a client works for a member that is mounted in an HTTP server", SLOW, async () => {
+      const [port] = await freePorts(1);
+      const advertiseAddr = `127.0.0.1:${port}`;
+      await using cluster = new Cluster({ advertiseAddr, partitions: 2, logger: false, secret });
+      const app = new Hono().route("/", cluster.routes()).route("/cluster", cluster.api());
+      const server = await defaultServer(app.fetch, { port });
+      await using _closing = { [Symbol.asyncDispose]: () => cluster.close().then(server.shutdown) };
+      await cluster.start([]);
+      await using client = await createClient({ endpoints: [advertiseAddr], secret });
+      const tasks = client.queue("q", { keepResultMs: 60_000 });
+      await using _worker = tasks.work(({ data }) => data + 1);
+      assertEquals(await tasks.result(await tasks.add(1)), 2);
+    });
 
     it("a client that closes returns its tasks without counting their attempts", SLOW, async () => {
       await using cluster = await join();

@@ -9,12 +9,16 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import { decodeError } from "../../objects/wire/errors.ts";
 import { dialWithin } from "../../transport/conn/dial_within.ts";
+import { DirectStreams } from "../../transport/direct/direct_streams.ts";
 import { http2 } from "../../transport/http2.ts";
 import { NotServedError, Protocols } from "../../transport/protocols/protocols.ts";
 import { SecretError, secured } from "../../transport/rpc/secret.ts";
-import type { Transport } from "../../transport/transport.ts";
+import type { Conn, Transport } from "../../transport/transport.ts";
 import { type ClientContext, Scope, type TimedOptions } from "../scope.ts";
 import { Link } from "./link.ts";
+
+/** An HTTP proxy may leave the preface of a direct stream unanswered. */
+const DIRECT_DIAL_TIMEOUT_MS = 500;
 
 /** A response to a request that was executed. */
 export type Served = ClientResponse & { readonly type: "result" | "conflict" };
@@ -34,7 +38,8 @@ interface Failure {
 /** Sends requests to one member, and changes to another when that one cannot serve them. */
 export class Session {
   readonly context: ClientContext;
-  readonly #protocols: Protocols;
+  readonly #protocols: Protocols[] = [];
+  readonly #direct: Transport | undefined;
   readonly #transport: Transport;
   readonly #links = new Map<string, Promise<Link>>();
   readonly #open = new Set<Link>();
@@ -43,10 +48,16 @@ export class Session {
   /** The address at which a request last timed out. Its stream may stay open for seconds more. */
   #suspect: string | undefined;
 
-  constructor(context: ClientContext) {
+  /** @param lowLatency Whether to try a plain TCP stream before HTTP. */
+  constructor(context: ClientContext, lowLatency: boolean = false) {
     const { secret, tls, endpoints } = (this.context = context).settings;
-    this.#protocols = new Protocols(secured(http2(tls && { tls }), { secret, refused() {} }));
-    this.#transport = this.#protocols.transport(CLIENT_PROTOCOL);
+    const over = (base: Transport) => {
+      const protocols = new Protocols(secured(base, { secret, refused() {} }));
+      this.#protocols.push(protocols);
+      return protocols.transport(CLIENT_PROTOCOL);
+    };
+    this.#transport = over(http2(tls && { tls }));
+    if (lowLatency && !tls) this.#direct = over(new DirectStreams(tls).over(http2(), () => true));
     this.#endpoints = endpoints.map((url) => new URL(url))
       .filter(({ protocol }) => protocol === (tls ? "https:" : "http:"))
       .map(({ hostname, port }) => `${hostname}:${port || (tls ? 443 : 80)}`);
@@ -109,7 +120,7 @@ export class Session {
 
   async close(): Promise<void> {
     for (const link of this.#open) link.close();
-    await this.#protocols.close();
+    await Promise.all(this.#protocols.map((protocols) => protocols.close()));
   }
 
   /** Endpoints come before members, whose own addresses a script may not reach. */
@@ -132,9 +143,17 @@ export class Session {
     return link;
   }
 
+  #connect(addr: string): Promise<Conn> {
+    const overHttp = () =>
+      dialWithin(this.#transport, addr, this.context.settings.connectTimeoutMs);
+    return this.#direct
+      ? dialWithin(this.#direct, addr, DIRECT_DIAL_TIMEOUT_MS).catch(overHttp)
+      : overHttp();
+  }
+
   async #dial(addr: string, forget: () => void): Promise<Link> {
-    const { settings: { connectTimeoutMs, timeoutMs }, cache } = this.context;
-    const conn = await dialWithin(this.#transport, addr, connectTimeoutMs);
+    const { settings: { timeoutMs }, cache } = this.context;
+    const conn = await this.#connect(addr);
     const link = new Link(conn, timeoutMs, () => (this.#open.delete(link), forget()));
     this.#open.add(link);
     try {

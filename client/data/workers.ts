@@ -7,7 +7,8 @@ import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/hand
 import type { QueueWorker } from "../../messaging/queue/types.ts";
 import type { WorkerSettings } from "../../messaging/queue/worker.ts";
 import type { DeclaredPolicies } from "./queue_calls.ts";
-import type { Session } from "./session.ts";
+import type { ClientContext } from "../scope.ts";
+import { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
 
 /** The workers of one client. */
@@ -15,10 +16,12 @@ export class ClientWorkers {
   readonly #environment: WorkerEnvironment;
   readonly #workers = new Set<ClientWorker>();
   readonly #stopped = new AbortController();
+  /** Their own, so that no renewal waits behind the program's calls. */
+  #session: Session | undefined;
   #isStopping = false;
 
-  constructor(session: Session, policies: DeclaredPolicies) {
-    const { logger } = session.context.settings;
+  constructor(context: ClientContext, policies: DeclaredPolicies) {
+    const { logger } = context.settings;
     this.#environment = {
       clock: systemClock(),
       wallMs: () => Date.now(),
@@ -26,7 +29,8 @@ export class ClientWorkers {
       random: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 12n) / 2 ** 52,
       defer: nextTurn,
       logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
-      async request(request, { timeoutMs, isIdempotent }) {
+      request: async (request, { timeoutMs, isIdempotent }) => {
+        const session = this.#session ??= new Session(context, true);
         const repeat = isIdempotent ? "deduplicated" : undefined;
         const send = () => session.request({ type: "worker", request }, { timeoutMs, repeat });
         // A worker claims nothing before its first heartbeat.
@@ -48,6 +52,10 @@ export class ClientWorkers {
     const close: QueueWorker["close"] = ({ signal } = {}) =>
       awaitClosed(worker, worker.close().then(() => void this.#workers.delete(worker)), signal);
     return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
+  }
+
+  async close(): Promise<void> {
+    await this.#session?.close();
   }
 
   /** Returns the running tasks to their queues. `undefined`: there is nothing to wait for. */

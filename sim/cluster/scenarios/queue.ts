@@ -76,7 +76,7 @@ export const scenario: Scenario = {
     bug(
       "ended-session-kept",
       "A leader does not notice that a worker's session has ended.",
-      ["jobs/queue/recovery.ts", "() => this.#checkMembers()", "() => {}"],
+      ["jobs/queue/recovery.ts", "!hasSessionEnded(this.#context.state, session)", "true"],
     ),
     bug(
       "handler-not-aborted",
