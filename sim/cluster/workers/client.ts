@@ -29,6 +29,8 @@ export class SimClient {
   readonly addr: string;
   readonly sim: SimProcess;
   pausedUntilMs: number = 0;
+  /** The commands that name this task are lost. */
+  unreachableTask: string | undefined;
   readonly #world: ClusterWorld;
   readonly #rpc: MemberRpc;
   readonly #environment: WorkerEnvironment;
@@ -88,6 +90,8 @@ export class SimClient {
   async #request(request: RelayRequest, timeoutMs: number, isIdempotent: boolean): Promise<string> {
     const { clock } = this.sim;
     const untilMs = clock.now() + timeoutMs;
+    const isLost = request.kind === "command" && request.text.includes(`"${this.unreachableTask}"`);
+    if (isLost) throw new ClusterError("unreachable", "The request was lost");
     do {
       const slot = this.#slot;
       const sent = this.#rpc.request(this.#memberAddr, RELAY, request).catch(() => undefined);

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
-import { type Process, TIMES } from "../process.ts";
+import { keyIn, type Process, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { SimClient } from "./client.ts";
 
@@ -85,6 +85,17 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
     }
     await drill.wait(Math.max(0, untilMs - world.time.nowMs));
     return await drill.succeedsOnce();
+  },
+  async "an expired claim leaves the other claims of its worker alone"(drill) {
+    const { client, tasks } = drill;
+    client.work(QUEUE, drill.handle, { ...OPTIONS, concurrency: 2 });
+    client.unreachableTask = keyIn(0, "lost");
+    for (const id of [client.unreachableTask, keyIn(0, "kept")]) {
+      await tasks.add(0, { id, attempts: 1 });
+      await drill.wait(0.8 * STALLED_AFTER_MS);
+    }
+    const { active, failed } = await tasks.stats();
+    return active === 1 && failed === 1;
   },
   async "reconnects cost no attempt"(drill) {
     const { world, client, runs, tasks } = drill;
