@@ -1,7 +1,7 @@
 /**
- * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--soak MINUTES]`: requests a second of `examples/without-redis` and of
+ * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--warmup SECONDS] [--soak MINUTES]`: requests a second of `examples/without-redis` and of
  * its Redis version, with three copies each, and with leader-confirmed and exact rate limits.
- * It prints the median of three rounds of 8 s, with 1,000 users. Redis is one `redis-server`
+ * It prints the median of three rounds of 8 s after a warm-up of 40 s, with 1,000 users. Redis is one `redis-server`
  * without replicas or persistence. A round ends when all its tasks are done and all its broadcasts have arrived.
  *
  * `--soak` runs the cluster version under a steady load instead, prints each copy's heap after GC and its RSS, and fails if they grow by
@@ -35,6 +35,7 @@ const { values, positionals } = parseOrExit(ACTION, () =>
       copies: { type: "string", default: "3" },
       users: { type: "string", default: "1000" },
       seconds: { type: "string", default: "8" },
+      warmup: { type: "string", default: "40" },
       soak: { type: "string" },
     },
   }));
@@ -47,6 +48,7 @@ if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
 const copyCount = integerFlag(ACTION, "copies", values.copies, 1);
 const users = integerFlag(ACTION, "users", values.users, 1);
 const forMs = integerFlag(ACTION, "seconds", values.seconds, 1) * 1_000;
+const warmupMs = integerFlag(ACTION, "warmup", values.warmup, 1) * 1_000;
 const soakMs = values.soak === undefined ? 0 : integerFlag(ACTION, "soak", values.soak, 1) * 60_000;
 const runtime = await pathOf(name as RuntimeName);
 endProgramsAtExit();
@@ -71,7 +73,7 @@ async function measure(title: string, env: Record<string, string>, redis?: Redis
     const tookMs = forMs + await timed(() => visitors.delivered());
     return [count / tookMs * 1_000, p50Ms, p99Ms, (await used("cpuMs") - cpuMs) / count * 1_000];
   }
-  await round(2 * forMs); // for the compilers
+  await round(warmupMs); // for the compilers
   const rounds = [await round(forMs), await round(forMs), await round(forMs)];
   const medians = rounds[0]!.map((_, column) => median(rounds.map((one) => one[column]!)));
   row(name, title, ...medians, await used("rssBytes") / MIB);

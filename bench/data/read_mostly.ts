@@ -2,7 +2,7 @@ import { freePorts } from "../../tests/_free_ports.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 import { installPeers } from "../objects/peers/packages.ts";
 import { startRedis } from "../objects/redis.ts";
-import { type Bench, type Rows, together } from "./bench.ts";
+import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
 import { httpConnection } from "./http.ts";
 import { flatOut } from "./load.ts";
 import type { functions } from "./read_mostly_client.ts";
@@ -25,24 +25,24 @@ async function measure(
 ): Promise<Rows[string]> {
   const program = new URL("./read_mostly_client.ts", import.meta.url);
   const all = [0, 1, 2].map(() => startRemote<typeof functions>(command, program));
-  const mix = async (some: typeof all, callers: number) =>
-    (await together(some.map((one) => one.call("mix", callers, ms))))["a second"]!;
+  const mix = async (some: typeof all, callers: number, forMs: number = ms) =>
+    (await together(some.map((one) => one.call("mix", callers, forMs))))["a second"]!;
   try {
     await Promise.all(all.map(connect));
     await all[0]!.call("fill");
-    await mix(all, 8); // for the compilers
+    await mix(all, 8, WARM_MS); // for the compilers
     const mixed = { "24 callers": await mix(all, 8), "one caller": await mix(all.slice(0, 1), 1) };
     const ports = await freePorts(3);
     await Promise.all(all.map((one, i) => one.call("serve", ports[i]!)));
     const calls = Array.from({ length: CONNECTIONS }, (_, i) => httpConnection(ports[i % 3]!));
-    const request = () =>
+    const request = (forMs: number) =>
       flatOut(
         CONNECTIONS,
-        ms,
+        forMs,
         (_, number, caller) => calls[caller]!(`GET /${number % SESSIONS}`, 200),
       );
-    await request();
-    return { ...mixed, "Hono route": (await request()).perSecond };
+    await request(WARM_MS / 2);
+    return { ...mixed, "Hono route": (await request(ms)).perSecond };
   } finally {
     await Promise.all(all.map((one) => one.end()));
   }
