@@ -9,6 +9,7 @@ import { assertOptions } from "../../kit/pure/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
+import { addBatchesOf } from "./add_batches.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "./arguments.ts";
 import type { Query, TaskCounts, TaskOutcome } from "./core/commands.ts";
 import { placementOf, taskName } from "./core/records.ts";
@@ -67,7 +68,9 @@ export function queueClientOf<T, R = unknown>(
 
   function enter(action: string, options: CallOptions, known: readonly string[]): StoreContext {
     if (options !== NO_OPTIONS) assertOptions(action, options, known);
-    return servingContext(host, action);
+    const context = servingContext(host, action);
+    if (action !== ADD) addBatchesOf(context).flush();
+    return context;
   }
 
   async function setPaused(paused: boolean, options: CallOptions): Promise<void> {
@@ -139,11 +142,18 @@ export function queueClientOf<T, R = unknown>(
       } as const;
       const stats = queueCountersOf(context).of(queue).adds;
       stats.count++;
-      const settings = { signal, stats, isOrdered: key !== undefined || onDuplicate === "replace" };
       const partition = host.partition(placementOf(command.name));
-      const refusal = await host.waiting(sendCommand(context, partition, command, settings));
+      const isOrdered = key !== undefined || onDuplicate === "replace";
+      const isBatched = options.id === undefined && !isOrdered && signal === undefined &&
+        context.data.level >= 3;
+      const batches = addBatchesOf(context);
+      const refusal = await host.waiting(
+        isBatched
+          ? batches.add(partition, command, stats)
+          : batches.addAlone(partition, command, { signal, stats, isOrdered }),
+      );
       if (refusal === null) return id;
-      const error = addErrorOf(JSON.parse(refusal), queue, id);
+      const error = addErrorOf(refusal, queue, id);
       stats.addFailure(error);
       throw error;
     },

@@ -175,7 +175,7 @@ class Leader implements QueueLeader {
       },
       grows({ text }) {
         const command = decodeCommand(text ?? "");
-        return command?.type === "add" && queues.grows(command);
+        return command?.type === "add" ? queues.grows(command) : command?.type === "addBatch";
       },
       budgetKeyOf({ key, text }) {
         const command = decodeCommand(text ?? "");

@@ -22,12 +22,12 @@ import { policiesOf } from "./policies.ts";
 
 const NO_SETTINGS: CallSettings = {};
 /** The commands that wait for a declared policy. Those of running tasks must not. */
-const FOLLOW_POLICY: ReadonlySet<string> = new Set(["add", "claim", "retry", "remove"]);
+const FOLLOW_POLICY: ReadonlySet<string> = new Set(["add", "addBatch", "claim", "retry", "remove"]);
 const resultOf = (served: Served): string | null => (served as Done).result ?? null;
 
 /**
  * Resolves once the command is committed. Rejects as a write to a store does. A full member refuses
- * only `add`, or it could never drain: all else adds at most one state to a task, of half its size.
+ * only adds, or it could never drain: all else adds at most one state to a task, of half its size.
  */
 export async function sendCommand(
   context: StoreContext,
@@ -43,7 +43,7 @@ export async function sendCommand(
     type === "renew" ? "query" : "call",
     key,
     encodeCommand(command),
-    type === "add" ? NEEDS_BUDGET : 0,
+    type === "add" || type === "addBatch" ? NEEDS_BUDGET : 0,
   );
   const send = () => context.requests.run(partition, call, settings, resultOf);
   return await (FOLLOW_POLICY.has(type)

@@ -1,6 +1,6 @@
 /**
- * What members ask of the leader of a partition's tasks. A command is a line of JSON; `add` is
- * followed by a line with the data.
+ * What members ask of the leader of a partition's tasks. A command is a line of JSON. An add is
+ * followed by a line with each task's data.
  *
  * @module
  */
@@ -34,21 +34,37 @@ export function lengthOfReport(report: Report): number {
 /** The result of an `add` that was refused. */
 export type AddRefusal = "tooMany" | "duplicate" | "full";
 
+interface AddSettings {
+  readonly queue: string;
+  readonly delayMs: number;
+  readonly attempts: number;
+  readonly backoffMs: number;
+  /** Needs protocol level 3. */
+  readonly priority?: number | undefined;
+}
+
+/** Adds one task. */
+export interface Add extends AddSettings {
+  readonly type: "add";
+  readonly name: string;
+  readonly data: string;
+  /** Needs protocol level 3. */
+  readonly onDuplicate?: "error" | "replace" | undefined;
+}
+
+/** Adds new tasks, from protocol level 3. If any is refused, the result has a refusal or `null` for each. */
+export interface AddBatch extends AddSettings {
+  readonly type: "addBatch";
+  readonly names: readonly string[];
+  readonly data: readonly string[];
+}
+
 /** A change. Results are JSON: a {@link Claimed}, an {@link AddRefusal}, or whether anything changed. */
 export type Command =
   & { readonly queue: string }
   & (
-    | {
-      readonly type: "add";
-      readonly name: string;
-      readonly delayMs: number;
-      readonly attempts: number;
-      readonly backoffMs: number;
-      readonly data: string;
-      /** This and `onDuplicate` need protocol level 3. */
-      readonly priority?: number | undefined;
-      readonly onDuplicate?: "error" | "replace" | undefined;
-    }
+    | Add
+    | AddBatch
     | {
       readonly type: "claim";
       readonly session: number;
@@ -117,6 +133,9 @@ export interface FailedPage {
 }
 
 export function encodeCommand(command: Command | Query | Renewal): string {
+  if (command.type === "addBatch") {
+    return `${JSON.stringify({ ...command, data: undefined })}\n${command.data.join("\n")}`;
+  }
   if (command.type !== "add") return JSON.stringify(command);
   const { type, queue, name, delayMs, attempts, backoffMs, priority, onDuplicate, data } = command;
   const fields = { type, queue, name, delayMs, attempts, backoffMs };
@@ -132,6 +151,7 @@ export function decodeCommand(text: string): Command | Query | Renewal | undefin
   try {
     const command = JSON.parse(end < 0 ? text : text.slice(0, end));
     if (end >= 0) command.data = text.slice(end + 1);
+    if (command.type === "addBatch") command.data = command.data.split("\n");
     return isText(command.queue) && !command.queue.includes("\0") && hasFields(command)
       ? command
       : undefined;
@@ -143,10 +163,12 @@ export function decodeCommand(text: string): Command | Query | Renewal | undefin
 function hasFields(command: Command | Query | Renewal): boolean {
   switch (command.type) {
     case "add":
-      return isText(command.name) && isCount(command.delayMs) && isCount(command.attempts) &&
-        isCount(command.backoffMs) && isText(command.data) && !command.data.includes("\n") &&
-        (command.priority === undefined || Number.isSafeInteger(command.priority)) &&
+      return isText(command.name) && hasSettings(command) && isText(command.data) &&
+        !command.data.includes("\n") &&
         (command.onDuplicate === undefined || ["error", "replace"].includes(command.onDuplicate));
+    case "addBatch":
+      return hasSettings(command) && command.names.every(isText) && command.data.every(isText) &&
+        command.names.length === command.data.length;
     case "claim":
       return isCount(command.session) && isCount(command.id) && isCount(command.limit) &&
         (command.lease === undefined || isLease(command.lease));
@@ -171,6 +193,11 @@ function hasFields(command: Command | Query | Renewal): boolean {
     default:
       return command.type === "stats" || command.type === "expire";
   }
+}
+
+function hasSettings({ delayMs, attempts, backoffMs, priority = 0 }: AddSettings): boolean {
+  return isCount(delayMs) && isCount(attempts) && isCount(backoffMs) &&
+    Number.isSafeInteger(priority);
 }
 
 function isReport(report: Report): boolean {

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica } from "../../../store/core/_harness.ts";
 import { END_CURSOR } from "../../../store/core/entries.ts";
@@ -9,6 +10,15 @@ import { PartitionQueues } from "./partition_queues.ts";
 import { evaluateQuery } from "./queries.ts";
 
 const ADD = { type: "add", name: "a", delayMs: 0, attempts: 1, backoffMs: 0, data: "1" };
+const BATCH = {
+  type: "addBatch",
+  names: ["a", "b"],
+  delayMs: 0,
+  attempts: 1,
+  backoffMs: 0,
+  priority: 2,
+  data: ["1", "2"],
+};
 const CLAIM = { type: "claim", session: 1, id: 1, limit: 100 };
 const CRASH = { type: "recover", session: 1 };
 
@@ -107,16 +117,49 @@ describe("the commands of a queue", () => {
     assertEquals([tasks.length, cursor], [1, END_CURSOR]);
   });
 
+  it("store a batch exactly as they store its tasks one by one", () => {
+    const single = new Partition();
+    const writes = BATCH.names.flatMap((name, at) =>
+      single.run({ ...ADD, priority: 2, name, data: BATCH.data[at] }).writes
+    );
+    assertEquals(new Partition().run(BATCH), { writes, result: null });
+  });
+
+  it("are rejected if a batch lacks a task's name or data", () => {
+    for (
+      const fields of [{ names: ["a"] }, { names: ["a", 1] }, { data: ["1"] }, { data: ["1", ""] }]
+    ) {
+      assertEquals(decodeCommand(encodeCommand({ queue: "q", ...BATCH, ...fields })), undefined);
+    }
+  });
+
+  it("execute or reject a damaged batch", () => {
+    const fields = fc.dictionary(fc.constantFrom(...Object.keys(BATCH)), fc.jsonValue(), {
+      maxKeys: 1,
+    });
+    fc.assert(fc.property(fields, fc.constantFrom("", "\n", "\n1", "\n1\n2"), (fields, lines) => {
+      const batch = decodeCommand(JSON.stringify({ queue: "q", ...BATCH, ...fields }) + lines);
+      if (batch !== undefined) {
+        assertEquals(new Partition().run(batch).writes.length, new Set(batch.names).size);
+      }
+    }));
+  });
+
   it("are rejected if any one field is invalid", () => {
     const others = [{ type: "cancel", session: 1, id: 1 }, { type: "failed", cursor: 0 }, {
       type: "find",
       id: "a",
     }];
-    for (const fields of [ADD, CLAIM, CRASH, ...others]) {
+    for (const fields of [ADD, BATCH, CLAIM, CRASH, ...others]) {
       const command = { queue: "q", ...fields };
       assertEquals(decodeCommand(encodeCommand(command)), command);
       for (const name of Object.keys(command)) {
-        assertEquals(decodeCommand(encodeCommand({ ...command, [name]: "" })), undefined, name);
+        const invalid = Array.isArray(command[name]) ? [] : "";
+        assertEquals(
+          decodeCommand(encodeCommand({ ...command, [name]: invalid })),
+          undefined,
+          name,
+        );
       }
     }
   });

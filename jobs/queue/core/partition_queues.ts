@@ -111,6 +111,8 @@ export class PartitionQueues {
     switch (command.type) {
       case "add":
         return this.#add(index, command, step);
+      case "addBatch":
+        return this.#addBatch(index, command, step);
       case "claim":
         return this.#claim(index, command, step);
       case "report":
@@ -162,6 +164,25 @@ export class PartitionQueues {
     if (old !== undefined) return void this.#replace(index, old, task);
     index.add(task);
     if (index.policy.keepResultMs !== undefined) this.#writes.push([resultKey(queue, name), null]);
+  }
+
+  #addBatch(index: TaskIndex, batch: CommandOf<"addBatch">, step: Step): unknown {
+    const { queue, delayMs, attempts, backoffMs, priority } = batch;
+    const refusals = batch.names.map((name, at) => {
+      const data = batch.data[at]!;
+      const add = {
+        type: "add",
+        queue,
+        name,
+        delayMs,
+        attempts,
+        backoffMs,
+        priority,
+        data,
+      } as const;
+      return this.#add(index, add, step);
+    });
+    return refusals.some(Boolean) ? refusals : undefined;
   }
 
   /** An unfinished task keeps its place in the line of its key. */

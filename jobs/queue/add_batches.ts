@@ -1,0 +1,93 @@
+/**
+ * Merges consecutive adds with generated ids into one command. They then share a request, a log
+ * entry and a deduplication record.
+ *
+ * @module
+ */
+import type { CallSettings } from "../../store/client/call.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import type { CallStats } from "../../store/stats.ts";
+import type { Add, AddRefusal } from "./core/commands.ts";
+import { sendCommand } from "./send.ts";
+
+/** The budget is checked once for a batch, so it must be small. */
+const MAX_BATCH_LENGTH = 16 * 1024;
+
+/** For each task of a batch, or `null` if all were added. */
+type Refusals = readonly (AddRefusal | null)[] | null;
+
+interface Batch {
+  readonly partition: number;
+  readonly stats: CallStats;
+  readonly adds: Add[];
+  readonly outcome: PromiseWithResolvers<Refusals>;
+  length: number;
+}
+
+/** The member's one instance. */
+export function addBatchesOf(context: StoreContext): AddBatches {
+  return context.service("add batches", () => new AddBatches(context));
+}
+
+/** See the module. */
+export class AddBatches {
+  readonly #context: StoreContext;
+  #open: Batch | undefined;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+  }
+
+  /** Resolves once the task is committed or refused. Needs protocol level 3. */
+  add(partition: number, add: Add, stats: CallStats): Promise<AddRefusal | null> {
+    if (this.#open !== undefined && !fits(this.#open, partition, add)) this.flush();
+    if (this.#open === undefined) {
+      this.#open = { partition, stats, adds: [], outcome: Promise.withResolvers(), length: 0 };
+      void Promise.resolve().then(this.flush);
+    }
+    const index = this.#open.adds.push(add) - 1;
+    this.#open.length += add.data.length;
+    return this.#open.outcome.promise.then((refusals) => refusals?.[index] ?? null);
+  }
+
+  /** The same in a command of its own, for a task with an id, a key or a signal. */
+  async addAlone(partition: number, add: Add, settings: CallSettings): Promise<AddRefusal | null> {
+    this.flush();
+    return JSON.parse(await sendCommand(this.#context, partition, add, settings) ?? "null");
+  }
+
+  /** Sends the open batch, so that a later call does not overtake it. */
+  readonly flush = (): void => {
+    const batch = this.#open;
+    this.#open = undefined;
+    batch?.outcome.resolve(this.#send(batch));
+  };
+
+  async #send({ partition, adds, stats }: Batch): Promise<Refusals> {
+    const { queue, delayMs, attempts, backoffMs, priority } = adds[0]!;
+    const command = {
+      type: "addBatch",
+      queue,
+      names: adds.map(({ name }) => name),
+      delayMs,
+      attempts,
+      backoffMs,
+      priority,
+      data: adds.map(({ data }) => data),
+    } as const;
+    try {
+      return JSON.parse(await sendCommand(this.#context, partition, command, { stats }) ?? "null");
+    } catch (error) {
+      // The store's client has counted one.
+      for (let left = adds.length; left > 1; left--) stats.addFailure(error);
+      throw error;
+    }
+  }
+}
+
+function fits(batch: Batch, partition: number, add: Add): boolean {
+  const first = batch.adds[0]!;
+  return batch.partition === partition && batch.length + add.data.length <= MAX_BATCH_LENGTH &&
+    first.queue === add.queue && first.delayMs === add.delayMs && first.attempts === add.attempts &&
+    first.backoffMs === add.backoffMs && first.priority === add.priority;
+}
