@@ -170,8 +170,12 @@ export class LastingFaults implements Workload {
       pending.set(key, 1).then(() => acknowledged++, () => {});
     }
     await this.#sleep(4 * leaseMs);
-    for (const key of KEYS) {
-      pending.get(key).then((value) => acknowledged += Number(value !== undefined), () => {});
+    // On every member, since the survivor's own reads wait behind its writes.
+    const reads = this.#all.flatMap(({ cluster }) =>
+      KEYS.map((key) => cluster.store("pending").get(key))
+    );
+    for (const read of reads) {
+      read.then((value) => acknowledged += Number(value !== undefined), () => {});
     }
     await this.#call(this.#all, 2 * leaseMs, "read below minReplicas", async ({ cluster }, key) => {
       const value = await cluster.store(STORE).get(key);
