@@ -11,6 +11,7 @@ import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import type { Procedure } from "../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
+import { Loads } from "../loads.ts";
 import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
@@ -48,6 +49,7 @@ export function createQueueLeader(context: StoreContext): QueueLeader {
 class Leader implements QueueLeader {
   readonly #context: StoreContext;
   readonly #led = new Map<number, Led>();
+  readonly #loads: Loads;
   readonly #watches: Watches;
   readonly #closed = new AbortController();
   readonly #recovery: Recovery;
@@ -58,6 +60,7 @@ class Leader implements QueueLeader {
 
   constructor(context: StoreContext) {
     this.#context = context;
+    this.#loads = new Loads(context.defer);
     this.#watches = new Watches(context.clock, context.local.leaseMs);
     setMaxListeners(0, this.#closed.signal);
     this.#recovery = new Recovery(context, this.#closed.signal);
@@ -140,11 +143,8 @@ class Leader implements QueueLeader {
       (key) => leader.core.tail.get(key).text,
       policiesOf(context).recordOf,
     );
-    for (const _ of loadTasks(leader.replica.entries, queues)) {
-      await new Promise<void>((resolve) => context.defer(resolve));
-      if (!this.#isCurrent(led)) return;
-    }
-    if (this.#led.get(partition) !== led) return;
+    await this.#loads.run(loadTasks(leader.replica.entries, queues), () => this.#isCurrent(led));
+    if (!this.#isCurrent(led) || this.#led.get(partition) !== led) return;
     led.queues = queues;
     leader.core.executor.procedure = this.#procedureOf(led, queues);
     for (const queue of queues.indexes.keys()) this.#publish(led, queue);

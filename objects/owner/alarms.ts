@@ -48,6 +48,7 @@ export class Alarms {
   readonly #heap = new EventHeap();
   readonly #timer: DeadlineTimer;
   #wakesAtMs = Infinity;
+  #isLoading = false;
   #isStopped = false;
 
   constructor(clocks: Clocks, targetOf: (object: ObjectId) => AlarmTarget) {
@@ -57,11 +58,16 @@ export class Alarms {
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#wake(), fired: () => {} });
   }
 
-  load(data: PartitionData): void {
+  /** Yields 1 for each stored alarm. None fires before all are loaded. */
+  *load(data: PartitionData): Generator<number> {
+    this.#isLoading = true;
     for (const [text, dueMs] of data.entries(GROUP)) {
       const [kind, key, name] = JSON.parse(text) as [string, string, string];
       this.set({ kind, key }, name, Number(dueMs));
+      yield 1;
     }
+    this.#isLoading = false;
+    if (this.#heap.size > 0) this.#wakeBy(this.#heap.nextAt);
   }
 
   /** The due time of each alarm of an object, by name. */
@@ -109,7 +115,7 @@ export class Alarms {
   }
 
   #wakeBy(wallMs: number): void {
-    if (this.#isStopped) return;
+    if (this.#isStopped || this.#isLoading) return;
     const sleepMs = Math.min(Math.max(1, wallMs - this.#wallMs), MAX_SLEEP_MS);
     this.#wakesAtMs = Math.min(this.#wakesAtMs, this.#clocks.clock.now() + sleepMs);
     this.#timer.arm(this.#wakesAtMs);

@@ -117,11 +117,11 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   openData(): void {
     if (this.#isOpeningData) return;
     this.#isOpeningData = true;
-    void this.#options.data.lead(this.partition, this.token).then((data) => {
+    void this.#options.data.lead(this.partition, this.token).then(async (data) => {
       if (data === undefined) return this.drop();
+      await this.#services.loads.run(this.alarms.load(data), () => this.phase !== "ended");
       if (this.phase === "ended") return;
       this.data = data;
-      this.alarms.load(data);
       this.#advance();
     });
   }

@@ -2,6 +2,7 @@ import type { Readers } from "../../store/values.ts";
 import { Buffer } from "node:buffer";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { nameOf } from "../../coordination/core/state.ts";
+import { Loads } from "../../jobs/loads.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
@@ -23,6 +24,7 @@ export class OwnerServices {
   readonly wallMs: MemberContext["wallMs"];
   readonly defer: MemberContext["defer"];
   readonly logger: Logger;
+  readonly loads: Loads;
   /** Everything that has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
@@ -38,6 +40,7 @@ export class OwnerServices {
     this.wallMs = context.wallMs;
     this.defer = context.defer;
     this.logger = context.logger;
+    this.loads = new Loads(context.defer);
     this.#tickedMs = this.clock.now();
   }
 

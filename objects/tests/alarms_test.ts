@@ -54,6 +54,29 @@ describe("objects: alarms", () => {
     assertEquals(fired.length, 1);
   });
 
+  it("a new owner loads many over several turns, and fires each once", async () => {
+    const { env, fired } = await clocks();
+    for (const key of env.keysInSamePartition(60)) {
+      await Promise.all(range(100).map((i) => env.gateway.get(key).set(`${key}.${i}`, 20_000)));
+    }
+    const { set } = Alarms.prototype;
+    let [count, most] = [0, 0];
+    Alarms.prototype.set = function (...args) {
+      if (count === 0) env.third.runtime.defer(() => count = 0);
+      most = Math.max(most, ++count);
+      set.apply(this, args);
+    };
+    try {
+      await env.move(env.third);
+      await env.advance(1_000);
+    } finally {
+      Alarms.prototype.set = set;
+    }
+    assertEquals(most, 4_096);
+    await env.advance(40_000);
+    assertEquals([fired.length, new Set(fired.map(({ name }) => name)).size], [6_000, 6_000]);
+  });
+
   it("one that fails is retried after 1, 2, 4 s, until it is cancelled", async () => {
     const { env, fired } = await clocks();
     await env.k.set("fails", 0);

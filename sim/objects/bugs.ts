@@ -59,7 +59,7 @@ export const objectBugs: readonly ClusterBug[] = [
   ]),
   bug("alarms-not-loaded", "A new owner does not read the alarms.", [
     "objects/owner/owned_partition.ts",
-    "this.alarms.load(data);",
-    "",
+    "this.alarms.load(data)",
+    "[].values()",
   ]),
 ];

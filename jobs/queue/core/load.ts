@@ -12,15 +12,14 @@ import {
 import { Task } from "./task.ts";
 import type { TaskIndex } from "./task_index.ts";
 
-const SLICE_BYTES = 512 * 1024;
-const SLICE_TASKS = 8_192;
+const SLICE_BYTES = 128 * 1024;
+const SLICE_TASKS = 1_024;
 
-/** Indexes a partition's stored tasks, which must not change meanwhile. It yields after each few milliseconds of work. */
-export function* loadTasks(entries: Entries, queues: PartitionQueues): Generator<void> {
+/** Indexes a partition's stored tasks, which must not change meanwhile. It yields the number of tasks after each slice. */
+export function* loadTasks(entries: Entries, queues: PartitionQueues): Generator<number> {
   const table = entries.tableOf(TASKS);
   const keyed: (readonly [TaskIndex, Task])[] = [];
   for (let cursor = 0; table !== undefined && cursor < END_CURSOR;) {
-    if (cursor > 0) yield;
     const page = table.scan(cursor, SLICE_BYTES);
     cursor = page.cursor;
     for (const slot of page.slots) {
@@ -36,11 +35,13 @@ export function* loadTasks(entries: Entries, queues: PartitionQueues): Generator
       if (task.hasKey) keyed.push([queues.open(queue), task]);
       else queues.open(queue).add(task);
     }
+    yield page.slots.length;
   }
   keyed.sort((a, b) => a[1].sequence - b[1].sequence);
-  for (const [count, [index, task]] of keyed.entries()) {
-    if (count % SLICE_TASKS === SLICE_TASKS - 1) yield;
-    index.add(task);
+  for (let from = 0; from < keyed.length; from += SLICE_TASKS) {
+    const slice = keyed.slice(from, from + SLICE_TASKS);
+    for (const [index, task] of slice) index.add(task);
+    yield slice.length;
   }
 }
 

@@ -46,7 +46,7 @@ export const scenario: Scenario = {
     bug(
       "adds-overtake",
       "The adds of one key are sent concurrently, so retries can reorder them.",
-      ["jobs/queue/client.ts", "isOrdered: key !== undefined", "isOrdered: false"],
+      ["jobs/queue/client.ts", "{ signal, stats, isOrdered }", "{ signal, stats }"],
     ),
     bug(
       "tokens-forgotten",
