@@ -5,12 +5,14 @@
  */
 // deno-lint-ignore-file no-explicit-any -- Each library has its own session type, and users need neither's declarations.
 import type { EventEmitter } from "node:events";
+import type { ServerResponse } from "node:http";
 import process from "node:process";
 import session from "express-session";
 import type { Cluster } from "../cluster/mod.ts";
 import { callGuarded } from "../kit/guard.ts";
 import { Entries } from "./_entries.ts";
 import { type AdapterOptions, checkArguments, checkDuration } from "./_options.ts";
+import { saveBeforeRedirect } from "./_redirects.ts";
 
 export type { AdapterOptions } from "./_options.ts";
 
@@ -70,9 +72,17 @@ interface SessionData {
   };
 }
 
+interface SessionRequest {
+  readonly res?: ServerResponse;
+  readonly session?: (SessionData & { readonly id: string }) | null;
+}
+
+type Generate = (request: SessionRequest) => void;
+
 /** The entry that a session object was read from or saved to. */
 interface Origin {
   readonly id: string;
+  readonly json: string;
   readonly expiresAt?: Date | undefined;
 }
 
@@ -125,6 +135,10 @@ class ClusterSessionStore extends BaseStore {
   readonly #defaultTtlMs: number;
   readonly #touchAfterMs: number;
   readonly #origins = new WeakMap<object, Origin | undefined>();
+  /** The write that a redirect waited for, while express-session ends that response. */
+  readonly #finishedWrites = new Map<SessionData, Promise<void>>();
+  readonly #watched = new WeakSet<ServerResponse>();
+  #generate: Generate | undefined;
 
   constructor(entries: Entries<string>, defaultTtlMs: number, touchAfterMs: number) {
     super();
@@ -133,32 +147,39 @@ class ClusterSessionStore extends BaseStore {
     this.#touchAfterMs = touchAfterMs;
   }
 
+  /** express-session assigns this function, and calls it for each request that gets a new session. */
+  get generate(): Generate | undefined {
+    return this.#generate;
+  }
+
+  set generate(generate: Generate) {
+    this.#generate = (request) => {
+      generate.call(this, request);
+      this.#watchResponse(request);
+    };
+  }
+
   get(id: string, callback: Callback<SessionData | null>): void {
     settle(callback, async () => {
-      // express-session sends a redirect's headers before its write has been committed, so the
+      // express-session sends a response's headers before its write has been committed, so the
       // leader confirms a miss.
       const entry = await this.#entries.entry(id, { awaitsPendingWrites: true });
       if (entry === undefined) return null;
       const data = JSON.parse(entry.value);
-      this.#origins.set(data, { id, expiresAt: entry.expiresAt });
+      this.#origins.set(data, { id, json: entry.value, expiresAt: entry.expiresAt });
       return data;
     });
   }
 
-  override createSession(request: unknown, data: SessionData): object {
+  override createSession(request: SessionRequest, data: SessionData): object {
     const created = super.createSession(request, data);
     this.#origins.set(created, this.#origins.get(data));
+    this.#watchResponse(request);
     return created;
   }
 
   set(id: string, data: SessionData, callback?: Callback<void>): void {
-    settle(callback, async () => {
-      const [json, ttlMs] = [JSON.stringify(data), this.#withSlack(this.#ttlMs(data))];
-      const wasStored = this.#origins.get(data)?.id === id;
-      if (wasStored) await this.#entries.replace(id, json, ttlMs);
-      else await this.#entries.set(id, json, ttlMs);
-      if (wasStored || typeof data.save === "function") this.#origins.set(data, { id });
-    });
+    settle(callback, () => this.#finishedWrites.get(data) ?? this.#write(id, data));
   }
 
   compareAndSet(id: string, generation: string, data: SessionData, callback: Callback<void>): void {
@@ -205,6 +226,43 @@ class ClusterSessionStore extends BaseStore {
 
   clear(callback?: Callback<void>): void {
     settle(callback, () => this.#entries.clear());
+  }
+
+  async #write(id: string, data: SessionData): Promise<void> {
+    const [json, ttlMs] = [JSON.stringify(data), this.#withSlack(this.#ttlMs(data))];
+    const wasStored = this.#origins.get(data)?.id === id;
+    if (wasStored) await this.#entries.replace(id, json, ttlMs);
+    else await this.#entries.set(id, json, ttlMs);
+    if (wasStored || typeof data.save === "function") this.#origins.set(data, { id, json });
+  }
+
+  #watchResponse(request: SessionRequest): void {
+    const response = request.res;
+    // Only once, so that the `end` hooks of later middleware run before the write.
+    if (response === undefined || this.#watched.has(response)) return;
+    this.#watched.add(response);
+    saveBeforeRedirect(response, (send) => {
+      const data = request.session;
+      if (typeof data?.id !== "string" || !this.#isChanged(data)) return false;
+      const write = this.#write(data.id, data);
+      // express-session now calls `set`, which reports this outcome. A second write could undo
+      // the changes of the request that follows the redirect.
+      const release = (): void => {
+        this.#finishedWrites.set(data, write);
+        callGuarded(send, (error) => {
+          warn(error);
+          response.destroy();
+        });
+        this.#finishedWrites.delete(data);
+      };
+      write.then(release, release);
+      return true;
+    });
+  }
+
+  #isChanged(data: SessionData): boolean {
+    const content = (of: SessionData): string => JSON.stringify({ ...of, cookie: undefined });
+    return content(data) !== content(JSON.parse(this.#origins.get(data)?.json ?? "{}"));
   }
 
   /** `touch` does not rewrite the stored `expires`, so a live session's may be in the past. */

@@ -13,7 +13,7 @@ import { clusterOf, range } from "../store/_harness.ts";
 import { operation } from "../store/core/operation.ts";
 import { runtimeOf } from "../store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
-import { storeKey } from "./_entries.ts";
+import { Entries, storeKey } from "./_entries.ts";
 import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
 import { sessionStore } from "./express-session.ts";
 
@@ -121,6 +121,107 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
   }
 });
 
+describe("sessionStore's redirects", needs("net", "env", "read"), () => {
+  /** Follows no redirect. `events` has the store's finished writes, the first output and errors. */
+  async function site() {
+    const [member] = (await fiveMembers()).members;
+    const events = [];
+    const store = sessionStore(member);
+    const originals = { set: Entries.prototype.set, replace: Entries.prototype.replace };
+    for (const [name, original] of Object.entries(originals)) {
+      Entries.prototype[name] = function (...args) {
+        return original.apply(this, args).finally(() => events.push("stored"));
+      };
+    }
+    let handler;
+    const server = await serve(
+      express()
+        .use((_req, res, next) => {
+          for (const method of ["write", "end"]) {
+            const original = res[method];
+            res[method] = (...args) => {
+              if (!events.includes("sent")) events.push("sent");
+              return original.apply(res, args);
+            };
+          }
+          next();
+        })
+        .use(session({ store, secret: "s", resave: false, saveUninitialized: false }))
+        .use((req, res) => handler(req, res))
+        .use((error, _req, _res, _next) => failure.resolve(error)),
+    );
+    const failure = Promise.withResolvers();
+    let cookie = "";
+    async function visit(change, after = () => {}) {
+      handler = async (req, res) => (await change(req), res.redirect("/next"), after(res));
+      const response = await fetch(server.url, { headers: { cookie }, redirect: "manual" });
+      cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie;
+      assertEquals([response.status, await response.text()], [302, "Found. Redirecting to /next"]);
+      return events.splice(0);
+    }
+    return {
+      visit,
+      failure: failure.promise,
+      users: async () => Object.values(await call(store, "all")).map(({ user }) => user),
+      [Symbol.asyncDispose]() {
+        Object.assign(Entries.prototype, originals);
+        return server[Symbol.asyncDispose]();
+      },
+    };
+  }
+
+  it("wait for one write of a new, changed, regenerated or reloaded session", async () => {
+    await using browser = await site();
+    for (const [user, method] of [["new"], ["changed"], ["ada", "regenerate"], ["bob", "reload"]]) {
+      const events = await browser.visit(async (req) => {
+        if (method) await call(req.session, method);
+        req.session.user = user;
+      });
+      assertEquals([events, await browser.users()], [["stored", "sent"], [user]]);
+    }
+  });
+
+  it("write no session that is empty, already saved, unchanged or destroyed", async () => {
+    await using browser = await site();
+    assertEquals(await browser.visit(() => {}), ["sent"]);
+    const save = (req) => call(Object.assign(req.session, { user: "ada" }), "save");
+    assertEquals(await browser.visit(save), ["stored", "sent"]);
+    assertEquals(await browser.visit(() => {}), ["sent"]);
+    assertEquals(await browser.visit((req) => call(req.session, "destroy")), ["sent"]);
+    assertEquals(await browser.users(), []);
+  });
+
+  it("store what later middleware changes at the end, also after a regeneration", async () => {
+    await using browser = await site();
+    await browser.visit(async (req) => {
+      const end = req.res.end.bind(req.res);
+      req.res.end = (...args) => (req.session.user = "bob", end(...args));
+      await call(req.session, "regenerate");
+      req.session.user = "ada";
+    });
+    assertEquals(await browser.users(), ["bob"]);
+  });
+
+  it("count as answered while they wait, and ignore a second end", async () => {
+    await using browser = await site();
+    let headersSent;
+    const events = await browser.visit((req) => req.session.user = "ada", (res) => {
+      headersSent = res.headersSent;
+      res.end("again");
+    });
+    assertEquals([headersSent, events], [true, ["stored", "sent"]]);
+  });
+
+  it("pass a failed write to the error handler", async () => {
+    await using browser = await site();
+    await browser.visit(async (req) => {
+      await call(req.session, "regenerate");
+      req.session.user = "x".repeat(2 ** 21);
+    });
+    assertEquals([(await browser.failure).reason, await browser.users()], ["tooLarge", []]);
+  });
+});
+
 describe("sessionStore on real sockets", needs("net", "env", "read", "sys"), () => {
   it(
     "has a new or changed session on every copy when a redirect arrives",
@@ -148,7 +249,7 @@ describe("sessionStore on real sockets", needs("net", "env", "read", "sys"), () 
           cookie ??= redirect.headers["set-cookie"][0].split(";")[0];
           const seen = await text(await visit(redirect.headers.location, cookie));
           await text(redirect);
-          if (i >= 18 && seen !== user) lost.push(user); // the first ones open the members' connections
+          if (seen !== user) lost.push(user);
         }
       }
       assertEquals(lost, []);
