@@ -1,3 +1,4 @@
+import type { MemberContext } from "../coordination/member_context.ts";
 import { Queue } from "../kit/pure/queue.ts";
 
 /** Entries that a member reads or indexes in one turn of the event loop, over all its partitions. */
@@ -8,6 +9,11 @@ interface Load {
   readonly isWanted: () => boolean;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
+}
+
+/** The member's one instance, which tasks and alarms share. */
+export function loadsOf(context: Pick<MemberContext, "service" | "defer">): Loads {
+  return context.service("loads", () => new Loads(context.defer));
 }
 
 /**

@@ -11,7 +11,7 @@ import { pauseAtMost } from "../../kit/pause.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import type { Procedure } from "../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
-import { Loads } from "../loads.ts";
+import { type Loads, loadsOf } from "../loads.ts";
 import { type Command, decodeCommand, type Query } from "./core/commands.ts";
 import { loadTasks } from "./core/load.ts";
 import { PartitionQueues } from "./core/partition_queues.ts";
@@ -60,7 +60,7 @@ class Leader implements QueueLeader {
 
   constructor(context: StoreContext) {
     this.#context = context;
-    this.#loads = new Loads(context.defer);
+    this.#loads = loadsOf(context);
     this.#watches = new Watches(context.clock, context.local.leaseMs);
     setMaxListeners(0, this.#closed.signal);
     this.#recovery = new Recovery(context, this.#closed.signal);

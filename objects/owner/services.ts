@@ -2,7 +2,7 @@ import type { Readers } from "../../store/values.ts";
 import { Buffer } from "node:buffer";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { nameOf } from "../../coordination/core/state.ts";
-import { Loads } from "../../jobs/loads.ts";
+import { type Loads, loadsOf } from "../../jobs/loads.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
@@ -14,7 +14,7 @@ const BLOCKED_MS = 1_000;
 
 type Context = Pick<
   MemberContext,
-  "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor"
+  "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor" | "service"
 >;
 
 /** Time, logging and counters, shared by all objects on a member. */
@@ -40,7 +40,7 @@ export class OwnerServices {
     this.wallMs = context.wallMs;
     this.defer = context.defer;
     this.logger = context.logger;
-    this.loads = new Loads(context.defer);
+    this.loads = loadsOf(context);
     this.#tickedMs = this.clock.now();
   }
 
