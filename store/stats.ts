@@ -27,18 +27,18 @@ export class CallStats {
   #untimed = 0;
   #sampledMs = -Infinity;
 
-  /** The weight of a call that starts now in {@link latency}; 0 if it is not timed. */
-  sample(nowMs: number): number {
-    const weight = ++this.#untimed;
+  /** The weight of `count` calls that start now in {@link latency}; 0 if they are not timed. */
+  sample(nowMs: number, count: number = 1): number {
+    const weight = this.#untimed += count;
     if (weight < SAMPLE_EVERY_CALLS && nowMs - this.#sampledMs < SAMPLE_EVERY_MS) return 0;
     this.#untimed = 0;
     this.#sampledMs = nowMs;
     return weight;
   }
 
-  addFailure(error: unknown): void {
+  addFailure(error: unknown, count: number = 1): void {
     if (!(error instanceof ClusterError)) return;
-    this.failures.set(error.reason, (this.failures.get(error.reason) ?? 0) + 1);
+    this.failures.set(error.reason, (this.failures.get(error.reason) ?? 0) + count);
   }
 }
 

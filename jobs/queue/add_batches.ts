@@ -75,13 +75,8 @@ export class AddBatches {
       priority,
       data: adds.map(({ data }) => data),
     } as const;
-    try {
-      return JSON.parse(await sendCommand(this.#context, partition, command, { stats }) ?? "null");
-    } catch (error) {
-      // The store's client has counted one.
-      for (let left = adds.length; left > 1; left--) stats.addFailure(error);
-      throw error;
-    }
+    const settings = { stats, count: adds.length };
+    return JSON.parse(await sendCommand(this.#context, partition, command, settings) ?? "null");
   }
 }
 

@@ -7,6 +7,7 @@ import type { QueuePolicy } from "../../coordination/core/state.ts";
 import { assertOptions, assertRange } from "../../kit/pure/arguments.ts";
 import { assertInteger, assertKnown, misuse } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
+import type { Add } from "./core/commands.ts";
 import type { AddOptions, QueueOptions } from "./types.ts";
 
 const ADD = "add a task";
@@ -49,13 +50,7 @@ export function checkedDurationMs(action: string, name: string, ms: unknown): nu
 }
 
 /** The options of a task, as a command carries them. The last two are absent at their defaults. */
-export interface TaskSettings {
-  readonly delayMs: number;
-  readonly attempts: number;
-  readonly backoffMs: number;
-  readonly priority: number | undefined;
-  readonly onDuplicate: "error" | "replace" | undefined;
-}
+export type TaskSettings = Omit<Add, "type" | "queue" | "name" | "data">;
 
 export function taskSettingsOf(options: AddOptions): TaskSettings {
   const { delayMs, attempts = DEFAULT_ATTEMPTS, priority = 0, onDuplicate = "ignore" } = options;

@@ -69,7 +69,7 @@ export function queueClientOf<T, R = unknown>(
   function enter(action: string, options: CallOptions, known: readonly string[]): StoreContext {
     if (options !== NO_OPTIONS) assertOptions(action, options, known);
     const context = servingContext(host, action);
-    if (action !== ADD) addBatchesOf(context).flush();
+    addBatchesOf(context).flush();
     return context;
   }
 
@@ -112,7 +112,8 @@ export function queueClientOf<T, R = unknown>(
   return {
     name: queue,
     async add(value, options = NO_OPTIONS) {
-      const context = enter(ADD, options, ADD_OPTIONS);
+      if (options !== NO_OPTIONS) assertOptions(ADD, options, ADD_OPTIONS);
+      const context = servingContext(host, ADD);
       const {
         id = context.service("task ids", () => new TaskIds(context)).next(),
         key,

@@ -14,6 +14,7 @@ import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
 import { pause, within } from "../../kit/pause.ts";
 import { warnOnce } from "../../store/client/arguments.ts";
+import type { CallSettings } from "../../store/client/call.ts";
 
 const CONFIGURE = "set the policy of a queue";
 const TIMEOUT_MS = 30_000;
@@ -92,10 +93,10 @@ export class Policies {
   }
 
   /** Calls `send` now, or in call order once the policy that this process has declared is in force. */
-  whenInForce<T>(queue: string, signal: AbortSignal | undefined, send: Send<T>): T | Promise<T> {
+  whenInForce<T>(queue: string, settings: CallSettings, send: Send<T>): T | Promise<T> {
     const held = this.#held.get(queue);
     if (held === undefined) return send();
-    if (levelOf(this.#context.state) >= 3) return this.#hold(held, signal, send);
+    if (levelOf(this.#context.state) >= 3) return this.#hold(held, settings, send);
     warnOnce(
       this.#context,
       "queues run without their policies until all members support protocol version 3",
@@ -103,7 +104,8 @@ export class Policies {
     return send();
   }
 
-  async #hold<T>(held: Set<Held>, signal: AbortSignal | undefined, send: Send<T>): Promise<T> {
+  async #hold<T>(held: Set<Held>, settings: CallSettings, send: Send<T>): Promise<T> {
+    const { signal, stats, count } = settings;
     let sent: Promise<T> | undefined;
     await this.#limited(
       CONFIGURE,
@@ -120,7 +122,10 @@ export class Policies {
           held.add(call);
           ended.addEventListener("abort", () => held.delete(call));
         }),
-    );
+    ).catch((error) => {
+      stats?.addFailure(error, count);
+      throw error;
+    });
     return await sent!;
   }
 

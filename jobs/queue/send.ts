@@ -47,7 +47,7 @@ export async function sendCommand(
   );
   const send = () => context.requests.run(partition, call, settings, resultOf);
   return await (FOLLOW_POLICY.has(type)
-    ? policiesOf(context).whenInForce(command.queue, settings.signal, send)
+    ? policiesOf(context).whenInForce(command.queue, settings, send)
     : send());
 }
 
@@ -60,7 +60,7 @@ export async function sendQuery<T>(
 ): Promise<T | undefined> {
   const read = operation("query", TASKS, encodeCommand(query));
   const send = () => context.requests.run(partition, read, { signal }, resultOf);
-  const result = await policiesOf(context).whenInForce(query.queue, signal, send);
+  const result = await policiesOf(context).whenInForce(query.queue, { signal }, send);
   return result === null ? undefined : JSON.parse(result);
 }
 

@@ -70,6 +70,20 @@ describe("adds that are started together", () => {
     assertEquals(queueCountersOf(runtimeOf(a)).of("q").adds.failures.get("full"), 5);
   });
 
+  it("each count as a failure if the queue's policy cannot be committed", async () => {
+    const { world, members: [a] } = await clusterOf("abc", { partitions: 1 });
+    world.split(["a"], ["b", "c"]);
+    const tasks = queue(a, "q", { maxBytes: 2_000 });
+    const [{ reason }] = await Promise.allSettled(range(5).map((i) => tasks.add(i)));
+    assertEquals([...queueCountersOf(runtimeOf(a)).of("q").adds.failures], [[reason.reason, 5]]);
+  });
+
+  it("each count in the latency histogram", async () => {
+    const { members: [a] } = await clusterOf("a", { partitions: 1 });
+    await Promise.all(range(5).map((i) => queue(a, "q").add(i)));
+    assertEquals(queueCountersOf(runtimeOf(a)).of("q").adds.latency.stats.count, 5);
+  });
+
   it("are stored although the member leaves at once", async () => {
     const { members: [a, b] } = await clusterOf("abc");
     await Promise.all([...range(10).map((i) => queue(a, "q").add(i)), a.leave()]);

@@ -23,6 +23,8 @@ export interface CallSettings {
   readonly readLocally?: (() => Value | undefined) | undefined;
   /** Where its latency and failure are counted. */
   readonly stats?: CallStats | undefined;
+  /** The number of the user's calls that it carries, for `stats`. @default {1} */
+  readonly count?: number | undefined;
 }
 
 /** One call to a store, over all its attempts. */
@@ -35,6 +37,7 @@ export class Call {
   readonly startedWallMs: number;
   readonly bytes: number;
   readonly stats: CallStats | undefined;
+  readonly count: number;
   /** Its weight in the latency histogram; 0 if it is not timed. */
   readonly weight: number;
   readonly readLocally: CallSettings["readLocally"];
@@ -76,7 +79,8 @@ export class Call {
     this.request = settings.request;
     this.readLocally = settings.readLocally;
     this.stats = settings.stats;
-    this.weight = settings.stats?.sample(nowMs) ?? 0;
+    this.count = settings.count ?? 1;
+    this.weight = settings.stats?.sample(nowMs, this.count) ?? 0;
     this.startedMs = nowMs;
     this.startedWallMs = wallMs;
     this.bytes = CALL_OVERHEAD_BYTES + operation.key.length + (operation.text?.length ?? 0);

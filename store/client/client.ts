@@ -122,7 +122,7 @@ export class StoreClient {
         "overloaded",
         `Cannot use a store as ${this.size} calls are waiting: await some before you start more`,
       );
-      settings.stats?.addFailure(error);
+      settings.stats?.addFailure(error, settings.count);
       throw error;
     }
     const call = new Call(partition, first, settings, handle, clock.now(), wallMs());
@@ -279,7 +279,7 @@ export class StoreClient {
         reject() {},
       });
     }
-    if (!call.isFinished) call.stats?.addFailure(error);
+    if (!call.isFinished) call.stats?.addFailure(error, call.count);
     // An attempt may still be on its way, and must not take effect after later writes.
     if (call.openWrites > 0) {
       this.#generations.set(partition, (this.#generations.get(partition) ?? 0) + 1);
