@@ -66,6 +66,11 @@ export const controlBugs: readonly ClusterBug[] = [
     "expiring.has(queue) ? Infinity : index.nextExpiryMs",
     "Infinity",
   ]),
+  bug("batch-mixes-priorities", "A batch gives all its tasks the priority of the first.", [
+    "jobs/queue/add_batches.ts",
+    " && first.priority === add.priority",
+    "",
+  ]),
   bug("max-bytes-ignored", "A queue grows beyond its `maxBytes`.", [
     CORE,
     "isAtMaxBytes(index, step) && this.grows(command)",

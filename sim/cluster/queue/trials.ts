@@ -4,8 +4,12 @@
  * @module
  */
 import { ClusterError } from "../../../coordination/errors.ts";
+import { addBatchesOf } from "../../../jobs/queue/add_batches.ts";
+import { taskSettingsOf } from "../../../jobs/queue/arguments.ts";
 import type { TaskOutcome } from "../../../jobs/queue/core/commands.ts";
+import { taskName } from "../../../jobs/queue/core/records.ts";
 import { sendQuery } from "../../../jobs/queue/send.ts";
+import { CallStats } from "../../../store/stats.ts";
 import type { Trial } from "./trial.ts";
 
 /** Longer than most trials, also by skewed clocks. */
@@ -56,6 +60,23 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     await trial.gap();
     const { data } = await trial.claim();
     trial.expect(data === "2 1 0 -1", `the priorities ran as ${data}`);
+  },
+
+  async batches(trial) {
+    const batches = addBatchesOf(trial.context);
+    const stats = new CallStats();
+    await Promise.all([0, 0, 1, 1, 1].map((priority, at) =>
+      batches.add(trial.partition, {
+        type: "add",
+        queue: trial.name,
+        name: taskName(trial.key(`${at} `), undefined),
+        ...taskSettingsOf({ priority }),
+        data: `${at}`,
+      }, stats)
+    ));
+    await trial.gap();
+    const { data } = await trial.claim();
+    trial.expect(data === "2 3 4 0 1", `two batches ran as ${data}`);
   },
 
   async duplicates(trial) {
