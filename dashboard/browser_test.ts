@@ -10,6 +10,7 @@ import { timeout } from "hono/timeout";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { Cluster, memory } from "../cluster/mod.ts";
 import { Node } from "../membership/mod.ts";
+import { queue } from "../messaging/mod.ts";
 import { memoryNetwork } from "../transport/mod.ts";
 import { exclusive, once } from "../objects/mod.ts";
 import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
@@ -89,6 +90,36 @@ describe("the page in a browser", needsBrowser(), () => {
         },
         streams,
       );
+    }
+  });
+
+  it("pauses and resumes a queue behind a login, but only with the secret", SLOW, async () => {
+    const secret = "sésame 🔑";
+    await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret, logger: false });
+    const tasks = queue(cluster, '<b>"mail"');
+    await tasks.add(1);
+    const httpCredentials = { username: "ops", password: "p" };
+    const app = new Hono()
+      .use(secureHeaders({ contentSecurityPolicy: { defaultSrc: ["'self'"] } }))
+      .get("/cluster/*", basicAuth(httpCredentials)).route("/cluster", cluster.api());
+    await using server = await listen({ fetch: app.fetch });
+    for (const [end, verb] of [["", "Pause"], ["/", "Resume"]]) {
+      const base = `http://${server.addr}/cluster`;
+      await visit(`${base}${end}?t=1`, { httpCredentials }, async (page) => {
+        await page.getByRole("button", { name: `${verb} ${tasks.name}` }).click();
+        await page.getByText(`${verb} the queue ${tasks.name}?`).waitFor();
+        const field = page.getByLabel("Cluster secret");
+        await field.fill("wrong");
+        await field.press("Enter");
+        await page.getByText("The secret was not accepted.").waitFor();
+        assertEquals(await tasks.isPaused(), verb !== "Pause");
+        await field.fill(secret);
+        await field.press("Enter");
+        await field.waitFor({ state: "hidden" });
+        assertEquals(await tasks.isPaused(), verb === "Pause");
+        await page.locator("[data-queue]", { hasNotText: verb }).click();
+        assertEquals(await field.inputValue(), "");
+      }, Array(2).fill(`${base}/pause-queue?t=1`));
     }
   });
 

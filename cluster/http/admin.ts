@@ -10,7 +10,10 @@ import { decodeText } from "../../kit/text.ts";
 import { timeout } from "../../kit/timeout.ts";
 import { parsePartition, type PartitionId } from "../../coordination/placement/partition_id.ts";
 import type { ClusterAdmin } from "../facade.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+import { assertConsensus } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { operatorHost } from "../operator/host.ts";
 import { hasBearerSecret } from "./bearer.ts";
 import type { ApiOptions } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
@@ -20,7 +23,12 @@ type Body = Readonly<Record<string, unknown>>;
 export interface AdminOperation {
   /** The accepted body fields. Others are rejected: a misspelt `dryRun` must not move data. */
   readonly fields: readonly string[];
-  readonly run: (cluster: ClusterAdmin, body: Body, signal: AbortSignal) => Promise<unknown>;
+  readonly run: (
+    cluster: ClusterAdmin,
+    body: Body,
+    signal: AbortSignal,
+    runtime: MemberRuntime | undefined,
+  ) => Promise<unknown>;
 }
 
 /** The handlers by path. */
@@ -58,6 +66,18 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
     run(cluster, { forMs }, signal) {
       if (typeof forMs !== "number") refuse("forMs", "a number", forMs);
       return cluster.pauseRebalancing(forMs, { signal });
+    },
+  },
+  "/pause-queue": {
+    fields: ["queue", "paused"],
+    async run(cluster, { queue, paused }, signal, runtime) {
+      if (typeof queue !== "string") refuse("queue", "the name of a queue", queue);
+      if (typeof paused !== "boolean") refuse("paused", "true or false", paused);
+      const { queueClientOf } = await import("../../jobs/queue/client.ts");
+      // Without a runtime there is no majority, which was refused before.
+      assertConsensus(runtime!.coordination, "pause a queue");
+      const handle = queueClientOf(queue, operatorHost(cluster, runtime!));
+      await (paused ? handle.pause({ signal }) : handle.resume({ signal }));
     },
   },
   "/recover": { fields: [], run: (cluster, _, signal) => cluster.recover({ signal }) },
@@ -106,7 +126,7 @@ export async function runAdminOperation(
   text: string,
   { cluster, runtime, signal }: {
     readonly cluster: ClusterAdmin;
-    readonly runtime: ReturnType<HttpContext["runtime"]>;
+    readonly runtime: MemberRuntime | undefined;
     readonly signal: AbortSignal;
   },
 ): Promise<unknown> {
@@ -120,7 +140,7 @@ export async function runAdminOperation(
       `Cannot execute the request: ${cluster.health.reasons.join("; ")}`,
     );
   }
-  return await operation.run(cluster, body, signal) ?? null;
+  return await operation.run(cluster, body, signal, runtime) ?? null;
 }
 
 /** Returns the body, or an error response if it is too large or too slow. */

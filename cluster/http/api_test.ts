@@ -6,6 +6,7 @@ import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/mod.ts";
 import { Cluster } from "../cluster.ts";
 import { memory } from "../../coordination/memory/memory.ts";
+import { queue } from "../../messaging/mod.ts";
 import { settled } from "./_harness.ts";
 import { ADMIN_OPERATIONS } from "./admin.ts";
 import { READS } from "./reads.ts";
@@ -153,6 +154,20 @@ describe("cluster.api()", () => {
       (await ask(foreign, "/pause", order({ forMs: 0 }, encodeURIComponent("тайна ")))).status,
       200,
     );
+  });
+
+  it("pauses and resumes a queue", async () => {
+    const { a, coordination } = await two();
+    async function post(body) {
+      let response;
+      void ask(a.api(), "/pause-queue", order(body)).then((one) => response = one);
+      for (let i = 0; i < 10_000 && !response; i++) await coordination.advance(10);
+      return [response.status, await queue(a, "mail").isPaused()];
+    }
+    assertEquals(await post({ queue: "mail", paused: true }), [200, true]);
+    assertEquals(await post({ queue: "mail", paused: "false" }), [400, true]);
+    assertEquals(await post({ queue: "", paused: false }), [400, true]);
+    assertEquals(await post({ queue: "mail", paused: false }), [200, false]);
   });
 
   it("rejects invalid parameters without side effects", async () => {

@@ -20,6 +20,7 @@ import type { ClusterAdmin } from "../facade.ts";
 import { ADMIN_OPERATIONS, runAdminOperation } from "../http/admin.ts";
 import { gatherInventory, gatherObjects } from "../inventory/gather.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
+import { operatorHost } from "./host.ts";
 import type { EncodedEntry, OperatorRequest } from "./protocol.ts";
 
 /** What a command acts on. */
@@ -58,11 +59,7 @@ export async function* execute(
   if (levelOf(runtime.state) < 2) throw upgradePending(runtime.state, ACTION);
   if ("limit" in request) assertInteger(ACTION, "limit", request.limit, MAX_LISTED);
   if ("prefix" in request) checkKey(request.prefix);
-  const host = {
-    running: () => runtime,
-    waiting: <T>(promise: Promise<T>) => promise,
-    partition: (key: string) => cluster.partition(key),
-  };
+  const host = operatorHost(cluster, runtime);
   switch (request.type) {
     case "inventory":
       return yield await gatherInventory(runtime, { ...request, details: true });

@@ -26,6 +26,7 @@ import type { Status } from "../status.ts";
 import { legend, type Markup, markup, time } from "./markup.ts";
 import { latencyPlot, ratePlot } from "./plots.ts";
 import { queueFailures } from "./queue_failures.ts";
+import { pauseButton } from "./queue_pause.ts";
 
 const MARKS: Readonly<Record<RunStatus["outcome"], string>> = {
   done: "✓",
@@ -138,6 +139,7 @@ function queues(inventory: Inventory, nowMs: number): Markup {
     oldestReadyOf(queue),
     markup`<span class="${workersToneOf(queue)}">${queue.workers}</span>`,
     ...[queue.added, queue.done, queue.failedAttempts].map(compact),
+    pauseButton(queue.name, queue.isPaused),
   ]);
   const titles = [
     "Queue",
@@ -151,6 +153,7 @@ function queues(inventory: Inventory, nowMs: number): Markup {
     "Added",
     "Done",
     "Failed attempts",
+    "Action",
   ];
   return markup`${head("Queues", inventory, ["queues"])}
 ${scrolling("Queues", facts(titles, rows))}${queueFailures(inventory, nowMs)}`;

@@ -2,7 +2,7 @@ import type { Inventory } from "../core/inventory.ts";
 import { relative } from "../core/inventory_words.ts";
 import { type Markup, markup } from "./markup.ts";
 
-/** The latest failure of each queue, and the commands for what the read-only dashboard cannot do. */
+/** The latest failure of each queue, and the command that lists the others. */
 export function queueFailures({ queues }: Inventory, nowMs: number): Markup {
   const failures = queues.map(({ name, lastFailure }) =>
     lastFailure &&
@@ -11,8 +11,8 @@ export function queueFailures({ queues }: Inventory, nowMs: number): Markup {
 <pre>${lastFailure.trace}</pre></details>`
   );
   const hasFailed = queues.some(({ failed }) => failed > 0);
-  return markup`${failures}<p><small>With the secret, <code>ck-cluster queues pause|resume QUEUE</code> stops and starts a queue${
+  return markup`${failures}${
     hasFailed &&
-    markup`, and <code>queues failed QUEUE</code> lists its failed tasks with their messages`
-  }.</small></p>`;
+    markup`<p><small>With the secret, <code>ck-cluster queues failed QUEUE</code> lists failed tasks with their messages.</small></p>`
+  }`;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { PAUSE_SCRIPT } from "./queue_pause.ts";
 
 /** Changes only what differs, so that focus, selected text, scrolling and open tables stay. */
 const UPDATING = `
@@ -161,4 +162,4 @@ listen();
 `;
 
 /** The page's script. */
-export const SCRIPT: string = UPDATING + CHOOSING + LISTENING;
+export const SCRIPT: string = UPDATING + CHOOSING + PAUSE_SCRIPT + LISTENING;

@@ -51,10 +51,17 @@ i {
   display: grid; place-content: center; border-radius: 3px; overflow: hidden; white-space: nowrap;
   font-size: .6875rem; font-style: normal; forced-color-adjust: none;
 }
-button {
+button, input {
   padding: 6px 14px; border: 1px solid var(--line); border-radius: 7px;
   background: var(--card); color: inherit; font: inherit;
 }
+button:disabled { opacity: .5 }
+td button { padding: 1px 10px; white-space: nowrap }
+dialog {
+  width: 26rem; margin: auto; padding: 18px; border: 1px solid var(--line); border-radius: 10px;
+  background: var(--card); color: inherit;
+}
+dialog form, dialog label { display: grid; gap: 8px }
 button, summary, [data-p] { cursor: pointer }
 :focus-visible { outline: 2px solid var(--lead); outline-offset: 3px }
 [aria-selected] { outline: 2px solid var(--text) }

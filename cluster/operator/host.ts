@@ -1,0 +1,15 @@
+import type { StoreHost } from "../../store/client/member.ts";
+import type { ClusterAdmin } from "../facade.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+
+/** Gives an operator's command the access to data that the handle of a store or queue has. */
+export function operatorHost(
+  cluster: ClusterAdmin,
+  runtime: MemberRuntime,
+): Omit<StoreHost, "onStart"> {
+  return {
+    running: () => runtime,
+    waiting: (promise) => promise,
+    partition: (key) => cluster.partition(key),
+  };
+}
