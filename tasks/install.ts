@@ -277,7 +277,7 @@ async function withDeno({ file }: Packages): Promise<void> {
     "deno.json": JSON.stringify({
       nodeModulesDir: "auto",
       links: ["./package"],
-      imports: { "@ck/cluster": "npm:@ck/cluster@^0.2.0", hono: `npm:${hono}` },
+      imports: { "@ck/cluster": "npm:@ck/cluster@^0.3.0", hono: `npm:${hono}` },
     }),
   });
   await run("tar", ["-xzf", file], unpacked);
