@@ -161,6 +161,13 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "(settled() ?? await",
     "(data.replica(partition) ?? await",
   ),
+  bug(
+    "led-entries-omitted",
+    "`entries({ led: true })` skips partitions that its member leads.",
+    "client/scans",
+    "if (table === undefined) break;",
+    "if (table === undefined || led) break;",
+  ),
   {
     name: "entries-of-lagging-replica",
     what: "`entries()` reads a replica that is not in sync.",

@@ -200,7 +200,8 @@ export class StoreClients implements Workload {
       if (workMs > 0) await sleep(process, workMs);
       ledBefore = this.#keys.filter(leads);
     }
-    if (time.nowMs === startMs) { for (const key of led) reads.get(key)?.ok(null); }
+    // An announced exit ends leaderships within an instant.
+    if (time.nowMs === startMs) { for (const key of led.filter(leads)) reads.get(key)?.ok(null); }
     this.#count(...led);
   }
 
