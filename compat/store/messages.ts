@@ -187,7 +187,9 @@ export function decodeResult(result: ResultV1): Result {
 export function encodeResponse(response: ReplicaResponse, full: boolean): ResponseV1 {
   if (response.type === "missing") return { type: "gone", number: response.version };
   // Protocol 1 cannot say which side is ahead, so the follower is always rebuilt.
-  if (response.type === "diverged") return { type: "gone", number: Number.MAX_SAFE_INTEGER };
+  if (response.type === "diverged" || response.type === "ahead") {
+    return { type: "gone", number: Number.MAX_SAFE_INTEGER };
+  }
   if (response.type === "fenced") return { type: "deposed", reign: response.epoch };
   const {
     matchIndex: match,

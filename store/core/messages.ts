@@ -22,6 +22,8 @@ export interface Assignment {
   readonly minInSync: number;
   /** Nothing is committed while a removed replica may still serve reads. */
   readonly isRevoking?: boolean;
+  /** Whether followers understand {@link Append.loadedEnd}, as they do from protocol level 3. */
+  readonly comparesLogs?: boolean;
 }
 
 /** Carries changes. Without any, it is a heartbeat that announces the commit index. */
@@ -34,6 +36,8 @@ export interface Append {
   readonly previous: Mark;
   readonly changes: readonly Change[];
   readonly commitIndex: number;
+  /** To in-sync followers: where the log on the leader's disk ended, while no peer has confirmed it. */
+  readonly loadedEnd?: Mark;
 }
 
 /** Identifies a snapshot transfer; later ones are larger. */
@@ -108,5 +112,7 @@ export type ReplicaResponse =
   | { readonly type: "missing"; readonly version: number }
   /** The leader's log contradicts what the follower has committed: one of their disks was restored. */
   | { readonly type: "diverged"; readonly committed: Mark }
+  /** The follower keeps writes that the leader's disk may have acknowledged and then lost. */
+  | { readonly type: "ahead" }
   /** The follower has seen a later epoch. */
   | { readonly type: "fenced"; readonly epoch: number };

@@ -1,5 +1,5 @@
 import type { KeyHash } from "../table/hash.ts";
-import { type Change, type Mark, resultOf } from "./change.ts";
+import { type Change, compareMarks, type Mark, resultOf } from "./change.ts";
 import { ChangeLog } from "./change_log.ts";
 import { DeduplicationTable } from "./deduplication.ts";
 import { DirtyKeys } from "./dirty_keys.ts";
@@ -34,8 +34,8 @@ export class Replica {
   timeMs: number = 0;
   /** False during a snapshot transfer. */
   isComplete: boolean;
-  /** It was loaded from a disk, which may have gone back in time, and no peer has confirmed its log since. */
-  isUnconfirmed: boolean = false;
+  /** The end of the log as loaded from a disk, which may have gone back in time, until a peer confirms the log. */
+  loadedEnd: Mark | undefined;
   snapshot: SnapshotId = [0, 0];
   readonly log: ChangeLog;
   readonly entries: Entries;
@@ -107,7 +107,7 @@ export class Replica {
     const { log, entries } = this;
     const end = Math.min(position, log.lastIndex);
     if (end <= log.commitIndex) return;
-    this.isUnconfirmed = false;
+    this.loadedEnd = undefined;
     while (log.commitIndex < end) {
       const change = log.commitNext();
       this.timeMs = change.timeMs;
@@ -172,7 +172,8 @@ export class Replica {
   }
 
   /** Keeps the log a prefix of some leader's log. */
-  #append({ epoch, previous, changes, commitIndex }: Append): ReplicaResponse {
+  #append(append: Append): ReplicaResponse {
+    const { epoch, previous, changes, commitIndex } = append;
     const { log } = this;
     this.fence(epoch);
     this.#checkedEpoch = 0;
@@ -183,17 +184,38 @@ export class Replica {
     if (previous.position > log.commitIndex && log.epochAt(previous.position) !== previous.epoch) {
       return this.#ack(undefined);
     }
+    if (this.#isAheadOf(append)) {
+      // Commit indexes then never fall from one handoff to the next, so handoffs form no cycle.
+      this.commit(commitIndex);
+      return { type: "ahead" };
+    }
     for (const change of changes) {
       const { position } = change;
       if (position > log.commitIndex && log.epochAt(position) !== change.epoch) this.put(change);
     }
     // Changes beyond this request may be an earlier leader's.
     const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
-    this.isUnconfirmed = false;
+    this.loadedEnd = undefined;
     if (matchIndex >= commitIndex) this.#checkedEpoch = epoch;
     this.#completeSnapshot();
     if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
     return this.#ack(matchIndex);
+  }
+
+  /**
+   * Whether a leader that has just loaded its log would overwrite writes. They may be acknowledged,
+   * since followers learn of a commit after the client. Of two loaded logs the later one wins, as in
+   * Raft's election restriction (§5.4.1).
+   */
+  #isAheadOf({ changes, commitIndex, loadedEnd }: Append): boolean {
+    if (loadedEnd === undefined) return false;
+    if (this.loadedEnd !== undefined && compareMarks(this.loadedEnd, loadedEnd) <= 0) return false;
+    const { log } = this;
+    const first = changes.find(({ position, epoch }) =>
+      position > log.commitIndex && log.epochAt(position) !== epoch
+    );
+    return first !== undefined && first.position > commitIndex &&
+      log.after(first.position - 1, Infinity).some(({ writes }) => writes.length > 0);
   }
 
   /** Epochs never fall along a log, so that of the commit index bounds those that were trimmed. */

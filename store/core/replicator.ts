@@ -21,7 +21,7 @@ export interface Proposal {
   /**
    * `promote`: it has caught up. `demote`: it is unreachable. `lost`: its member lacks the data.
    * `invalidate`: it became unreachable during its promotion, which a new version cancels.
-   * `yield`: it has committed changes that this leader's disk has lost, so it must lead.
+   * `yield`: it has changes that this leader's disk may have lost, so it must lead.
    */
   readonly type: "promote" | "demote" | "lost" | "invalidate" | "yield";
   readonly replica: ReplicaId;
@@ -166,7 +166,7 @@ export class Replicator {
   }
 
   #sendTo(follower: Progress, nowMs: number): void {
-    const { log } = this.#replica;
+    const { log, loadedEnd } = this.#replica;
     follower.waitingSinceMs ??= nowMs;
     if (follower.isDown && !follower.isInSync) return void (follower.isPaused = true);
     follower.isInFlight = true;
@@ -174,7 +174,7 @@ export class Replicator {
     const sentIndex = follower.sentIndex ?? this.#initialCommitIndex;
     // If the log no longer reaches back, the response tells what the follower has.
     const from = log.reaches(sentIndex) ? sentIndex : log.commitIndex;
-    this.#emit({
+    const append: Append = {
       type: "append",
       to: follower.id,
       inSync: follower.isInSync,
@@ -182,7 +182,9 @@ export class Replicator {
       previous: log.markAt(from),
       changes: log.after(from, MAX_APPEND_BYTES),
       commitIndex: log.commitIndex,
-    });
+    };
+    const isCompared = loadedEnd !== undefined && follower.isInSync && this.assignment.comparesLogs;
+    this.#emit(isCompared ? { ...append, loadedEnd } : append);
   }
 
   #track(follower: Progress, wasInSync: boolean, response: ReplicaResponse, nowMs: number): void {
@@ -194,6 +196,11 @@ export class Replicator {
       else if (response.version >= version) this.#propose("lost", follower);
     }
     if (response.type === "diverged") return this.#diverged(follower, response.committed, nowMs);
+    // A member without a session cannot lead, so it is demoted unless it gets one in time.
+    if (response.type === "ahead" && isInSync && !follower.isDown) {
+      follower.waitingSinceMs = undefined;
+      this.#propose("yield", follower);
+    }
     if (response.type !== "ack") return;
     follower.waitingSinceMs = undefined;
     const { matchIndex, commitIndex, isComplete, snapshot, handoffVersion = version } = response;
@@ -256,7 +263,7 @@ export class Replicator {
       if (follower.waitingSinceMs === undefined) continue;
       // A member that is down has been unreachable for a lease already, or has closed. After a
       // restart of all members it may be starting too, with a newer disk.
-      const isOverdue = follower.isDown && !this.#replica.isUnconfirmed;
+      const isOverdue = follower.isDown && this.#replica.loadedEnd === undefined;
       if (nowMs - follower.waitingSinceMs <= this.#ackTimeoutMs && !isOverdue) continue;
       if (follower.isInSync) {
         const remaining = inSync.filter((id) => id !== follower.id && !down.includes(id));

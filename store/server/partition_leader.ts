@@ -1,4 +1,5 @@
 import { nameOf } from "../../coordination/core/state.ts";
+import { levelOf } from "../../coordination/protocol.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../transport/rpc/method.ts";
 import { bytesOfChange, type Write } from "../core/change.ts";
@@ -315,7 +316,11 @@ export class PartitionLeader implements PartitionData {
 
 function assignmentOf({ assignments, revocations }: LeaderHost, partition: number): Assignment {
   const isRevoking = revocations.isPending(assignments.state, partition);
-  return { ...assignments.of(partition), isRevoking };
+  return {
+    ...assignments.of(partition),
+    isRevoking,
+    comparesLogs: levelOf(assignments.state) >= 3,
+  };
 }
 
 class AppendCallback implements Callback<ReplicaResponse> {

@@ -63,7 +63,7 @@ export class Replicas implements JournalContent {
   attach(journal: Journal): void {
     this.journal = journal;
     for (const [partition, { replica }] of this.all) {
-      replica.isUnconfirmed = true;
+      replica.loadedEnd = replica.log.markAt(replica.log.lastIndex);
       if (replica.isComplete) this.#persist(partition, replica);
       else this.apply(["drop", partition]);
     }

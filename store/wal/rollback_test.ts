@@ -50,6 +50,28 @@ describe("restored disks", () => {
     assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
   });
 
+  it("keep a write whose commit only their member knew, also if it leads again", async () => {
+    const { world, disks, join } = withDisks();
+    for (const name of ["x", "y", "z"]) await join(name, { weight: 0 });
+    await join("a");
+    const b = await join("b");
+    await world.advance(5_000);
+    await write(b, "first");
+    await world.advance(2_000);
+    const restore = disks.get("b").snapshot();
+    const key = range(30).map((i) => `second${i}`).find((key) => b.isLeader(key));
+    await b.store("s").set(key, 1);
+    world.crash("b");
+    world.pause("a", 10_000);
+    restore();
+    const restored = await join("b");
+    await restored.pauseRebalancing(60_000);
+    await world.advance(1_000);
+    assert(restored.isLeader(key));
+    await world.advance(20_000);
+    assertEquals(await countsOf([restored]), [31]);
+  });
+
   for (const [what, before] of [["no replica", 0], ["an older replica", 30]]) {
     it(`with ${what} get the data of a member that is drained`, async () => {
       const { world, disks, join } = withDisks();

@@ -126,6 +126,13 @@ const CODECS = {
     ),
   ],
   "replication requests": [REPLICATE.request, envelope(replicaRequest)],
+  "appends of a loaded log": [
+    REPLICATE.request,
+    envelope(
+      fc.tuple(replicaRequest.filter(({ type }) => type === "append"), previous)
+        .map(([append, loadedEnd]) => ({ ...append, loadedEnd })),
+    ),
+  ],
   "replication responses": [REPLICATE.response, replicaResponse],
 };
 

@@ -10,6 +10,8 @@ import { entriesCodec, writesCodec } from "./entry_codec.ts";
 import { requestIdCodec } from "./operation_codec.ts";
 
 const JSON_MESSAGE = 0, CHUNK = 1, APPEND = 2, APPEND_IN_SYNC = 3;
+/** From protocol level 3: a mark, and then an append. */
+const LOADED_END = 4;
 const ACK = 1;
 
 export const replicaRequestCodec: Codec<ReplicaRequest> = {
@@ -21,6 +23,10 @@ export const replicaRequestCodec: Codec<ReplicaRequest> = {
   },
   read(reader) {
     const tag = reader.uint();
+    if (tag === LOADED_END) {
+      const loadedEnd = { position: reader.uint(), epoch: reader.float() };
+      return { ...readAppend(reader, reader.uint() === APPEND_IN_SYNC), loadedEnd };
+    }
     if (tag >= APPEND) return readAppend(reader, tag === APPEND_IN_SYNC);
     const request = JSON.parse(reader.string());
     return tag === JSON_MESSAGE ? request : { ...request, entries: entriesCodec.read(reader) };
@@ -62,8 +68,13 @@ function readOptional(reader: Reader): number | undefined {
 /** Positions are implied, and epochs are relative to the leader's. */
 function writeAppend(
   writer: Writer,
-  { to, inSync, epoch, previous, changes, commitIndex }: Append,
+  { to, inSync, epoch, previous, changes, commitIndex, loadedEnd }: Append,
 ): void {
+  if (loadedEnd !== undefined) {
+    writer.uint(LOADED_END);
+    writer.uint(loadedEnd.position);
+    writer.float(loadedEnd.epoch);
+  }
   writer.uint(inSync ? APPEND_IN_SYNC : APPEND);
   writer.symbol(to);
   writer.float(epoch);
