@@ -58,6 +58,11 @@ describe("a leader that has loaded its log from disk", () => {
     }
   });
 
+  it("compares only changes that differ and that the follower has not committed", () => {
+    const leader = { log: [1, 1, -9], committed: 1, loaded: 2 };
+    assertEquals(replicate(leader, { log: [1, 1], committed: 1 }), OVERWRITES);
+  });
+
   it("overwrites changes without writes, and extends a shorter log", () => {
     for (const log of [[1, -2], [1], []]) assertEquals(replicate(LOADED, { log }), OVERWRITES);
   });
