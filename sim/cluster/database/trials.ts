@@ -44,6 +44,13 @@ export class DatabaseTrials implements Workload {
       if (found !== value) return `${store} has ${found} for ${key} after a load, not ${value}`;
     }
     if (await count() !== 1) return "a call with an id ran again after a load";
+    // A partition that was lost during its first copy keeps those rows until it is written again.
+    const abandoned = [...model.tables.contents.keys()]
+      .filter((partition) => this.#living[0]!.state!.partitions[partition]!.stored === undefined);
+    if (abandoned.length > 0) {
+      await this.#write("revived", abandoned.map((partition) => keyIn(partition)));
+      await this.#settled();
+    }
     for (const [partition, { rows }] of model.tables.contents) {
       const { copy } = model.tables.headerOf(partition);
       if (rows.keys().some((id) => !id.startsWith(`${copy}/`))) {
