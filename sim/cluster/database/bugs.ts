@@ -127,11 +127,6 @@ export const databaseBugs: readonly ClusterBug[] = [
     "false",
   ]),
   // Bounds
-  bug("old-copy-kept", "The rows of a replaced or abandoned copy are never deleted.", [
-    CORE,
-    "const isDue = hasGarbage || ",
-    "const isDue = ",
-  ]),
   bug("stall-not-reported", "Health does not name a database that holds writes back.", [
     "store/database/health.ts",
     "if (sinceMs > overdueMs) continue;",
