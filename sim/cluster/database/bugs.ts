@@ -95,11 +95,14 @@ export const databaseBugs: readonly ClusterBug[] = [
     ": 0) < persistedIndex;",
     ": 0) < 0;",
   ]),
-  bug("old-copy-kept", "The rows of a replaced copy are never deleted.", [
-    CORE,
-    "hasGarbage: this.#header !== NO_HEADER",
-    "hasGarbage: false",
-  ]),
+  {
+    ...bug("old-copy-kept", "The rows of a replaced copy are never deleted.", [
+      CORE,
+      "hasGarbage: this.#header !== NO_HEADER",
+      "hasGarbage: false",
+    ]),
+    trips: "were not purged",
+  },
   // Switching on, and policies
   bug("copy-without-entries", "A full copy omits what was committed before it.", [
     "store/core/database/staged_copy.ts",
