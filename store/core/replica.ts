@@ -181,18 +181,13 @@ export class Replica {
     if (this.#contradicts(committedCount > 0 ? changes[committedCount - 1]! : previous)) {
       return { type: "diverged", committed: log.markAt(log.commitIndex) };
     }
-    if (previous.position > log.commitIndex && log.epochAt(previous.position) !== previous.epoch) {
-      return this.#ack(undefined);
-    }
+    if (this.#lacks(previous)) return this.#ack(undefined);
     if (this.#isAheadOf(append)) {
       // Commit indexes then never fall from one handoff to the next, so handoffs form no cycle.
       this.commit(commitIndex);
       return { type: "ahead" };
     }
-    for (const change of changes) {
-      const { position } = change;
-      if (position > log.commitIndex && log.epochAt(position) !== change.epoch) this.put(change);
-    }
+    for (const change of changes) if (this.#lacks(change)) this.put(change);
     // Changes beyond this request may be an earlier leader's.
     const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
     this.loadedEnd = undefined;
@@ -210,12 +205,13 @@ export class Replica {
   #isAheadOf({ changes, commitIndex, loadedEnd }: Append): boolean {
     if (loadedEnd === undefined) return false;
     if (this.loadedEnd !== undefined && compareMarks(this.loadedEnd, loadedEnd) <= 0) return false;
-    const { log } = this;
-    const first = changes.find(({ position, epoch }) =>
-      position > log.commitIndex && log.epochAt(position) !== epoch
-    );
+    const first = changes.find((change) => this.#lacks(change));
     return first !== undefined && first.position > commitIndex &&
-      log.after(first.position - 1, Infinity).some(({ writes }) => writes.length > 0);
+      this.log.after(first.position - 1, Infinity).some(({ writes }) => writes.length > 0);
+  }
+
+  #lacks({ position, epoch }: Mark): boolean {
+    return position > this.log.commitIndex && this.log.epochAt(position) !== epoch;
   }
 
   /** Epochs never fall along a log, so that of the commit index bounds those that were trimmed. */
