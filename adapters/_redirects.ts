@@ -7,6 +7,8 @@
  */
 import type { ServerResponse } from "node:http";
 
+const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+
 /** Starts saving and calls `send` afterwards, or returns `false` if there is nothing to save. */
 type Save = (send: () => void) => boolean;
 
@@ -17,7 +19,7 @@ export function saveBeforeRedirect(response: ServerResponse, save: Save): void {
   response.end = function (this: ServerResponse, ...args: unknown[]): ServerResponse {
     if (isHeld) return this;
     const send = (): ServerResponse => Reflect.apply(end, this, args);
-    isHeld = this.statusCode >= 300 && this.statusCode < 400 && save(send);
+    isHeld = REDIRECT_STATUSES.has(this.statusCode) && save(send);
     if (!isHeld) return send();
     // This sends nothing, but tells later middleware that the request has been answered.
     if (!this.headersSent) this.writeHead(this.statusCode);

@@ -262,7 +262,13 @@ class ClusterSessionStore extends BaseStore {
 
   #isChanged(data: SessionData): boolean {
     const content = (of: SessionData): string => JSON.stringify({ ...of, cookie: undefined });
-    return content(data) !== content(JSON.parse(this.#origins.get(data)?.json ?? "{}"));
+    try {
+      return content(data) !== content(JSON.parse(this.#origins.get(data)?.json ?? "{}"));
+    } catch {
+      // express-session throws the same error, once. If this hook threw first, that would happen
+      // in Express's final handler, where nothing catches it.
+      return false;
+    }
   }
 
   /** `touch` does not rewrite the stored `expires`, so a live session's may be in the past. */

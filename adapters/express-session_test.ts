@@ -161,6 +161,10 @@ describe("sessionStore's redirects", needs("net", "env", "read"), () => {
     }
     return {
       visit,
+      async request(respond) {
+        handler = respond;
+        await (await fetch(server.url, { redirect: "manual" })).text();
+      },
       failure: failure.promise,
       users: async () => Object.values(await call(store, "all")).map(({ user }) => user),
       [Symbol.asyncDispose]() {
@@ -210,6 +214,42 @@ describe("sessionStore's redirects", needs("net", "env", "read"), () => {
       res.end("again");
     });
     assertEquals([headersSent, events], [true, ["stored", "sent"]]);
+  });
+
+  it("include every status that a browser follows, and no other", async () => {
+    await using browser = await site();
+    const held = [];
+    for (const status of [200, 300, 301, 302, 303, 304, 307, 308, 400]) {
+      await browser.request((req, res) => {
+        req.session.user = "ada";
+        // express-session saves within `end`, unless that is held back.
+        let isSaving = false;
+        const save = req.session.save.bind(req.session);
+        req.session.save = (callback) => (isSaving = true, save(callback));
+        res.status(status).end();
+        if (!isSaving) held.push(status);
+      });
+    }
+    assertEquals(held, [301, 302, 303, 307, 308]);
+  });
+
+  it("throw only once for a session that is not JSON, as with any store", async () => {
+    await using browser = await site();
+    const errors = [];
+    await assertRejects(() =>
+      browser.request((req, res) => {
+        req.session.id64 = 1n;
+        for (const status of [302, 500]) {
+          try {
+            res.status(status).end();
+          } catch (error) {
+            errors.push([status, error.name]);
+          }
+        }
+        req.socket.destroy();
+      })
+    );
+    assertEquals(errors, [[302, "TypeError"]]);
   });
 
   it("pass a failed write to the error handler", async () => {
