@@ -106,7 +106,15 @@ describe("the page in a browser", needsBrowser(), () => {
     for (const [end, verb] of [["", "Pause"], ["/", "Resume"]]) {
       const base = `http://${server.addr}/cluster`;
       await visit(`${base}${end}?t=1`, { httpCredentials }, async (page) => {
-        await page.getByRole("button", { name: `${verb} ${tasks.name}` }).click();
+        // A browser's translation replaces the label and wraps it in an element.
+        await page.getByRole("button", { name: `${verb} ${tasks.name}` }).evaluate((button) => {
+          const label = button.firstChild;
+          const translated = button.ownerDocument.createElement("font");
+          translated.textContent = "Translated";
+          label.replaceWith(translated);
+          translated.click();
+          translated.replaceWith(label);
+        });
         await page.getByText(`${verb} the queue ${tasks.name}?`).waitFor();
         const field = page.getByLabel("Cluster secret");
         await field.fill("wrong");

@@ -9,7 +9,7 @@ import { type Markup, markup } from "./markup.ts";
 /** The name is carried as JSON, since HTML would alter line breaks and null characters. */
 export function pauseButton(queue: string, isPaused: boolean | undefined): Markup {
   const verb = isPaused ? "Resume" : "Pause";
-  return markup`<button type="button" aria-label="${verb} ${queue}" data-queue="${
+  return markup`<button type="button" aria-label="${verb} ${queue}" data-verb="${verb}" data-queue="${
     JSON.stringify(queue)
   }">${verb}</button>`;
 }
@@ -29,10 +29,11 @@ export const PAUSE_SCRIPT: string = `
 let command;
 
 addEventListener("click", ({ target }) => {
-  if (!target.matches("[data-queue]")) return;
-  const queue = JSON.parse(target.dataset.queue);
-  command = { queue, paused: target.textContent === "Pause" };
-  byId("question").textContent = target.textContent + " the queue " + queue + "?";
+  const data = target.closest("[data-queue]")?.dataset;
+  if (data === undefined) return;
+  const queue = JSON.parse(data.queue);
+  command = { queue, paused: data.verb === "Pause" };
+  byId("question").textContent = data.verb + " the queue " + queue + "?";
   byId("refusal").textContent = byId("secret").value = "";
   byId("send").disabled = false;
   byId("confirm").showModal();
