@@ -169,12 +169,11 @@ async function setPaused(
 ): Promise<Outcome> {
   const operator = await Operator.of(invocation);
   const { queues } = await inventoryOf(invocation, queue);
-  await operator.result({ type: `${verb}Queue`, queue });
   const isPaused = verb === "pause";
+  await operator.result({ type: "admin", path: "/pause-queue", body: { queue, paused: isPaused } });
+  const message = isPaused ? `Paused ${queue}. Its active tasks run on.` : `Resumed ${queue}.`;
   if (invocation.has("json")) printJson({ queue, isPaused });
-  else {print([
-      printable(isPaused ? `Paused ${queue}. Its active tasks run on.` : `Resumed ${queue}.`),
-    ]);}
+  else print([printable(message)]);
   if (!queues.some(({ name }) => name === queue)) {
     note([printable(`The queue ${queue} has neither tasks nor workers: check its name.`)]);
   }

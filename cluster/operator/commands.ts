@@ -76,8 +76,6 @@ export async function* execute(
     }
     case "failedTasks":
     case "failedTask":
-    case "pauseQueue":
-    case "resumeQueue":
     case "retryTask":
     case "removeTask":
     case "retryFailed":

@@ -31,8 +31,6 @@ export type QueueRequest =
     | { readonly type: "failedTasks"; readonly limit: number }
     /** Each result is an {@link EncodedFailedTask} with this id. */
     | { readonly type: "failedTask"; readonly id: string; readonly key?: string | undefined }
-    /** The result is `null`. */
-    | { readonly type: "pauseQueue" | "resumeQueue" }
     /** The result is whether there was such a task. */
     | {
       readonly type: "retryTask" | "removeTask";

@@ -43,12 +43,6 @@ export async function* executeOnQueue(
         yield await retryFailed(context, queue, partition, signal);
       }
       return;
-    case "pauseQueue":
-    case "resumeQueue":
-      await queueClientOf(queue, host)[request.type === "pauseQueue" ? "pause" : "resume"]({
-        signal,
-      });
-      return yield null;
     case "failedTask":
       assertName(ACTION, "'id'", request.id);
       for await (const { tasks } of pages(host, fetch)) {
