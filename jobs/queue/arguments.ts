@@ -49,7 +49,7 @@ export function checkedDurationMs(action: string, name: string, ms: unknown): nu
   throw new (typeof ms === "number" ? RangeError : TypeError)(misuse(action, rule, shown(ms)));
 }
 
-/** The options of a task, as a command carries them. The last two are absent at their defaults. */
+/** The options of a task, as a command carries them. `priority` and `onDuplicate` are `undefined` at their defaults. */
 export type TaskSettings = Omit<Add, "type" | "queue" | "name" | "data">;
 
 export function taskSettingsOf(options: AddOptions): TaskSettings {
