@@ -25,6 +25,15 @@ export const scenario: Scenario = {
       }],
     },
     {
+      name: "restored-leader-truncates",
+      what: "A restored leader overwrites a write whose commit its followers have not learned.",
+      patches: [{
+        file: "store/core/replica.ts",
+        search: "if (this.#isAheadOf(append))",
+        replace: "if (false)",
+      }],
+    },
+    {
       name: "drop-unconfirmed",
       what: "A drain drops a replica although the one that remains has just crashed.",
       trips: "is lost",

@@ -88,8 +88,8 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "old-tail-kept",
     "A follower keeps an earlier leader's uncommitted changes.",
     "core/replica",
-    "log.epochAt(position) !== change.epoch",
-    "position > log.lastIndex",
+    "if (this.#lacks(change))",
+    "if (change.position > log.lastIndex)",
   ),
   bug(
     "read-before-ready",
