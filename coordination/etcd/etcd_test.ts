@@ -153,6 +153,42 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     }
   });
 
+  test("serves current values from followers, and none once their leases have ended", async () => {
+    await using server = await startEtcd();
+    await using members = new Members({ endpoints: server.endpoints, leaseMs: 5_000 });
+    const all = [];
+    for (const name of "abc") all.push(await members.join(name, { partitions: 3 }));
+    await settled(all);
+    const get = (member, options) => member.store("s").get("key", options);
+    async function localReads(member) {
+      const metrics = await (await member.metricsRoutes().request("/metrics")).text();
+      return Number(/store_local_reads_total\{store="s"\} (\d+)/.exec(metrics)?.[1] ?? 0);
+    }
+    async function writeAndRead(value) {
+      await all[value % 3].store("s").set("key", value);
+      assertEquals(await Promise.all(all.map((member) => get(member))), [value, value, value]);
+      for (const member of all) {
+        const before = await localReads(member);
+        const seen = new Set();
+        await eventually(async () => {
+          seen.add(await get(member));
+          assert(await localReads(member) > before);
+        });
+        assertEquals([...seen], [value]);
+      }
+    }
+    for (const value of [0, 1, 2]) await writeAndRead(value);
+    await server.kill();
+    for (const member of all) {
+      await eventually(() =>
+        assertRejects(() => get(member, { signal: AbortSignal.timeout(200) }))
+      );
+    }
+    await server.start();
+    await eventually(() => all[0].store("s").set("key", -1));
+    await writeAndRead(3);
+  });
+
   it("raises the protocol level after the last old member, and then refuses it", async (members) => {
     const old = await members.join("a", { maxProtocol: 1 });
     await members.join("b");
