@@ -51,6 +51,21 @@ describe("a replica that receives a snapshot", () => {
     assertEquals(replica.log.commitIndex, 2);
   });
 
+  it("ignores a repeated start, and the chunks of another snapshot", () => {
+    const replica = receiving();
+    replica.step(chunk({ entries: [["s\0own", "1", 0]] }));
+    replica.step({ type: "snapshot", epoch: 2, snapshot: [2, 1], from: START, timeMs: 0 });
+    replica.step(chunk({ snapshot: [1, 1], index: 1, entries: [["s\0other", "1", 0]] }));
+    assertEquals(replica.entries.keys(), ["s\0own"]);
+  });
+
+  it("ignores a chunk once a replay has completed it", () => {
+    const replica = receiving();
+    replica.apply(["whole"]);
+    replica.step(chunk({ entries: [["s\0deleted", "1", 0]] }));
+    assertEquals(replica.entries.keys(), []);
+  });
+
   it("gets the expiry times of entries, and the results of requests", () => {
     const [source, replica] = [newReplica(), receiving()];
     source.entries.apply("s\0lasting", "1", 1);
@@ -61,6 +76,40 @@ describe("a replica that receives a snapshot", () => {
       assertEquals(replica.entries.get(key), source.entries.get(key));
     }
     assertEquals(replica.deduplication.lookup(["client", 1, 1], 0), { result: "result" });
+  });
+});
+
+describe("a replica that serves reads", () => {
+  it("is confirmed while it has all commits of the current leader, one of them in its epoch", () => {
+    const replica = newReplica();
+    const confirmed = [
+      append(START, [change(1)], 1),
+      append(change(1), [change(2, 2)], 2),
+      append(change(2, 2), [], 3),
+      append(change(2, 2), [change(3, 2)], 3),
+    ].map((request) => (replica.step(request), replica.isConfirmedIn(2)));
+    assertEquals(confirmed, [false, true, false, true]);
+    replica.fence(3);
+    assertEquals([replica.isConfirmedIn(2), replica.isConfirmedIn(3)], [false, false]);
+  });
+
+  it("finds the keys of a change that replaced its last one dirty", () => {
+    const replica = newReplica();
+    for (const epoch of [1, 2]) {
+      replica.put({ ...change(1, epoch), writes: [[`s\0${epoch}`, "1"]] });
+      assertEquals([1, 2].filter((key) => replica.isDirty(`s\0${key}`)), [epoch]);
+    }
+  });
+
+  it("learns of a commit from a client only if it is complete and has that change", () => {
+    const learn = (replica, mark) => {
+      replica.step(append(START, [change(1), change(2, 2)]));
+      return [replica.learnCommit(mark), replica.log.commitIndex];
+    };
+    assertEquals(learn(newReplica(), change(2, 2)), [true, 2]);
+    assertEquals(learn(newReplica(), change(2, 3)), [false, 0]);
+    assertEquals(learn(newReplica(), change(3, 2)), [false, 0]);
+    assertEquals(learn(receiving(), change(2, 2)), [false, 0]);
   });
 });
 
