@@ -19,6 +19,12 @@ export function dataGenerationOf({ state }: MemberContext, partition: number): s
   return `${state.cluster} ${state.partitions[partition]?.lost}`;
 }
 
+/** Identifies a partition's latest load from a database, which may have lost tickets and grants unnoticed. */
+export function latestLoadOf({ state }: MemberContext, partition: number): number | undefined {
+  const { stored, persisted = stored } = state.partitions[partition] ?? {};
+  return stored === persisted ? undefined : stored;
+}
+
 /** `signal` is an own property, so that it can be spread. A getter in an object literal would give each object its own shape. */
 class LazyHeld implements Held {
   static readonly #SIGNAL: PropertyDescriptor = {
@@ -44,6 +50,7 @@ export class HeldGrant {
   readonly grant: AnyGrant;
   readonly partition: number;
   readonly dataGeneration: string;
+  readonly latestLoad: number | undefined;
   readonly #context: MemberContext;
   readonly #startedMs: number;
   readonly #timeouts: Timeouts;
@@ -62,6 +69,7 @@ export class HeldGrant {
     this.grant = grant;
     this.partition = partition;
     this.dataGeneration = dataGenerationOf(context, partition);
+    this.latestLoad = latestLoadOf(context, partition);
     this.#abort = new LazyAbort((error) => {
       const { kind, name } = grant;
       context.logger.error(`an abort listener of a ${KIND_LABELS[kind]} failed`, { name, error });
@@ -194,6 +202,14 @@ export class Grants {
       this.#lose(hold, new ClusterError("gone", "This member's lease has expired"));
     } else if (hold.dataGeneration !== dataGenerationOf(this.#context, hold.partition)) {
       this.#lose(hold, new ClusterError("gone", "All replicas that recorded this work were lost"));
+    } else if (
+      hold.grant.kind === "duty" && hold.latestLoad !== latestLoadOf(this.#context, hold.partition)
+    ) {
+      // Other work ends by itself, but an unrecorded singleton task would run beside its successor forever.
+      this.#lose(
+        hold,
+        new ClusterError("gone", "The task's partition is loaded from the database"),
+      );
     }
   }
 

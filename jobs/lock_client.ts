@@ -4,7 +4,7 @@ import { levelOf } from "../coordination/protocol.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { AnyGrant, LockGrant } from "./core/grant.ts";
 import { SWEEP_INTERVAL_MS } from "./core/locks.ts";
-import { dataGenerationOf } from "./grants.ts";
+import { dataGenerationOf, latestLoadOf } from "./grants.ts";
 import {
   backoffMs,
   fullError,
@@ -148,7 +148,8 @@ export class LockClient {
     if (state === this.#seen?.state && member === this.#seen.member) return;
     this.#seen = { state, member };
     const epoch = state.partitions[partition]?.leader?.token;
-    const queueGeneration = `${this.#session} ${dataGenerationOf(context, partition)}`;
+    const load = latestLoadOf(context, partition);
+    const queueGeneration = `${this.#session} ${dataGenerationOf(context, partition)} ${load}`;
     if (epoch === this.#epoch && queueGeneration === this.#queueGeneration) return;
     if (queueGeneration !== this.#queueGeneration) {
       this.#unacknowledged = new Map(

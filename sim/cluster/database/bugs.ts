@@ -129,6 +129,17 @@ export const databaseBugs: readonly ClusterBug[] = [
     "this.pendingPolicies.size > 0",
     "false",
   ]),
+  // Locks and singleton tasks
+  bug("ticket-trusted-after-load", "A caller waits on a ticket that the database has lost.", [
+    "jobs/lock_client.ts",
+    "load = latestLoadOf(context, partition)",
+    "load = 0",
+  ]),
+  bug("singleton-survives-load", "A singleton task runs on, although its grant may be lost.", [
+    "jobs/grants.ts",
+    'hold.grant.kind === "duty"',
+    "false",
+  ]),
   // Bounds
   bug("stall-not-reported", "Health does not name a database that holds writes back.", [
     "store/database/health.ts",

@@ -34,6 +34,8 @@ export class JobsWorkload implements Workload {
   readonly #lost = new Set<number>();
   /** Partitions that were loaded after the database lost writes, with the `stored` number of that load. */
   readonly #rewound = new Map<number, number | undefined>();
+  /** Singleton tasks whose grants the database may have lost. They must end. */
+  readonly #unrecorded: Holder[] = [];
   readonly #clusters = new Set<string>();
   readonly #delaysReplication: boolean;
   /** The time of the request that won each claim. */
@@ -55,7 +57,9 @@ export class JobsWorkload implements Workload {
       this.#rewound.set(partition, stored);
       // Earlier grants may be among the lost writes. Later ones must exclude each other again.
       for (const [name, holders] of this.#holders) {
-        if (partitionOf(name) === partition) holders.clear();
+        if (partitionOf(name) !== partition) continue;
+        if (SINGLETONS.includes(name)) this.#unrecorded.push(...holders);
+        holders.clear();
       }
     });
   }
@@ -112,6 +116,10 @@ export class JobsWorkload implements Workload {
     const living = [...this.#world.living.values()];
     const waiter = living.find((process) => this.#waiting.has(process));
     if (waiter !== undefined) return `${waiter.name} waits for a lock or a claim`;
+    const stale = this.#unrecorded.find(isRunning);
+    if (stale !== undefined) {
+      return `${stale.process.name} runs a singleton task from before a load`;
+    }
     const idle = SINGLETONS.find((name) => ![...this.#holders.get(name) ?? []].some(isRunning)) ??
       [JOB, RETRIED].find((name) => !this.#recovered.has(name));
     if (idle !== undefined) return `no member runs ${idle}`;
