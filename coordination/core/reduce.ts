@@ -26,6 +26,7 @@ import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
 import { levelOf, permits, supports } from "./levels.ts";
 import { beginStores, configureStore } from "./reduce_stores.ts";
 import { beginPersistence, markPersisted } from "./reduce_persistence.ts";
+import { skippedVersions } from "./versions.ts";
 
 /** The state after a command, and the command's outcome. */
 export interface Reduced {
@@ -41,9 +42,7 @@ export function reduce(state: State, command: Command, index: number): Reduced {
 
 function execute(state: State, command: Command, index: number): Reduced {
   if (command.type === "found") return bootstrap(state, command, index);
-  const base = command.type === "advance" && command.past > state.base + index
-    ? command.past - index
-    : state.base;
+  const base = state.base + skippedVersions(state, command, state.base + index);
   const draft = new StateDraft(state, base + index);
   if (base !== state.base) draft.set({ base });
   const outcome = state.cluster === "" || !permits(state, command)

@@ -10,7 +10,7 @@ import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { reduce } from "../core/reduce.ts";
 import type { ControllerKey } from "./controller_key.ts";
-import type { Document } from "./core/history.ts";
+import { type Document, withState } from "./core/history.ts";
 import { changesOf, type Keys } from "./document.ts";
 
 /** Options of {@link DocumentWriter}. */
@@ -117,18 +117,18 @@ export class DocumentWriter {
   #batch(before: Document, count: number): Batch {
     const { keys, logger } = this.#options;
     const commands = this.#waiting.slice(0, count).map(({ command }) => command);
-    let { state } = before;
+    let document = before;
     const outcomes = commands.map((command): Outcome => {
       try {
+        const { state } = document;
         const reduced = reduce(state, command, state.version + 1 - state.base);
-        state = reduced.state;
+        document = withState(document, reduced.state);
         return reduced.outcome;
       } catch {
         return { done: false, reason: "outdated" }; // a required field is missing
       }
     });
-    if (state === before.state) return { document: before, changes: [], outcomes };
-    const document = { ...before, state };
+    if (document === before) return { document, changes: [], outcomes };
     const changes = changesOf(keys, before.state, document);
     const adds = commands.some(({ type }) => ADDING.includes(type));
     const maxBytes = adds ? MAX_ADDED_BYTES : MAX_SWAP_BYTES;

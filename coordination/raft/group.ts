@@ -18,6 +18,7 @@ import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
 import { levelOf } from "../core/levels.ts";
+import { secondsOf, versionAt, VERSIONS_PER_SECOND } from "../core/versions.ts";
 import { ClusterError } from "../errors.ts";
 
 /** Options of {@link RaftGroup}. */
@@ -40,9 +41,6 @@ export interface RaftGroupOptions {
   readonly strategyOptions: StrategyOptions;
   readonly queryReplicas: QueryReplicas;
 }
-
-/** Seconds since 2020 leave room for a million commands each. */
-const VERSION_EPOCH_MS = Date.UTC(2020, 0, 1);
 
 /** How long after a bootstrap older peers have to join, before the level rises without them. */
 const JOIN_GRACE_MS = 5_000;
@@ -257,7 +255,7 @@ async function completeBootstrap(
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {
     await node.barrier();
-    const base = Math.max(versionAt(wallMs()), machine.state.version + 2 ** 20);
+    const base = Math.max(versionAt(wallMs()), machine.state.version + VERSIONS_PER_SECOND);
     await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
   }
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
@@ -268,15 +266,6 @@ async function completeBootstrap(
   if (isResumed && levelOf(machine.state) >= 2 && past > machine.state.version) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }
-}
-
-/** The state version from which a cluster continues if it is bootstrapped or restored at a wall time. */
-export function versionAt(wallMs: number): number {
-  return secondsOf(wallMs) * 2 ** 20;
-}
-
-function secondsOf(wallMs: number): number {
-  return Math.max(0, Math.floor((wallMs - VERSION_EPOCH_MS) / 1_000));
 }
 
 /** Elections are shorter than a lease, so they cost no partition its leader. */

@@ -11,6 +11,7 @@ import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
 import { reduce } from "../../core/reduce.ts";
 import { NO_STATE, type State } from "../../core/state.ts";
 import { levelOf } from "../../core/levels.ts";
+import { versionAt } from "../../core/versions.ts";
 
 /** A cluster's data in the service. */
 export interface Document {
@@ -24,8 +25,6 @@ export interface Document {
 /** The latest state that a member has seen. */
 export type Position = Pick<State, "cluster" | "version">;
 
-/** Seconds since 2020 leave room for a million commands each. */
-const VERSION_EPOCH_MS = 1_577_836_800_000;
 const MAX_GAPS = 64;
 /** For this long, a new cluster yields to an older one whose members still run. */
 const YOUNG_MS = 60_000;
@@ -82,15 +81,10 @@ export interface TermStart {
 /** What a new controller writes first. */
 export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStart): Document {
   const before = stored?.state ?? NO_STATE;
-  const byClock = Math.floor((wallMs - VERSION_EPOCH_MS) / 1_000) * 2 ** 20;
-  const base = Math.max(byClock, before.version, lost?.version ?? 0) +
+  const base = Math.max(versionAt(wallMs), before.version, lost?.version ?? 0) +
     Math.floor((1 + draw) * 2 ** 18);
   if (stored !== undefined && lost === undefined) {
-    return {
-      ...stored,
-      state: Object.freeze({ ...before, version: base }),
-      gaps: [...stored.gaps, [before.version, base] as const].slice(-MAX_GAPS),
-    };
+    return withState(stored, Object.freeze({ ...before, version: base }));
   }
   const bootstrapped = (from: State, cluster: string): Document => ({
     state: reduce(from, { type: "found", cluster, base, ...shape }, 1).state,
@@ -108,6 +102,18 @@ export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStar
   return {
     ...stored,
     ...bootstrapped(level > 1 ? { ...newer, level } : newer, nextId(later.cluster)),
+  };
+}
+
+/** Continues a document with the next state, and records the versions that it skips. */
+export function withState(document: Document, state: State): Document {
+  if (state === document.state) return document;
+  const { state: { version }, gaps } = document;
+  if (state.version === version + 1) return { ...document, state };
+  return {
+    ...document,
+    state,
+    gaps: [...gaps, [version, state.version] as const].slice(-MAX_GAPS),
   };
 }
 

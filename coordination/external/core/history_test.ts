@@ -7,6 +7,7 @@ import {
   firstDocument,
   givesWay,
   type TermStart,
+  withState,
 } from "./history.ts";
 
 const NOW_MS = Date.UTC(2030, 0, 1);
@@ -43,6 +44,17 @@ describe("the history of a cluster in etcd", () => {
         }
       }),
       { seed: 1, numRuns: 200 },
+    );
+  });
+
+  it("detects a lost version that a later command has skipped", () => {
+    const first = begin({});
+    const after = (count) => ({ ...first.state, version: first.state.version + count });
+    const next = withState(first, after(1));
+    assertEquals(next.gaps, first.gaps);
+    assertEquals(
+      [1, 2, 8, 9].map((count) => compareHistory(after(count), withState(next, after(9)))),
+      ["follows", "lost", "lost", "follows"],
     );
   });
 
