@@ -140,6 +140,11 @@ export const databaseBugs: readonly ClusterBug[] = [
     'hold.grant.kind === "duty"',
     "false",
   ]),
+  bug("load-reuses-tokens", "The epoch of a load is below tokens that were issued.", [
+    "coordination/core/versions.ts",
+    "if (load === undefined) continue;",
+    "continue;",
+  ]),
   // Bounds
   bug("stall-not-reported", "Health does not name a database that holds writes back.", [
     "store/database/health.ts",

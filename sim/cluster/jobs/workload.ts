@@ -36,6 +36,8 @@ export class JobsWorkload implements Workload {
   readonly #rewound = new Map<number, number | undefined>();
   /** Singleton tasks whose grants the database may have lost. They must end. */
   readonly #unrecorded: Holder[] = [];
+  /** The version of each partition's latest load. */
+  readonly #loads = new Map<number, number>();
   readonly #clusters = new Set<string>();
   readonly #delaysReplication: boolean;
   /** The time of the request that won each claim. */
@@ -50,8 +52,9 @@ export class JobsWorkload implements Workload {
 
   committed({ cluster, partitions }: State): void {
     if (cluster !== "") this.#clusters.add(cluster);
-    partitions.forEach(({ lost, stored }, partition) => {
+    partitions.forEach(({ lost, stored, loading }, partition) => {
       if (lost !== undefined) this.#lost.add(partition);
+      if (loading) this.#checkLoad(partition, stored!);
       if (stored! <= (this.#rewound.get(partition) ?? 0)) return;
       if (!isLossyLoad(this.#world.living, partition, stored)) return;
       this.#rewound.set(partition, stored);
@@ -146,6 +149,16 @@ export class JobsWorkload implements Workload {
     }
     this.#isFinished = true;
     return undefined;
+  }
+
+  /** Few loads find the count of tokens lost, but none can tell, so each must start above it. */
+  #checkLoad(partition: number, version: number): void {
+    if (version <= (this.#loads.get(partition) ?? 0)) return;
+    this.#loads.set(partition, version);
+    for (const [name, token] of this.#tokens) {
+      if (partitionOf(name) !== partition || token < version) continue;
+      this.#world.fail(`a load starts below the token of ${name}`);
+    }
   }
 
   async #lock(process: Process, random: Prng): Promise<void> {
