@@ -147,8 +147,26 @@ export class JobsWorkload implements Workload {
       if (whileHeld !== undefined) return `ifAvailable ${whileHeld} while ${name} was held`;
       if (await tryLock() !== "ran") return `ifAvailable did not get ${name} after its release`;
     }
+    if (living[0]!.state!.persistence !== undefined) await this.#forceLoad(living[0]!);
     this.#isFinished = true;
     return undefined;
+  }
+
+  /** Makes a lock's tokens outrun the state's version, and then replaces only its replicas. */
+  async #forceLoad(caller: Process): Promise<void> {
+    const [world, name] = [this.#world, LOCKS[0]!];
+    for (let count = 0; count < 100; count++) {
+      await exclusive(
+        caller.cluster,
+        name,
+        (held) => this.#hold(caller, name, held, async () => {}),
+      );
+    }
+    world.report(`replaces the replicas of ${name}`);
+    for (const { addr } of caller.cluster.partitions[partitionOf(name)]!.replicas) {
+      world.kill(world.living.get(addr)!);
+    }
+    world.startAll();
   }
 
   /** Few loads find the count of tokens lost, but none can tell, so each must start above it. */
