@@ -7,7 +7,7 @@
 import type { Command } from "./commands.ts";
 import type { State } from "./state.ts";
 
-const VERSION_EPOCH_MS = Date.UTC(2020, 0, 1);
+const VERSION_EPOCH_MS = 1_577_836_800_000;
 /** More than a cluster commits commands, or a partition issues tokens. */
 export const VERSIONS_PER_SECOND = 2 ** 20;
 
