@@ -95,7 +95,7 @@ describe("bad input", () => {
       await outsider(machines).ask({
         type: "join",
         member,
-        profile: profile(addrOf("z"), { protocols: [1, 3] }),
+        profile: profile(addrOf("z"), { protocols: [1, 4] }),
       }),
       "wait",
     );
@@ -121,7 +121,7 @@ describe("bad input", () => {
       await ask({
         type: "join",
         member: "z~1",
-        profile: profile(addrOf("z"), { protocols: [1, 3] }),
+        profile: profile(addrOf("z"), { protocols: [1, 4] }),
       }),
       "no answer",
     );

@@ -21,10 +21,10 @@ describe("the protocol level", () => {
     await assertRejects(
       () => Cluster.join({ coordination, maxProtocol: 1 }),
       ClusterError,
-      "uses protocol version 3, and this member supports at most 1",
+      "uses protocol version 4, and this member supports at most 1",
     );
     assertThrows(
-      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 4 }),
+      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 5 }),
       RangeError,
       "maxProtocol",
     );
@@ -87,7 +87,7 @@ describe("the protocol level", () => {
     const machines = await Machines.with("abc");
     machines.kill("ab");
     const { started } = machines.start("a", { maxProtocol: 1 });
-    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 3");
+    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 4");
     assertEquals(level(machines.of("c").cluster), 3);
   });
 

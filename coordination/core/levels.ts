@@ -8,7 +8,7 @@ import type { Command } from "./commands.ts";
 import type { Profile, ProtocolRange, State } from "./state.ts";
 
 /** The highest protocol version of this release. */
-export const MAX_PROTOCOL = 3;
+export const MAX_PROTOCOL = 4;
 
 /** A profile, member record or hello. */
 type Announcer = Pick<Profile, "protocols" | "persists">;

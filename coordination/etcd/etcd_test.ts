@@ -194,7 +194,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     await members.join("b");
     await old.close();
     await members.logged(/raised the protocol level/);
-    await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 3");
+    await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 4");
   });
 
   it("a closing controller hands off, and the last member leaves no session behind", async (members) => {
