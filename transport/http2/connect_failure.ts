@@ -58,7 +58,7 @@ export function timeoutError(address: string, forMs: number): UnreachableError {
 }
 
 /** Whether the remote host refused the connection. */
-function isRefused(error: unknown): boolean {
+export function isRefused(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   if (hasSeveral(error)) return error.errors.every(isRefused);
   return (error as { code?: unknown }).code === "ECONNREFUSED" || REFUSED.test(error.message) ||

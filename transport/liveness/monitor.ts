@@ -1,0 +1,108 @@
+/**
+ * Runs a {@link StallDetector} for the connections that one transport has dialled.
+ *
+ * @module
+ */
+import type { Clock } from "../../kit/clock.ts";
+import { ConnResetError } from "../transport.ts";
+import { type CheckResult, StallDetector, TICK_MS } from "./core/stall_detector.ts";
+
+/** The local end gave up a connection that made no progress. The peer may well be running. */
+export class StalledError extends ConnResetError {
+  constructor(peer: string) {
+    super(`The connection to ${peer} stopped making progress, and was closed`);
+  }
+}
+
+/** The actions on a watched connection. */
+export interface Watched {
+  /** Makes the peer's transport send something. Not needed if a response or heartbeat is due anyway. */
+  ping?(): void;
+  /** Ends the connection, so that its user dials again. The watch has stopped. */
+  replace(error: StalledError): void;
+}
+
+/** Records one connection's activity, without reading a clock. */
+export class Watch {
+  readonly peer: string;
+  readonly target: Watched;
+  readonly #all: Set<Watch>;
+  hasReceived: boolean = false;
+  isUnanswered: boolean = false;
+
+  constructor(peer: string, target: Watched, all: Set<Watch>) {
+    this.peer = peer;
+    this.target = target;
+    this.#all = all.add(this);
+  }
+
+  sent(): void {
+    this.isUnanswered = true;
+  }
+
+  received(): void {
+    this.hasReceived = true;
+    this.isUnanswered = false;
+  }
+
+  stop(): void {
+    this.#all.delete(this);
+  }
+}
+
+/** Tries a peer over a new socket. It must settle, and must not reject. */
+export type PeerCheck = (peer: string, signal: AbortSignal) => Promise<CheckResult>;
+
+/** See the module. It has a timer only while it watches a connection. */
+export class LivenessMonitor {
+  readonly #clock: Clock;
+  readonly #check: PeerCheck;
+  readonly #detector = new StallDetector<Watch>();
+  readonly #watches = new Set<Watch>();
+  readonly #checks = new Set<AbortController>();
+  #cancelTick: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(clock: Clock, check: PeerCheck) {
+    this.#clock = clock;
+    this.#check = check;
+  }
+
+  watch(peer: string, target: Watched): Watch {
+    this.#schedule();
+    return new Watch(peer, target, this.#watches);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTick?.();
+    for (const check of this.#checks) check.abort();
+  }
+
+  #schedule(): void {
+    if (!this.#isClosed) this.#cancelTick ??= this.#clock.setTimer(TICK_MS, () => this.#tick());
+  }
+
+  #tick(): void {
+    const connections = this.#watches;
+    this.#cancelTick = undefined;
+    if (connections.size > 0) this.#schedule();
+    const effects = this.#detector.step({ type: "tick", connections }, this.#clock.now());
+    for (const watch of connections) watch.hasReceived = false;
+    for (const effect of effects) {
+      if (effect.type === "check") void this.#runCheck(effect.peer);
+      else if (effect.type === "ping") effect.connection.target.ping?.();
+      else if (connections.delete(effect.connection)) {
+        effect.connection.target.replace(new StalledError(effect.connection.peer));
+      }
+    }
+  }
+
+  async #runCheck(peer: string): Promise<void> {
+    const check = new AbortController();
+    this.#checks.add(check);
+    const result = await this.#check(peer, check.signal);
+    this.#checks.delete(check);
+    this.#detector.step({ type: "checked", peer, result }, this.#clock.now());
+  }
+}
