@@ -60,6 +60,7 @@ export type {
   PostgresClient,
   PostgresOptions,
   PostgresPool,
+  PostgresUrlOptions,
   RaftCoordinationOptions,
 } from "./cluster/mod.ts";
 

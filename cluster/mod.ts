@@ -15,7 +15,11 @@ export {
 } from "../coordination/coordination.ts";
 export { etcd, type EtcdOptions } from "../coordination/etcd/etcd.ts";
 export type { PostgresClient, PostgresPool } from "../coordination/postgres/pool.ts";
-export { postgres, type PostgresOptions } from "../coordination/postgres/postgres.ts";
+export {
+  postgres,
+  type PostgresOptions,
+  type PostgresUrlOptions,
+} from "../coordination/postgres/postgres.ts";
 export {
   memory,
   type MemoryCoordination,

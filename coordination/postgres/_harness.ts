@@ -13,6 +13,7 @@ import type { Pool, PoolConfig } from "pg";
 import { needs } from "../../tests/_needs.ts";
 import { listenablePorts } from "../etcd/client/_harness.ts";
 import { Program } from "../../tests/support/program.ts";
+import type { PostgresPool } from "./pool.ts";
 
 const PGBOUNCER = "/usr/sbin/pgbouncer";
 /** Neither program runs as root. */
@@ -45,6 +46,28 @@ export async function startPostgres({ fsync = false } = {}): Promise<TestPostgre
     await server.close();
     throw error;
   }
+}
+
+/** A wrapper, from which members must borrow. With `textOnly`, its clients have only the public interface. */
+export function sharedPool(pool: Pool, { textOnly = false } = {}): PostgresPool {
+  return {
+    async connect() {
+      const client = await pool.connect();
+      return !textOnly ? client : {
+        query: (text: string) => client.query(text.trim()),
+        release: (destroy?: boolean) => client.release(destroy),
+        on: (event: "error", listener: (error: Error) => void) => client.on(event, listener),
+      };
+    },
+    on: (event, listener) => pool.on(event, listener),
+    off: (event, listener) => pool.off(event, listener),
+    get totalCount() {
+      return pool.totalCount;
+    },
+    get ending() {
+      return pool.ending;
+    },
+  };
 }
 
 /** Ends its pools and processes on disposal. */

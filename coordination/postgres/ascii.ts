@@ -1,6 +1,6 @@
 /**
- * Encodes any string as one line of ASCII without a dollar sign. Such text is safe in a
- * dollar-quoted literal and in every database encoding, and most keys and values stay readable.
+ * Encodes any string as one line of ASCII without a dollar sign. Such text is valid in
+ * every database encoding, and most keys and values stay readable.
  *
  * @module
  */

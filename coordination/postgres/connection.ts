@@ -1,6 +1,6 @@
 /**
- * One connection that stays checked out while it is in use, so that the application's queries cannot
- * starve lease renewals by exhausting the pool.
+ * One connection of a member. It is replaced when a response is overdue. The server cancels a slow
+ * query or a lock wait before that, so those keep their connection.
  *
  * @module
  */
@@ -8,19 +8,25 @@ import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import { KeyValueError } from "../external/key_value.ts";
 import { isStatementFailure } from "./failures.ts";
-import type { PostgresClient, PostgresPool } from "./pool.ts";
+import type { Connector, OpenClient } from "./connector.ts";
+import { type Results, rowsOf, runTransaction, type Statement } from "./pipeline.ts";
 import { CHECKOUT } from "./statements.ts";
 
 /** Options of {@link Connection}. */
 export interface ConnectionOptions {
-  readonly pool: PostgresPool;
+  readonly connector: Connector;
   readonly clock: Clock;
   /** The connection is released after this long without a query. */
   readonly idleMs: number;
+  /** Called when an open connection has not responded in time. */
+  readonly onSilence: () => void;
 }
 
 /** After a blocked event loop, timers fire before a response that has arrived is read. */
 const GRACE_MS = 20;
+
+/** The query was not sent, as no connection was open in time. */
+export class ConnectTimeout extends KeyValueError {}
 
 /** Runs queries one at a time, and reconnects on demand. */
 export class Connection {
@@ -30,10 +36,12 @@ export class Connection {
   checkouts: number = 0;
   readonly #options: ConnectionOptions;
   readonly #closed = new AbortController();
-  #client: PostgresClient | undefined;
-  #isPrepared = false;
-  /** A checkout cannot be cancelled, so later queries share it instead of queueing more. */
-  #checkout: Promise<PostgresClient> | undefined;
+  #client: OpenClient | undefined;
+  #isReset = false;
+  #isBusy = false;
+  #prepared: Map<string, string> | undefined;
+  /** Connecting may take longer than a query waits, so later queries share the attempt. */
+  #checkout: Promise<OpenClient> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #cancelIdle: () => void = () => {};
 
@@ -45,10 +53,14 @@ export class Connection {
    * @param signal Stops the wait. A query that was already sent continues.
    * @throws What `pg` throws, or a {@link KeyValueError} after `timeoutMs`.
    */
-  query(text: string, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
+  query(
+    statements: readonly Statement[],
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<Results> {
     const result = this.#queue.then(() => {
       signal?.throwIfAborted();
-      return this.#run(text, timeoutMs);
+      return this.#run(statements, timeoutMs);
     });
     this.#queue = result.catch(() => {});
     return signal ? abortable(result, signal) : result;
@@ -59,13 +71,18 @@ export class Connection {
     this.#queue = this.#queue.then(() => this.#release(this.#client));
   }
 
+  /** Closes the connection unless a query is running. */
+  replaceIfIdle(): void {
+    if (!this.#isBusy && this.#isReset) this.#release(this.#client);
+  }
+
   close(): void {
     this.#closed.abort();
     this.#release(this.#client);
   }
 
-  async #run(text: string, timeoutMs: number): Promise<unknown> {
-    if (this.#options.pool.ending || this.#closed.signal.aborted) {
+  async #run(statements: readonly Statement[], timeoutMs: number): Promise<Results> {
+    if (this.#options.connector.hasEnded || this.#closed.signal.aborted) {
       this.#release(this.#client);
       throw new KeyValueError(
         "refused",
@@ -75,32 +92,49 @@ export class Connection {
     const client = this.#client ?? await this.#within(
       timeoutMs,
       this.#checkout ??= this.#checkOut().finally(() => this.#checkout = undefined),
-      "gives no connection: it may be paused or unreachable, or the pool is exhausted",
+      () =>
+        new ConnectTimeout(
+          "away",
+          `PostgreSQL gives no connection: it may be paused or unreachable, or a pool is exhausted (waited ${timeoutMs} ms)`,
+        ),
     );
     this.#cancelIdle();
+    this.#isBusy = true;
+    const silence = (): Error =>
+      new KeyValueError(
+        "away",
+        `PostgreSQL does not answer: it may be paused, overloaded or unreachable (waited ${timeoutMs} ms)`,
+      );
     try {
-      const silence = "does not answer: it may be paused, overloaded or unreachable";
-      if (!this.#isPrepared) {
-        const results = await this.#within(timeoutMs, client.query(CHECKOUT), silence) as readonly {
-          readonly rows: readonly { readonly role: string | null }[];
-        }[];
-        this.inheritedRole = results.at(-1)!.rows[0]!.role ?? undefined;
-        this.#isPrepared = true;
+      if (!this.#isReset) {
+        const results = await this.#within(timeoutMs, client.client.query(CHECKOUT), silence);
+        const { role, pid } = rowsOf(results).at(-1)![0]!;
+        this.inheritedRole = role ?? undefined;
+        // A pooler announces a process id of its own.
+        const isDirect = Number(pid) === (client.client as { processID?: number }).processID;
+        this.#prepared = isDirect ? new Map() : undefined;
+        this.#isReset = true;
       }
-      return await this.#within(timeoutMs, client.query(text), silence);
+      return await this.#within(
+        timeoutMs,
+        runTransaction(client, statements, this.#prepared),
+        silence,
+      );
     } catch (error) {
-      if (!this.#isPrepared || !isStatementFailure(error)) this.#release(client);
+      if (!this.#isReset || !isStatementFailure(error)) this.#release(client);
+      if (error instanceof KeyValueError) this.#options.onSilence();
       throw error;
     } finally {
+      this.#isBusy = false;
       this.#releaseWhenIdle();
     }
   }
 
-  async #checkOut(): Promise<PostgresClient> {
-    const client = this.#client = await this.#options.pool.connect();
+  async #checkOut(): Promise<OpenClient> {
+    const client = this.#client = await this.#options.connector.open(this.#closed.signal);
     this.checkouts++;
-    this.#isPrepared = false;
-    client.on("error", () => this.#release(client));
+    this.#isReset = false;
+    client.client.on("error", () => this.#release(client));
     if (this.#closed.signal.aborted) this.#release(client);
     this.#releaseWhenIdle();
     return client;
@@ -112,19 +146,17 @@ export class Connection {
     if (client) this.#cancelIdle = clock.setTimer(idleMs, () => this.#release(client));
   }
 
-  /** Closes the connection, since it may be stuck in a query, and has this object's listener. */
-  #release(client: PostgresClient | undefined): void {
+  #release(client: OpenClient | undefined): void {
     if (client === undefined || client !== this.#client) return;
     this.#client = undefined;
     this.#cancelIdle();
-    client.release(true);
+    client.close();
   }
 
-  #within<T>(timeoutMs: number, promise: Promise<T>, meaning: string): Promise<T> {
+  #within<T>(timeoutMs: number, promise: Promise<T>, timeout: () => Error): Promise<T> {
     const { clock } = this.#options;
     const late = Promise.withResolvers<never>();
-    const fail = () =>
-      late.reject(new KeyValueError("away", `PostgreSQL ${meaning} (waited ${timeoutMs} ms)`));
+    const fail = () => late.reject(timeout());
     let cancel = clock.setTimer(timeoutMs, () => cancel = clock.setTimer(GRACE_MS, fail));
     return abortable(Promise.race([promise, late.promise]), this.#closed.signal)
       .finally(() => cancel());

@@ -1,6 +1,5 @@
 /**
- * The SQL of persisted partitions, under the rules of `statements.ts`. Its only session state is
- * a prepared statement, which is prepared again on any connection that lacks it.
+ * The SQL of persisted partitions, under the rules of `statements.ts`.
  *
  * Heads and rows share one table, so no dump, restore or truncation can separate them. A head's
  * `id` is `CLUSTER/PARTITION`, of a fixed length. A row's adds `/COPY/`, then `e` for an entry or `r`
@@ -11,7 +10,8 @@
 import { createHash } from "node:crypto";
 import type { Fence, FencedCopy, PartitionWrite, StoredRow } from "../core/partition_storage.ts";
 import { fromAscii, toAscii } from "./ascii.ts";
-import { text } from "./statements.ts";
+import type { Statement } from "./pipeline.ts";
+import { endOf, LOCK_CREATION } from "./statements.ts";
 
 export const DATA_FORMAT = 1;
 export const PAGE_ROWS = 4_096;
@@ -21,64 +21,78 @@ export const PURGE_ROWS = 8_192;
 const MAX_INLINE_KEY_LENGTH = 256;
 const CLUSTER_LENGTH = 10, PARTITION_LENGTH = 4;
 /** Statistics are far off while the table fills, and a scan would then read all of it for each commit. */
-const USE_INDEX = "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off;";
+const INDEX_SETTINGS =
+  "set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true)";
+const USE_INDEX: Statement = [`SELECT ${INDEX_SETTINGS}`];
+const USE_GENERIC_PLAN: Statement = [
+  `SELECT ${INDEX_SETTINGS}, set_config('plan_cache_mode', 'force_generic_plan', true)`,
+];
 
 /** Creates the table if it is missing. The free space lets updates stay in their page, without index changes. */
-export function createDataTable(table: string): string {
-  return `SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'));
-    CREATE TABLE IF NOT EXISTS ${table} (id text COLLATE "C" PRIMARY KEY, key text, value text,
-      position bigint, expires_ms bigint, epoch bigint, revision bigint) WITH (fillfactor = 70)`;
+export function createDataTable(table: string): readonly Statement[] {
+  return [LOCK_CREATION, [
+    `CREATE TABLE IF NOT EXISTS ${table} (id text COLLATE "C" PRIMARY KEY, key text, value text,
+      position bigint, expires_ms bigint, epoch bigint, revision bigint) WITH (fillfactor = 70)`,
+  ]];
 }
 
 /** Returns the table's `format`, if it has been written to, and whether the role `may_write`. */
-export function inspectDataTable(table: string): string {
+export function inspectDataTable(table: string): readonly Statement[] {
   const mayWrite = ["INSERT", "UPDATE", "DELETE"]
-    .map((privilege) => `has_table_privilege(${text(table)}, '${privilege}')`).join(" AND ");
-  return `SELECT (SELECT value FROM ${table} WHERE id = 'format') AS format, (${mayWrite})::text AS may_write`;
+    .map((privilege) => `has_table_privilege($1::text, '${privilege}')`).join(" AND ");
+  return [[
+    `SELECT (SELECT value FROM ${table} WHERE id = 'format') AS format, (${mayWrite})::text AS may_write`,
+    table,
+  ]];
 }
 
 /** Statements on the partitions of one cluster. */
 export class DataStatements {
-  /** Prepares the statement of {@link write}, unless the session has it. Planning costs more than a small write. */
-  readonly prepareWrite: string;
-  readonly #writeName: string;
+  readonly #write: string;
+  /** Whether the head `$1` has the epoch `$2` and the revision `$3`. */
+  readonly #holdsFence: string;
   readonly #table: string;
   readonly #label: string;
   readonly #cluster: string;
 
   constructor(table: string, clusterName: string, lineage: string) {
     this.#table = table;
-    const statement = writeStatement(table);
-    const name = this.#writeName = `ck_${
-      createHash("sha256").update(statement).digest("hex").slice(0, 24)
-    }`;
-    this.prepareWrite =
-      `DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_prepared_statements WHERE name = '${name}')
-      THEN EXECUTE ${text(`PREPARE ${name} ${statement}`)}; END IF; END $$;`;
+    this.#write = writeStatement(table);
+    this.#holdsFence =
+      `EXISTS (SELECT FROM ${table} WHERE id = $1 AND epoch = $2 AND revision = $3)`;
     this.#label = toAscii(`${clusterName} ${lineage}`);
     this.#cluster = hash(this.#label).slice(0, CLUSTER_LENGTH);
   }
 
   /** Returns the heads as {@link heads} does, with their `value`. Sorting avoids deadlocks. */
-  fence(fences: readonly Fence[]): string {
-    const rows = fences.toSorted((a, b) => a.partition - b.partition).map((one) =>
-      `('${this.#head(one.partition)}', $$${this.#label}$$, ${one.epoch}, ${one.revision})`
-    );
-    return `INSERT INTO ${this.#table} (id, value) VALUES ('format', '${DATA_FORMAT}') ON CONFLICT DO NOTHING;
-      INSERT INTO ${this.#table} AS head (id, key, epoch, revision) VALUES ${rows}
-      ON CONFLICT (id) DO UPDATE SET epoch = excluded.epoch, revision = excluded.revision
-      WHERE (head.epoch, head.revision) < (excluded.epoch, excluded.revision);
-      ${this.heads(fences.map(({ partition }) => partition), ", value")}`;
+  fence(fences: readonly Fence[]): readonly Statement[] {
+    const sorted = fences.toSorted((a, b) => a.partition - b.partition);
+    return [
+      [`INSERT INTO ${this.#table} (id, value) VALUES ('format', '${DATA_FORMAT}') ON CONFLICT DO NOTHING`],
+      [
+        `INSERT INTO ${this.#table} AS head (key, id, epoch, revision)
+        SELECT $1::text, * FROM unnest($2::text[], $3::bigint[], $4::bigint[])
+        ON CONFLICT (id) DO UPDATE SET epoch = excluded.epoch, revision = excluded.revision
+        WHERE (head.epoch, head.revision) < (excluded.epoch, excluded.revision)`,
+        this.#label,
+        `{${sorted.map(({ partition }) => this.#head(partition))}}`,
+        `{${sorted.map(({ epoch }) => epoch)}}`,
+        `{${sorted.map(({ revision }) => revision)}}`,
+      ],
+      ...this.heads(fences.map(({ partition }) => partition), ", value"),
+    ];
   }
 
   /** Returns `id`, `epoch` and `revision`. */
-  heads(partitions: readonly number[], columns: string = ""): string {
-    return `${USE_INDEX} SELECT id, epoch::text, revision::text${columns} FROM ${this.#table}
-      WHERE id = ANY('{${partitions.map((one) => this.#head(one))}}')`;
+  heads(partitions: readonly number[], columns: string = ""): readonly Statement[] {
+    return [USE_INDEX, [
+      `SELECT id, epoch::text, revision::text${columns} FROM ${this.#table} WHERE id = ANY($1::text[])`,
+      `{${partitions.map((one) => this.#head(one))}}`,
+    ]];
   }
 
   /** Returns the `id` of each head that had its fence. An update that waited for a row lock compares again. */
-  write(writes: readonly PartitionWrite[], revision: number): string {
+  write(writes: readonly PartitionWrite[], revision: number): readonly Statement[] {
     const heads = writes.map(({ partition }) => this.#head(partition));
     const fences = writes.map((one, at) => `${heads[at]}:${one.epoch}:${one.revision}`);
     let ids = "", keys = "", values = "", positions = "", expiries = "", deleted = "";
@@ -100,49 +114,54 @@ export class DataStatements {
       }
     }
     const headers = writes.map(({ header }) => `${toAscii(header)}\n`).join("");
-    const texts = [headers, ids, keys, values, deleted].map((lines) => `$$${lines.slice(0, -1)}$$`);
-    return `${USE_INDEX} SET LOCAL plan_cache_mode = force_generic_plan;
-      EXECUTE ${this.#writeName}(${revision}, '{${heads}}', '{${fences}}', ${texts}, '{${
-      positions.slice(0, -1)
-    }}', '{${expiries.slice(0, -1)}}')`;
+    return [USE_GENERIC_PLAN, [
+      this.#write,
+      revision,
+      `{${heads}}`,
+      `{${fences}}`,
+      ...[headers, ids, keys, values, deleted].map((lines) => lines.slice(0, -1)),
+      ...[positions, expiries].map((numbers) => `{${numbers.slice(0, -1)}}`),
+    ]];
   }
 
   /** Returns one row if the fence holds: its `page` for {@link parsePage}, and the `bytes` of its values. */
-  read(from: FencedCopy, cursor: string): string {
+  read(from: FencedCopy, cursor: string): readonly Statement[] {
     const prefix = this.#copy(from);
-    return `${USE_INDEX} SELECT max(total)::text AS bytes, substr(max(id), ${
-      prefix.length + 1
-    }) AS last,
-        string_agg(concat(substr(id, ${
-      prefix.length + 1
-    }), chr(10), key, chr(10), value, chr(10), position, chr(10), expires_ms), chr(10)) AS page
+    return [USE_INDEX, [
+      `SELECT max(total)::text AS bytes, substr(max(id), $6::int) AS last,
+        string_agg(concat(substr(id, $6::int), chr(10), key, chr(10), value, chr(10), position, chr(10), expires_ms), chr(10)) AS page
       FROM (SELECT *, sum(size) OVER (ORDER BY id ROWS UNBOUNDED PRECEDING) AS total FROM (
         SELECT *, coalesce(octet_length(value), 0) + coalesce(octet_length(key), 0) AS size FROM ${this.#table}
-        WHERE id > ${text(prefix + cursor)} AND id < '${
-      after(prefix)
-    }' ORDER BY id LIMIT ${PAGE_ROWS}
-      ) AS limited) AS summed WHERE total - size < ${PAGE_BYTES} HAVING ${this.#holds(from)}`;
+        WHERE id > $4 AND id < $5 ORDER BY id LIMIT ${PAGE_ROWS}
+      ) AS limited) AS summed WHERE total - size < ${PAGE_BYTES} HAVING ${this.#holdsFence}`,
+      ...this.#fenceValues(from),
+      prefix + cursor,
+      endOf(prefix),
+      prefix.length + 1,
+    ]];
   }
 
   /** Returns the `count` of deleted rows. */
-  purge(keep: FencedCopy, timeMs: number): string {
-    const [all, kept] = [`${this.#head(keep.partition)}/`, this.#copy(keep)];
-    const range = (from: string, to: string): string =>
-      `SELECT id FROM ${this.#table} WHERE id >= '${from}' AND id < '${to}'`;
-    const isExpired = `expires_ms <= ${Math.floor(timeMs)}`;
+  purge(keep: FencedCopy, timeMs: number): readonly Statement[] {
+    const kept = this.#copy(keep);
+    const ids = `SELECT id FROM ${this.#table}`;
     // The last condition is checked again for a request that a new leader has just rewritten.
-    return `${USE_INDEX} WITH removed AS (DELETE FROM ${this.#table} WHERE id = ANY(ARRAY(
-        ${range(all, kept)} UNION ALL ${range(after(kept), after(all))}
-        UNION ALL ${range(`${kept}r`, `${kept}s`)} AND ${isExpired} LIMIT ${PURGE_ROWS}
-      )) AND ${
-      this.#holds(keep)
-    } AND (left(id, ${kept.length}) <> '${kept}' OR ${isExpired}) RETURNING 1)
-      SELECT count(*)::text FROM removed`;
+    return [USE_INDEX, [
+      `WITH removed AS (DELETE FROM ${this.#table} WHERE id = ANY(ARRAY(
+        ${ids} WHERE id >= $1 || '/' AND id < $4
+        UNION ALL ${ids} WHERE id >= $5 AND id < $1 || '0'
+        UNION ALL ${ids} WHERE id >= $4 || 'r' AND id < $4 || 's' AND expires_ms <= $6 LIMIT ${PURGE_ROWS}
+      )) AND ${this.#holdsFence} AND (NOT starts_with(id, $4) OR expires_ms <= $6) RETURNING 1)
+      SELECT count(*)::text FROM removed`,
+      ...this.#fenceValues(keep),
+      kept,
+      endOf(kept),
+      Math.floor(timeMs),
+    ]];
   }
 
-  #holds({ partition, epoch, revision }: Fence): string {
-    return `EXISTS (SELECT FROM ${this.#table}
-      WHERE id = '${this.#head(partition)}' AND epoch = ${epoch} AND revision = ${revision})`;
+  #fenceValues({ partition, epoch, revision }: Fence): readonly (string | number)[] {
+    return [this.#head(partition), epoch, revision];
   }
 
   #head(partition: number): string {
@@ -176,27 +195,23 @@ export function parsePage(page: string): StoredRow[] {
   return rows;
 }
 
-/** The parameters and body of the prepared write. In a parameter of lines, an empty line is NULL. */
+/** In a parameter of lines, an empty line is NULL. */
 function writeStatement(table: string): string {
   const lines = (parameter: number): string => `string_to_array($${parameter}, chr(10), '')`;
   const isWon = `left(id, ${CLUSTER_LENGTH + 1 + PARTITION_LENGTH}) = ANY(ARRAY(TABLE won))`;
-  return `(bigint, text[], text[], text, text, text, text, text, bigint[], bigint[]) AS
-    WITH won AS (UPDATE ${table} SET revision = $1, value = (SELECT ${
+  return `WITH won AS (UPDATE ${table} SET revision = $1, value = (SELECT ${
     lines(4)
-  })[array_position($2, id)]
-      WHERE id = ANY($2) AND concat_ws(':', id, epoch, revision) = ANY($3) RETURNING id),
+  })[array_position($2::text[], id)]
+      WHERE id = ANY($2::text[]) AND concat_ws(':', id, epoch, revision) = ANY($3::text[]) RETURNING id),
     put AS (INSERT INTO ${table} AS stored (id, key, value, position, expires_ms)
-      SELECT * FROM unnest(${[5, 6, 7].map(lines)}, $9, $10) AS given (id) WHERE ${isWon}
+      SELECT * FROM unnest(${
+    [5, 6, 7].map(lines)
+  }, $9::bigint[], $10::bigint[]) AS given (id) WHERE ${isWon}
       ON CONFLICT (id) DO UPDATE SET value = coalesce(excluded.value, stored.value),
         position = coalesce(excluded.position, stored.position), expires_ms = excluded.expires_ms),
     removed AS (DELETE FROM ${table}
       WHERE id = ANY(ARRAY(SELECT id FROM unnest(${lines(8)}) AS id WHERE ${isWon})))
     TABLE won`;
-}
-
-/** The end of the range of a prefix that ends with a slash. */
-function after(prefix: string): string {
-  return `${prefix.slice(0, -1)}0`;
 }
 
 function hash(ascii: string): string {

@@ -5,14 +5,22 @@
  */
 import { KeyValueError, type KeyValueFailure } from "../external/key_value.ts";
 
+const MALFORMED_URL =
+  "has a malformed 'connectionString': percent-encode special characters in its user and password";
+
 // Matched against the SQLSTATE and the message, since PgBouncer reports most errors as 08P01.
 const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meaning: string])[] = [
   [
     /^28|authentication failed|no such user|^\S* SASL/,
     "refused",
-    "refuses the user: correct the pool's user, password or 'ssl'",
+    "refuses the user: correct the connection's user, password or 'ssl'",
   ],
-  [/^3D000|no such database/, "refused", "has no such database: correct the pool's 'database'"],
+  [/Invalid URL|ERR_INVALID_URL|URI malformed|URI error/i, "refused", MALFORMED_URL],
+  [
+    /^3D000|no such database/,
+    "refused",
+    "has no such database: correct the connection's 'database'",
+  ],
   [/^3F000/, "refused", "has no schema for TABLE: create one, or correct 'table'"],
   [
     /^42501/,
@@ -24,10 +32,10 @@ const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meanin
   [
     /certificate|not support SSL|SSL required/i,
     "refused",
-    "and this member do not agree on TLS: correct the pool's 'ssl'",
+    "and this member do not agree on TLS: correct the connection's 'ssl'",
   ],
   [/^53100/, "full", "is full, so nothing in the cluster can change: free disk space"],
-  [/^25006/, "away", "is read-only: connect the pool to a primary that accepts writes"],
+  [/^25006/, "away", "is read-only: connect to a primary that accepts writes"],
   [
     /^53300|max_client_conn/,
     "away",
@@ -42,12 +50,13 @@ export function postgresError(error: unknown, table: string): KeyValueError {
   const { code = "", message = "" } = Object(error) as Partial<Error & { code: string }>;
   const detail = `${code} ${message}`.replace(/\p{C}+/gu, " ").slice(0, 160);
   const [, reason, meaning] = KNOWN.find(([pattern]) => pattern.test(detail)) ??
-    [undefined, "away", "does not answer: start it, or correct the pool's host and port"];
-  const converted = new KeyValueError(
+    [undefined, "away", "does not answer: start it, or correct the connection's host and port"];
+  // Some runtimes quote the URL, with its password.
+  if (meaning === MALFORMED_URL) return new KeyValueError(reason, `PostgreSQL ${meaning}`);
+  return new KeyValueError(
     reason,
     `PostgreSQL ${meaning.replace("TABLE", table)} (${detail.trim()})`,
   );
-  return isUnprepared(error) ? Object.assign(converted, { cause: error }) : converted;
 }
 
 /** Whether a statement failed because the table does not exist. */
@@ -55,9 +64,9 @@ export function isMissingTable(error: unknown): boolean {
   return Object(error).code === "42P01";
 }
 
-/** Whether a statement failed because this session has not prepared it. */
-export function isUnprepared(error: unknown): boolean {
-  return Object(error).code === "26000";
+/** Whether the server cancelled a statement that was slow or waited for a lock. */
+export function isServerTimeout(error: unknown): boolean {
+  return /^(55P03|57014)$/.test(Object(error).code);
 }
 
 /** Whether the connection is still of use. Class 25 is a wrong transaction state, such as read-only. */

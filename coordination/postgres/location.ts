@@ -5,9 +5,8 @@
  * @module
  */
 import { KeyValueError } from "../external/key_value.ts";
-import { below, identifier, text } from "./statements.ts";
-
-export type Fields = Readonly<Record<string, string | null>>;
+import type { Fields, Statement } from "./pipeline.ts";
+import { Statements } from "./statements.ts";
 
 /** The table's schema, and the role that accesses it. */
 export interface Location {
@@ -24,7 +23,10 @@ export interface LocateOptions {
   readonly prefix: string;
   /** The role that the application set on the connection, which may be the only one with access. */
   readonly inheritedRole: string | undefined;
-  readonly query: (text: string, role: string | undefined) => Promise<readonly Fields[]>;
+  readonly query: (
+    statements: readonly Statement[],
+    role: string | undefined,
+  ) => Promise<readonly Fields[]>;
 }
 
 interface Candidate extends Location {
@@ -46,7 +48,7 @@ export async function locate(options: LocateOptions): Promise<Location> {
   const holders = new Map<string, Candidate>();
   const [defaults, unused]: [Candidate[], Candidate[]] = [[], []];
   for (const role of new Set([undefined, inheritedRole])) {
-    const candidates = (await query(candidateSchemas(name, explicit), role)).map((row) => ({
+    const candidates = (await query([candidateSchemas(name, explicit)], role)).map((row) => ({
       schema: row.schema!,
       role,
       isDefault: row.is_default === "true",
@@ -57,8 +59,7 @@ export async function locate(options: LocateOptions): Promise<Location> {
     if (onPath.length > 0) defaults.push(onPath.find(({ exists }) => exists) ?? onPath[0]!);
     for (const one of candidates) {
       if (!one.exists || !one.isUsable || holders.has(one.schema)) continue;
-      const from = `${identifier(one.schema)}.${identifier(name)}`;
-      const rows = await query(`SELECT 1 FROM ${from} WHERE ${below(prefix)} LIMIT 1`, role);
+      const rows = await query(new Statements(one.schema, name).exists(prefix), role);
       if (rows.length > 0) holders.set(one.schema, one);
       else unused.push(one);
     }
@@ -89,14 +90,13 @@ export async function locate(options: LocateOptions): Promise<Location> {
  * Lists the default schemas in order, then the others that have such a table. A path in the pool's
  * startup options is deliberate, as for a staging environment, so the search stays within it.
  */
-function candidateSchemas(name: string, explicit: string | undefined): string {
-  const path = explicit === undefined
-    ? "current_schemas(false)::text[]"
-    : `ARRAY[${text(explicit)}]`;
+function candidateSchemas(name: string, explicit: string | undefined): Statement {
+  const path = "CASE WHEN $2::text IS NULL THEN current_schemas(false)::text[] ELSE ARRAY[$2] END";
   const mayUse = ["SELECT", "INSERT", "UPDATE", "DELETE"].map((privilege) =>
     `has_table_privilege(c.oid, '${privilege}')`
   ).join(" AND ");
-  return `SELECT nspname::text AS schema, (place IS NOT NULL)::text AS is_default,
+  return [
+    `SELECT nspname::text AS schema, (place IS NOT NULL)::text AS is_default,
       (c.oid IS NOT NULL)::text AS has_table,
       (has_schema_privilege(n.oid, 'USAGE') AND CASE
         WHEN c.oid IS NULL THEN has_schema_privilege(n.oid, 'CREATE')
@@ -104,10 +104,11 @@ function candidateSchemas(name: string, explicit: string | undefined): string {
           WHERE attrelid = c.oid AND attname IN ('key', 'value', 'stamp'))
       END)::text AS is_usable
     FROM pg_namespace n CROSS JOIN array_position(${path}, nspname::text) AS place
-      LEFT JOIN pg_class c ON relnamespace = n.oid AND relname = ${text(name)}::name
-    WHERE place IS NOT NULL OR (${
-    explicit === undefined
-  } AND relkind = 'r' AND relpersistence <> 't'
+      LEFT JOIN pg_class c ON relnamespace = n.oid AND relname = $1::text::name
+    WHERE place IS NOT NULL OR ($2::text IS NULL AND relkind = 'r' AND relpersistence <> 't'
       AND (SELECT source FROM pg_settings WHERE name = 'search_path') <> 'client')
-    ORDER BY place, nspname`;
+    ORDER BY place, nspname`,
+    name,
+    explicit ?? null,
+  ];
 }

@@ -12,9 +12,11 @@ export interface PostgresClient {
   release(destroy?: boolean): void;
   /** Listens for the loss of the connection. */
   on(event: "error", listener: (error: Error) => void): unknown;
+  /** Removes a listener. */
+  off?(event: "error", listener: (error: Error) => void): unknown;
 }
 
-/** A `Pool` of the `pg` package, version 8. */
+/** A `Pool` of the `pg` package, version 8, or an object that behaves like one. */
 export interface PostgresPool {
   /** Checks out a connection. */
   connect(): Promise<PostgresClient>;
@@ -24,6 +26,8 @@ export interface PostgresPool {
   off(event: "error", listener: (error: Error) => void): unknown;
   /** The number of open connections. */
   readonly totalCount: number;
+  /** The number of open connections that are not checked out. */
+  readonly idleCount?: number;
   /** Whether `end()` was called. */
   readonly ending?: boolean;
   /** The pool's configuration. */
@@ -33,4 +37,33 @@ export interface PostgresPool {
     readonly port?: number | undefined;
     readonly max?: number | undefined;
   };
+}
+
+/** A `Client` of the `pg` package. That of `pg-native` has no `connection`. */
+export interface PgClient extends Omit<PostgresClient, "release"> {
+  readonly connection?: {
+    readonly stream: { destroy(): void; once(event: "finish", listener: () => void): unknown };
+  };
+  connect(): Promise<unknown>;
+  end(): Promise<void>;
+}
+
+/** The members with which a `pg.Pool` opens its connections. */
+export interface PgPool extends PostgresPool {
+  readonly Client: new (options: object) => PgClient;
+  readonly options: NonNullable<PostgresPool["options"]> & {
+    readonly onConnect?: (client: PgClient) => unknown;
+    readonly verify?: (client: PgClient, done: (error?: Error) => void) => void;
+  };
+  emit(event: "connect" | "remove", client: PgClient): unknown;
+}
+
+/**
+ * Whether a pool is a `pg.Pool`, of any copy of that package. One whose `connect()` is overridden is
+ * not, since that may choose the server or prepare the session.
+ */
+export function isPgPool(pool: PostgresPool): pool is PgPool {
+  let base: PostgresPool | null = pool;
+  while (base !== null && !Object.hasOwn(base, "newClient")) base = Object.getPrototypeOf(base);
+  return pool.connect === base?.connect && typeof (pool as PgPool).Client === "function";
 }

@@ -8,14 +8,24 @@ import { readVariable } from "../../kit/environment.ts";
 import { hostPort, isLoopback, parseIp } from "../../kit/pure/ip.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import { type Coordination, coordination } from "../coordination.ts";
-import type { PostgresPool } from "./pool.ts";
+import { isPgPool, type PostgresPool } from "./pool.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
+
+/** Options of {@link postgres} for an application that has no pool to pass. */
+export interface PostgresUrlOptions extends Omit<PostgresOptions, "pool"> {
+  /**
+   * The URL of the primary, such as `postgres://app:password@db/shop`, in the syntax of the package
+   * `pg`, which must be installed. It is never shown. `undefined`, as from an unset variable, throws.
+   */
+  readonly connectionString: string | undefined;
+}
 
 /** Options of {@link postgres}. */
 export interface PostgresOptions {
   /**
-   * A `Pool` of the `pg` package, connected to the primary. A member keeps one of its connections,
-   * one more with `persist`, and one more as the controller. End it after the member has closed.
+   * A `Pool` of the `pg` package, connected to the primary. A member opens up to three private
+   * connections with its options, password and `connect` listeners. From any other kind of pool it
+   * borrows them, with a warning; end such a pool after the member has closed.
    */
   readonly pool: PostgresPool;
   /**
@@ -50,6 +60,9 @@ export interface PostgresOptions {
 }
 
 const ACTION = "coordinate by PostgreSQL";
+const SHARED_POOL =
+  "'pool' is not a plain pg.Pool, so this member borrows up to three of its connections. " +
+  "The application can deadlock when it exhausts that pool, and values can reach PostgreSQL's log: pass 'connectionString' or a pg.Pool";
 const TABLE = /^([a-z_]\w{0,62}\.)?[a-z_]\w{0,62}$/i;
 
 /**
@@ -62,26 +75,21 @@ const TABLE = /^([a-z_]\w{0,62}\.)?[a-z_]\w{0,62}$/i;
  * ```ts
  * import { Cluster, postgres } from "@ck/cluster";
  * import { assertEquals } from "@std/assert";
- * import pg from "pg";
  *
- * const pool = new pg.Pool({ connectionString: "postgres://app@127.0.0.1/shop" });
- * const coordination = postgres({ pool });
+ * const coordination = postgres({ connectionString: "postgres://app@127.0.0.1/shop" });
  * await using cluster = new Cluster({ clusterName: "shop", advertiseAddr: ":8080", coordination });
  * assertEquals(cluster.config.coordination, "postgres"); // `start()` connects
  * ```
  *
  * @throws {TypeError} When an option is unknown or of the wrong kind.
- * @throws {RangeError} When `leaseMs` is out of range, or the pool allows too few connections.
+ * @throws {RangeError} When `leaseMs` is out of range, or a shared pool allows too few connections.
  */
-export function postgres(options: PostgresOptions): Coordination {
-  // Checked first, so that `postgres(pool)` and `postgres(url)` get this message.
-  const pool = options?.pool;
-  if (typeof pool?.connect !== "function" || typeof pool.totalCount !== "number") {
-    throw new TypeError(
-      `Cannot ${ACTION} as 'pool' must be a Pool of the package pg: use postgres({ pool: new pg.Pool(…) })`,
-    );
-  }
-  assertKnown(ACTION, options, ["pool", "table", "persist", "dir", "leaseMs"]);
+export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordination {
+  // Checked first, so that `postgres(pool)` and `postgres(url)` get its message.
+  const source = sourceOf(options ?? {});
+  const isUrl = typeof source === "string";
+  const isShared = !isUrl && !isPgPool(source);
+  assertKnown(ACTION, options, ["connectionString", "pool", "table", "persist", "dir", "leaseMs"]);
   const { table = "ck_cluster", dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (typeof table !== "string" || !TABLE.test(table)) {
     const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";
@@ -103,7 +111,7 @@ export function postgres(options: PostgresOptions): Coordination {
       misuse(ACTION, "the name in 'table' must have at most 58 characters with 'persist'", table),
     );
   }
-  const [max, needed] = [pool.options?.max ?? Infinity, persist ? 3 : 2];
+  const [max, needed] = [isShared ? source.options?.max ?? Infinity : Infinity, persist ? 3 : 2];
   if (max < needed) {
     throw new RangeError(misuse(ACTION, `the pool's 'max' must be at least ${needed}`, max));
   }
@@ -112,14 +120,16 @@ export function postgres(options: PostgresOptions): Coordination {
     persists: persist,
     dir,
     leaseMs,
-    servers: remoteServersOf(pool),
+    servers: remoteServersOf(isUrl ? { connectionString: source } : source.options),
     load: async () => {
       const { ExternalStrategy, keysOf, PostgresKeyValue, PostgresStorage } = await import(
         "./mod.ts"
       );
+      const pool = isUrl ? await poolOf(source) : source;
       const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
       return (strategyOptions) => {
-        const { name, clusterName, clock } = strategyOptions;
+        const { name, clusterName, clock, logger } = strategyOptions;
+        if (isShared) logger.warn(SHARED_POOL);
         const keys = keysOf("", clusterName);
         const keyValue = new PostgresKeyValue({ pool, table, prefix: keys.prefix, clock, leaseMs });
         return new ExternalStrategy({
@@ -135,8 +145,44 @@ export function postgres(options: PostgresOptions): Coordination {
   });
 }
 
+/** No message shows a value, which may contain a password. */
+function sourceOf(options: Partial<PostgresOptions & PostgresUrlOptions>): string | PostgresPool {
+  const { pool, connectionString } = options;
+  const error = (rule: string): TypeError => new TypeError(`Cannot ${ACTION} as ${rule}`);
+  if (pool === undefined && Object.hasOwn(options, "connectionString")) {
+    if (
+      typeof connectionString === "string" && /^([a-z][\w+]*:)?\//i.test(connectionString.trim())
+    ) {
+      return connectionString.trim();
+    }
+    throw error(
+      `'connectionString' must be a URL like postgres://user:password@host/database${
+        connectionString ? "" : ": it is empty or undefined"
+      }`,
+    );
+  }
+  if (connectionString !== undefined) {
+    throw error("'connectionString' and 'pool' exclude each other");
+  }
+  if (typeof pool?.connect === "function" && typeof pool.totalCount === "number") return pool;
+  throw error(
+    "'pool' must be a Pool of the package pg: use postgres({ connectionString }) or postgres({ pool: new pg.Pool(…) })",
+  );
+}
+
+/** The pool only carries the configuration, and never opens a connection itself. */
+async function poolOf(connectionString: string): Promise<PostgresPool> {
+  let pg;
+  try { // bundlers take an import in a `try` block as optional
+    ({ default: pg } = await import("pg"));
+  } catch (cause) {
+    throw new Error(`Cannot ${ACTION} as a package is missing: npm install pg`, { cause });
+  }
+  return new pg.Pool({ connectionString, fallback_application_name: "@ck/cluster" });
+}
+
 /** Only a remote database implies that members are remote too, and on which network. */
-function remoteServersOf({ options = {} }: PostgresPool): readonly string[] {
+function remoteServersOf(options: PostgresPool["options"] = {}): readonly string[] {
   const { connectionString: text = "" } = options;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const named = url?.searchParams.get("host") || url?.hostname || options.host ||

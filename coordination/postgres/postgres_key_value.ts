@@ -17,12 +17,16 @@ import {
   type Service,
   type Swap,
 } from "../external/key_value.ts";
-import { Connection } from "./connection.ts";
-import { isMissingTable, postgresError } from "./failures.ts";
-import { type Fields, locate } from "./location.ts";
+import { Connection, ConnectTimeout } from "./connection.ts";
+import { isMissingTable, isServerTimeout, postgresError } from "./failures.ts";
+import type { Connector } from "./connector.ts";
+import { locate } from "./location.ts";
+import type { Fields, Statement } from "./pipeline.ts";
 import { PollingMirror, type Row, type Summary } from "./polling_mirror.ts";
-import type { PostgresPool } from "./pool.ts";
-import { identifier, prelude, Statements } from "./statements.ts";
+import { isPgPool, type PostgresPool } from "./pool.ts";
+import { PrivateConnector } from "./private_connector.ts";
+import { SharedConnector } from "./shared_connector.ts";
+import { END_TRUNCATED_TRANSACTIONS, identifier, prelude, Statements } from "./statements.ts";
 
 /** Options of {@link PostgresKeyValue}. */
 export interface PostgresKeyValueOptions {
@@ -58,7 +62,7 @@ export class PostgresKeyValue implements KeyValue {
   readonly service: Service = {
     name: "PostgreSQL",
     strategy: "postgres",
-    locatedBy: "'pool', 'table'",
+    locatedBy: "'connectionString', 'pool', 'table'",
   };
   readonly operations: Map<string, Durations> = new Map();
   readonly #options: PostgresKeyValueOptions;
@@ -76,12 +80,21 @@ export class PostgresKeyValue implements KeyValue {
 
   constructor(options: PostgresKeyValueOptions) {
     this.#options = options;
+    const { pool, clock, leaseMs } = options;
+    const connector: Connector = isPgPool(pool)
+      ? new PrivateConnector(pool, clock)
+      : new SharedConnector(pool, clock);
+    // A firewall that has forgotten one connection has usually forgotten all of them.
+    const onSilence = (): void => {
+      this.#lanes.data.connection.replaceIfIdle();
+      connector.suspectIdle?.();
+    };
     const lane = () => ({
-      connection: new Connection({ ...options, idleMs: 2 * options.leaseMs }),
+      connection: new Connection({ connector, clock, idleMs: 2 * leaseMs, onSilence }),
       timeout: new AdaptiveTimeout(4),
     });
     this.#lanes = { read: lane(), write: lane(), data: lane() };
-    options.pool.on("error", this.#ignore);
+    pool.on("error", this.#ignore);
   }
 
   async get(key: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
@@ -89,11 +102,11 @@ export class PostgresKeyValue implements KeyValue {
   }
 
   async swap(swap: Swap, signal: AbortSignal): Promise<boolean> {
-    const text = (sql: Statements): string => sql.swap(swap);
-    let rows = await this.#query("swap", text, signal);
+    const build = (sql: Statements): readonly Statement[] => sql.swap(swap);
+    let rows = await this.#query("swap", build, signal);
     if (rows === undefined && swap.expected === undefined) {
       await this.#query("create", (sql) => sql.create(), signal);
-      rows = await this.#query("swap", text, signal);
+      rows = await this.#query("swap", build, signal);
     }
     return sameValue(valueOf(rows?.[0]), swap.value);
   }
@@ -129,10 +142,10 @@ export class PostgresKeyValue implements KeyValue {
   /** Queries that table on a connection of its own. `undefined`: it is missing. */
   async queryData(
     op: DataOperation,
-    text: (table: string) => string,
-  ): Promise<Fields[] | undefined> {
+    build: (table: string) => readonly Statement[],
+  ): Promise<readonly Fields[] | undefined> {
     const { dataTable, role } = await this.#located();
-    return await this.#send(op, text(dataTable), role, undefined);
+    return await this.#send(op, build(dataTable), role, undefined);
   }
 
   close(): void {
@@ -142,12 +155,12 @@ export class PostgresKeyValue implements KeyValue {
 
   async #query(
     op: Operation,
-    text: (sql: Statements) => string,
+    build: (sql: Statements) => readonly Statement[],
     signal: AbortSignal,
-  ): Promise<Fields[] | undefined> {
+  ): Promise<readonly Fields[] | undefined> {
     signal.throwIfAborted();
     const { statements, role } = await abortable(this.#located(), signal);
-    return await this.#send(op, text(statements), role, signal);
+    return await this.#send(op, build(statements), role, signal);
   }
 
   #located(): Promise<Table> {
@@ -162,9 +175,11 @@ export class PostgresKeyValue implements KeyValue {
   async #locate(): Promise<Table> {
     const { table, prefix = "/" } = this.#options;
     const { signal } = new AbortController();
-    const query = async (text: string, role?: string): Promise<Fields[]> =>
-      await this.#send("load", text, role, signal) ?? [];
-    await this.#send("get", "", undefined, signal); // checks out a connection
+    const query = async (
+      statements: readonly Statement[],
+      role?: string,
+    ): Promise<readonly Fields[]> => await this.#send("load", statements, role, signal) ?? [];
+    await this.#send("get", [], undefined, signal); // checks out a connection
     const { inheritedRole } = this.#lanes.read.connection;
     const { schema, role } = await locate({ table, prefix, inheritedRole, query });
     const name = table.split(".").at(-1)!;
@@ -175,10 +190,10 @@ export class PostgresKeyValue implements KeyValue {
   /** @returns The rows of the last statement, or `undefined` if the table is missing. */
   async #send(
     op: Operation,
-    text: string,
+    statements: readonly Statement[],
     role: string | undefined,
     signal: AbortSignal | undefined,
-  ): Promise<Fields[] | undefined> {
+  ): Promise<readonly Fields[] | undefined> {
     const { clock, leaseMs, table } = this.#options;
     const isData = op.startsWith("data_");
     const { connection, timeout } =
@@ -190,11 +205,11 @@ export class PostgresKeyValue implements KeyValue {
     try {
       // The server gives up first, since its error names the cause.
       const results = await connection.query(
-        prelude(0.8 * timeoutMs, role) + text,
+        [...prelude(0.8 * timeoutMs, role), ...statements],
         timeoutMs,
         signal,
-      ) as readonly { readonly rows: Fields[] }[];
-      const { standby, read_only } = results.find(({ rows }) => rows.length > 0)!.rows[0]!;
+      );
+      const { standby, read_only } = results.find((rows) => rows.length > 0)![0]!;
       // After a failover, the pool's host name may lead to another server. A primary that is
       // read-only on purpose still serves reads, and is not dialled for each of them.
       if (standby !== "false" || (read_only === "on" && beganMs - this.#replacedMs > leaseMs / 4)) {
@@ -204,18 +219,25 @@ export class PostgresKeyValue implements KeyValue {
       if (standby !== "false") {
         throw new KeyValueError(
           "away",
-          "PostgreSQL is a standby, whose reads may be stale: connect the pool to the primary",
+          "PostgreSQL is a standby, whose reads may be stale: connect to the primary",
         );
       }
       timeout.answered((clock.now() - beganMs) / usualMs);
-      return results.at(-1)!.rows;
+      return results.at(-1)!;
     } catch (error) {
       signal?.throwIfAborted();
       if (isMissingTable(error)) {
-        await this.#send(op, "", role, signal); // the error hides whether this is a standby
+        await this.#send(op, [], role, signal); // the error hides whether this is a standby
         return undefined;
       }
-      timeout.failed();
+      // A longer timeout would not help to connect, and would delay noticing a dead connection.
+      if (!(error instanceof ConnectTimeout)) timeout.failed();
+      if (isServerTimeout(error)) {
+        connection.query(
+          [...prelude(0.8 * timeoutMs, undefined), ...END_TRUNCATED_TRANSACTIONS],
+          timeoutMs,
+        ).catch(() => {});
+      }
       throw postgresError(error, isData ? this.dataTable : table);
     } finally {
       if (!this.operations.has(op)) this.operations.set(op, new Durations());

@@ -24,19 +24,15 @@ import {
   partitionOf,
   PURGE_ROWS,
 } from "./data_statements.ts";
-import { isUnprepared, postgresError } from "./failures.ts";
-import type { Fields } from "./location.ts";
+import { postgresError } from "./failures.ts";
+import type { Fields, Statement } from "./pipeline.ts";
 import type { DataOperation, PostgresKeyValue } from "./postgres_key_value.ts";
-
-/** This many writes after a failure check for the prepared statement, as a pooler has several sessions. */
-const PREPARING_WRITES = 64;
 
 /** One member's client. A missing table has no heads, and the next fence creates it. */
 export class PostgresStorage implements PartitionStorage {
   readonly transactionBytes: number = 1024 * 1024;
   readonly #database: PostgresKeyValue;
   readonly #clusterName: string;
-  #preparingWrites = PREPARING_WRITES;
   #statements: { readonly lineage: string; readonly sql: DataStatements } | undefined;
 
   constructor(database: PostgresKeyValue, clusterName: string) {
@@ -85,19 +81,8 @@ export class PostgresStorage implements PartitionStorage {
     writes: readonly PartitionWrite[],
     revision: number,
   ): Promise<readonly number[]> {
-    const prepares = this.#preparingWrites-- > 0;
-    try {
-      const rows = await this.#query(
-        "data_write",
-        lineage,
-        (sql) => (prepares ? sql.prepareWrite : "") + sql.write(writes, revision),
-      );
-      return rows.map(({ id }) => partitionOf(id!));
-    } catch (error) {
-      this.#preparingWrites = PREPARING_WRITES;
-      if (prepares || !isUnprepared((error as Error).cause)) throw error;
-      return await this.write(lineage, writes, revision);
-    }
+    const rows = await this.#query("data_write", lineage, (sql) => sql.write(writes, revision));
+    return rows.map(({ id }) => partitionOf(id!));
   }
 
   async read(lineage: string, from: FencedCopy, cursor: string): Promise<StoredPage | undefined> {
@@ -116,13 +101,13 @@ export class PostgresStorage implements PartitionStorage {
   async #query(
     op: DataOperation,
     lineage: string,
-    text: (sql: DataStatements) => string,
+    build: (sql: DataStatements) => readonly Statement[],
   ): Promise<readonly Fields[]> {
     return await this.#database.queryData(op, (table) => {
       if (this.#statements?.lineage !== lineage) {
         this.#statements = { lineage, sql: new DataStatements(table, this.#clusterName, lineage) };
       }
-      return text(this.#statements.sql);
+      return build(this.#statements.sql);
     }) ?? [];
   }
 }

@@ -10,7 +10,7 @@ import { eventually, sideBySide } from "../etcd/client/_harness.ts";
 import { Members, settled } from "../external/_harness.ts";
 import { runFirstProgram } from "../external/_harness_manual.ts";
 import { KeyValueError } from "../external/key_value.ts";
-import { needsPostgres, startPostgres, type TestPostgres } from "./_harness.ts";
+import { needsPostgres, sharedPool, startPostgres, type TestPostgres } from "./_harness.ts";
 import { PostgresKeyValue } from "./mod.ts";
 
 describe("postgres()", () => {
@@ -25,6 +25,9 @@ describe("postgres()", () => {
         [pool, "'pool' must be a Pool"],
         [{ pool: { connect() {}, password: "hunter2" } }, "'pool' must be a Pool"],
         [{ pool: poolWith({ max: 1 }) }, "at least 2"],
+        [{ connectionString: undefined }, "empty or undefined"],
+        [{ connectionString: "host=db password=hunter2" }, "must be a URL"],
+        [{ pool, connectionString: "postgres://app:hunter2@db/shop" }, "exclude each other"],
         [{ pool, schema: "a" }, "no option 'schema'"],
         [{ pool, table: 'a"; DROP TABLE b' }, "'table'"],
         [{ pool, table: "a.b.c" }, "'table'"],
@@ -125,7 +128,7 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
     const clients = [await pool.connect(), await pool.connect()];
     for (const client of clients) await client.query(text).catch(() => {});
     for (const client of clients) client.release();
-    return pool;
+    return sharedPool(pool);
   }
 
   it("ignores what the application left on a connection", async (server) => {
@@ -236,9 +239,9 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
     for (const call of calls) assert(await call());
   });
 
-  it("members keep their leases while the application exhausts the pool", async (server) => {
+  it("members keep their leases while the application exhausts a shared pool", async (server) => {
     const pool = await server.pool({ max: 3 });
-    await using members = new Members({ pool, leaseMs: 5_000 }, postgres);
+    await using members = new Members({ pool: sharedPool(pool), leaseMs: 5_000 }, postgres);
     const a = await members.join("a", { partitions: 4 });
     const { signal } = a.leadership(0)!;
     const hogs = [0, 1, 2].map(() => pool.query("SELECT pg_sleep(6)").catch(() => {}));
@@ -250,9 +253,9 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
     assert(!/clusterkit_etcd\w+\{/.test(metrics));
   });
 
-  it("ending the pool first is reported, and does not hang", async (server) => {
+  it("ending a shared pool first is reported, and does not hang", async (server) => {
     const pool = await server.pool();
-    await using members = new Members({ pool }, postgres);
+    await using members = new Members({ pool: sharedPool(pool) }, postgres);
     await members.join("a", { partitions: 4, drainTimeoutMs: 1_000 });
     await pool.end();
     await members.logged(/call pool.end\(\) only after cluster.close\(\)/);
@@ -268,13 +271,13 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
         [`${server.url}x`, "t", "no such database"],
         [`${server.bouncerUrl}x`, "t", "no such database"],
         [`${server.url}?sslmode=verify-full`, "t", "TLS"],
+        [server.url.replace("hunter2", "hunter2#/"), "t", "percent-encode"],
         [server.url, "none.t", "has no schema"],
         [server.url, "taken", "other columns"],
         [guest, "t", "grant CREATE"],
       ]
     ) {
-      const pool = await server.pool({ connectionString });
-      await using members = new Members({ pool, table }, postgres);
+      await using members = new Members({ connectionString, table }, postgres);
       const error = await assertRejects(() => members.join("a"), ClusterError, text);
       assertEquals(error.reason, "postgresRefused");
       assert(!`${error} ${members.log}`.includes("hunter2"));

@@ -1,40 +1,65 @@
 /**
  * The strategy's SQL.
  *
- * Each call is one simple query of several statements, which PostgreSQL runs as one transaction. No
- * lock is therefore held across a round trip, where a paused member could keep it, and no session
- * state is needed, which a pooler would lose. A simple query takes no parameters, so keys and values
- * are embedded as base64. All results are text, whatever type parsers the pool has.
+ * Each call is a list of statements that are sent together and run as one transaction. No lock is
+ * therefore held across a round trip, where a paused member could keep it, and no session state is
+ * needed, which a pooler would lose. Keys and values are parameters, since PostgreSQL logs the text
+ * of a statement that fails.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import type { Swap } from "../external/key_value.ts";
+import { type Statement, STATEMENT_TAG } from "./pipeline.ts";
 
 /**
- * Runs on checkout, and undoes what {@link prelude} cannot override. `DISCARD ALL` would, through a
- * pooler, also reset the application's settings. Returns the `role` that the application has set.
+ * Runs on a new connection, and undoes what {@link prelude} cannot override. `DISCARD ALL` would,
+ * through a pooler, also reset the application's settings. Returns the `role` that the application
+ * has set, and the session's `pid`.
  */
 export const CHECKOUT: string = `ROLLBACK; SET LOCAL statement_timeout = 0;
   RESET default_transaction_read_only; SET client_encoding = 'UTF8';
-  SELECT nullif(current_user, session_user)::text AS role`;
+  SELECT nullif(current_user, session_user)::text AS role, pg_backend_pid()::text AS pid`;
 
 /**
- * Starts every query, and overrides the session's state, which behind a pooler can differ each time.
- * The timeouts stop abandoned queries from piling up behind a lock, and commits are durable even if
- * the database's default is not. Its only row has `standby` and `read_only`.
+ * Starts every transaction, and overrides the session's state, which behind a pooler can differ each
+ * time. The timeouts stop abandoned queries from piling up behind a lock, and commits are durable even
+ * if the database's default is not. Its only row has `standby` and `read_only`. In a pipeline,
+ * `SET LOCAL` and `SET TRANSACTION` would each log a warning.
  */
-export function prelude(timeoutMs: number, role: string | undefined): string {
-  return `SET LOCAL statement_timeout = ${Math.ceil(timeoutMs)};
-    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-    SET LOCAL SESSION AUTHORIZATION DEFAULT;
-    SET LOCAL role TO ${role === undefined ? "DEFAULT" : identifier(role)};
-    SET LOCAL search_path TO DEFAULT;
-    SELECT pg_is_in_recovery()::text AS standby,
-      current_setting('transaction_read_only') AS read_only,
-      set_config('lock_timeout', '${Math.ceil(timeoutMs)}', true),
-      set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), true);`;
+export function prelude(timeoutMs: number, role: string | undefined): readonly Statement[] {
+  return [["SET transaction_isolation = 'read committed'"], [
+    `SELECT set_config('statement_timeout', $1, true), set_config('lock_timeout', $1, true),
+      set_config('session_authorization', NULL, true), set_config('role', $2, true),
+      set_config('search_path', NULL, true),
+      set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), true),
+      pg_is_in_recovery()::text AS standby, current_setting('transaction_read_only') AS read_only`,
+    Math.ceil(timeoutMs),
+    role ?? null,
+  ]];
 }
+
+/**
+ * Ends the sessions of members that hold locks while the rest of their transaction does not arrive, as
+ * when its last packet was lost. No timeout of the server covers that wait. It runs as the login, since
+ * another role may not see those sessions.
+ */
+export const END_TRUNCATED_TRANSACTIONS: readonly Statement[] = [
+  ["SELECT set_config('role', 'none', true)"],
+  [
+    `SELECT pg_terminate_backend(pid)::text FROM pg_stat_activity
+    WHERE datname = current_database() AND usename = session_user AND strpos(query, $1) = 1
+      AND state = 'active' AND wait_event = 'ClientRead' AND query_start < now() - interval '1 second'
+      AND (backend_xid IS NOT NULL
+        OR pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks WHERE NOT granted))`,
+    STATEMENT_TAG,
+  ],
+];
+
+/** Serializes members that create a table together, as `IF NOT EXISTS` does not. */
+export const LOCK_CREATION: Statement = [
+  "SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'))",
+];
 
 /**
  * Statements on one table. A row's `stamp` is a random number that changes with each write. Unlike
@@ -47,74 +72,97 @@ export class Statements {
     this.#table = `${identifier(schema)}.${identifier(name)}`;
   }
 
-  /** The lock serializes members that start together, as `IF NOT EXISTS` does not. */
-  create(): string {
-    return `SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'));
-      CREATE TABLE IF NOT EXISTS ${this.#table}
-        (key text COLLATE "C" PRIMARY KEY, value bytea NOT NULL, stamp bigint NOT NULL)`;
+  create(): readonly Statement[] {
+    return [LOCK_CREATION, [`CREATE TABLE IF NOT EXISTS ${this.#table}
+        (key text COLLATE "C" PRIMARY KEY, value bytea NOT NULL, stamp bigint NOT NULL)`]];
   }
 
   /** Returns `value`, or no row. */
-  get(key: string): string {
-    return `SELECT encode(value, 'base64') AS value FROM ${this.#table} WHERE key = ${text(key)}`;
+  get(key: string): readonly Statement[] {
+    return [[`SELECT encode(value, 'base64') AS value FROM ${this.#table} WHERE key = $1`, key]];
+  }
+
+  /** Returns a row if a key has the prefix. */
+  exists(prefix: string): readonly Statement[] {
+    return [[
+      `SELECT 1 FROM ${this.#table} WHERE key >= $1 AND key < $2 LIMIT 1`,
+      prefix,
+      endOf(prefix),
+    ]];
   }
 
   /** Returns the heartbeat's `value`, and the `sum` of the other stamps. */
-  poll(prefix: string, heartbeatKey: string): string {
-    return `SELECT (${this.get(heartbeatKey)}) AS value, coalesce(sum(stamp), 0)::text AS sum
-      FROM ${this.#table} WHERE ${below(prefix)} AND key <> ${text(heartbeatKey)}`;
+  poll(prefix: string, heartbeatKey: string): readonly Statement[] {
+    return [[
+      `SELECT (SELECT encode(value, 'base64') FROM ${this.#table} WHERE key = $3) AS value,
+        coalesce(sum(stamp), 0)::text AS sum
+      FROM ${this.#table} WHERE key >= $1 AND key < $2 AND key <> $3`,
+      prefix,
+      endOf(prefix),
+      heartbeatKey,
+    ]];
   }
 
   /** Returns each `key` and `stamp`, and the `value` unless its stamp is known. */
-  load(prefix: string, known: Iterable<bigint>): string {
-    return `SELECT key, stamp::text, CASE
-        WHEN stamp NOT IN (SELECT unnest('{${[...known]}}'::bigint[])) THEN encode(value, 'base64')
-      END AS value FROM ${this.#table} WHERE ${below(prefix)}`;
+  load(prefix: string, known: Iterable<bigint>): readonly Statement[] {
+    return [[
+      `SELECT key, stamp::text,
+        CASE WHEN stamp NOT IN (SELECT unnest($3::bigint[])) THEN encode(value, 'base64') END AS value
+      FROM ${this.#table} WHERE key >= $1 AND key < $2`,
+      prefix,
+      endOf(prefix),
+      `{${[...known]}}`,
+    ]];
   }
 
   /**
    * Returns the key's `value` afterwards. Its row lock serializes swaps, and one that has waited for
    * the lock compares again.
    */
-  swap({ key, expected, value, changes }: Swap): string {
+  swap({ key, expected, value, changes }: Swap): readonly Statement[] {
     const table = this.#table;
     const compare = expected === undefined
-      ? `INSERT INTO ${table} VALUES ${row(key, value)} ON CONFLICT (key) DO NOTHING`
-      : `UPDATE ${table} SET value = ${bytes(value)}, stamp = ${newStamp()}
-          WHERE key = ${text(key)} AND value = ${bytes(expected)}`;
-    const puts = changes.flatMap(([key, value]) => value === undefined ? [] : row(key, value));
-    const deletes = changes.flatMap(([key, value]) => value === undefined ? text(key) : []);
-    const put = `, put AS (
-      INSERT INTO ${table} SELECT * FROM (VALUES ${puts}) AS new WHERE EXISTS (TABLE won)
-      ON CONFLICT (key) DO UPDATE SET value = excluded.value, stamp = excluded.stamp)`;
-    const remove =
-      `, removed AS (DELETE FROM ${table} WHERE key IN (${deletes}) AND EXISTS (TABLE won))`;
-    return `WITH won AS (${compare} RETURNING 1)
-      ${puts.length > 0 ? put : ""} ${deletes.length > 0 ? remove : ""} TABLE won;
-      ${this.get(key)}`;
+      ? `INSERT INTO ${table} VALUES ($1, decode($2, 'base64'), $3) ON CONFLICT (key) DO NOTHING`
+      : `UPDATE ${table} SET value = decode($2, 'base64'), stamp = $3
+          WHERE key = $1 AND value = decode($8, 'base64')`;
+    const puts = changes.filter(([, value]) => value !== undefined);
+    return [[
+      `WITH won AS (${compare} RETURNING 1),
+      put AS (INSERT INTO ${table} SELECT key, decode(value, 'base64'), stamp
+        FROM unnest($4::text[], $5::text[], $6::bigint[]) AS given (key, value, stamp)
+        WHERE EXISTS (TABLE won)
+        ON CONFLICT (key) DO UPDATE SET value = excluded.value, stamp = excluded.stamp),
+      removed AS (DELETE FROM ${table} WHERE key = ANY($7::text[]) AND EXISTS (TABLE won))
+      TABLE won`,
+      key,
+      base64(value),
+      newStamp(),
+      textArray(puts.map(([key]) => key)),
+      textArray(puts.map(([, value]) => base64(value!))),
+      `{${puts.map(newStamp)}}`,
+      textArray(changes.flatMap(([key, value]) => value === undefined ? key : [])),
+      ...expected === undefined ? [] : [base64(expected)],
+    ], ...this.get(key)];
   }
-}
-
-function bytes(value: Uint8Array | string): string {
-  return `decode('${Buffer.from(value).toString("base64")}', 'base64')`;
 }
 
 export function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-export function text(value: string): string {
-  return `convert_from(${bytes(value)}, 'UTF8')`;
+/** The end of the range of a prefix that ends with a slash. */
+export function endOf(prefix: string): string {
+  return `${prefix.slice(0, -1)}0`; // "0" follows "/"
 }
 
-function row(key: string, value: Uint8Array): string {
-  return `(${text(key)}, ${bytes(value)}, ${newStamp()})`;
+function base64(value: Uint8Array): string {
+  return Buffer.from(value).toString("base64");
 }
 
-export function below(prefix: string): string {
-  return `key >= ${text(prefix)} AND key < ${text(`${prefix.slice(0, -1)}0`)}`; // "0" follows "/"
+function textArray(items: readonly string[]): string {
+  return `{${items.map((item) => `"${item.replace(/["\\]/g, "\\$&")}"`)}}`;
 }
 
-function newStamp(): bigint {
-  return crypto.getRandomValues(new BigUint64Array(1))[0]! >> 1n;
+function newStamp(): string {
+  return String(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 1n);
 }

@@ -6,7 +6,7 @@ import { after, describe, it } from "node:test";
 import { rateLimitStore } from "../../adapters/rate-limit.ts";
 import { eventually, sideBySide } from "../../coordination/etcd/client/_harness.ts";
 import { Members, settled } from "../../coordination/external/_harness.ts";
-import { needsPostgres, startPostgres } from "../../coordination/postgres/_harness.ts";
+import { needsPostgres, sharedPool, startPostgres } from "../../coordination/postgres/_harness.ts";
 import { PostgresKeyValue, PostgresStorage } from "../../coordination/postgres/mod.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
@@ -79,8 +79,19 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     return Number(new RegExp(`^clusterkit_persist_${name}\\S* (\\S+)`, "m").exec(text)[1]);
   };
 
-  it("the SQL does what the simulator's model does, through PgBouncer", async ({ server, table }) => {
-    const pool = await server.pool({ connectionString: server.bouncerUrl });
+  for (const way of ["directly", "through PgBouncer", "on a client that takes only text"]) {
+    it(`the SQL does what the simulator's model does, ${way}`, async ({ server, table }) => {
+      const pool = await server.pool(
+        way === "directly" ? {} : { connectionString: server.bouncerUrl },
+      );
+      await compareWithModel(
+        way.endsWith("text") ? sharedPool(pool, { textOnly: true }) : pool,
+        table,
+      );
+    });
+  }
+
+  async function compareWithModel(pool, table) {
     const client = new PostgresKeyValue({ pool, table, leaseMs: 60_000, clock: systemClock() });
     using _ = { [Symbol.dispose]: () => client.close() };
     const [storage, model, random] = [
@@ -106,9 +117,6 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
         : [...page.rows, ...await readAll(read, page.cursor)];
     };
     for (let revision = 1; revision <= 120; revision++) {
-      if (revision === 115) {
-        await Promise.all([1, 2].map(() => pool.query("DEALLOCATE ALL; SELECT pg_sleep(0.1)")));
-      }
       const [partitions, draw] = [[0, 1, 10], random()];
       if (draw < 0.15) {
         const fences = partitions.map((partition) => ({
@@ -146,7 +154,7 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
       assertEquals(sorted(await storage.verify("x", partitions)), sorted(model.verify(partitions)));
     }
     assertEquals(await storage.verify("another cluster", [0]), []);
-  });
+  }
 
   it("a queue keeps its policy, pause, rates, priorities, results and failures", async ({ join }) => {
     const a = await join("a", { partitions: 1 });
