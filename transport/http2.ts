@@ -23,6 +23,8 @@ import { statusFailure, timeoutError, VersionError } from "./http2/connect_failu
 import { reasonOf } from "./http2/reason.ts";
 import type { Session } from "./http2/session.ts";
 import { SessionPool } from "./http2/session_pool.ts";
+import type { LivenessMonitor } from "./liveness/monitor.ts";
+import { socketMonitor } from "./liveness/socket_monitor.ts";
 import {
   type Conn,
   ConnResetError,
@@ -94,6 +96,7 @@ interface Opened {
 class Http2 implements Http2Transport {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters = counters();
+  readonly #liveness: LivenessMonitor;
   readonly #pool: SessionPool;
   readonly #negotiator: Negotiator;
   readonly #sender: PacketSender;
@@ -107,8 +110,14 @@ class Http2 implements Http2Transport {
     const counters = this.#counters;
     this.#options = options;
     this.#dialled = new OutboundConns(options.keepAlive);
-    this.#pool = new SessionPool(options);
-    const negotiator = this.#negotiator = new Negotiator(options, counters, this.#open.bind(this));
+    const liveness = this.#liveness = socketMonitor(options.tls);
+    this.#pool = new SessionPool(options, liveness, (to) => this.#negotiator.forget(to));
+    const negotiator = this.#negotiator = new Negotiator(
+      options,
+      counters,
+      liveness,
+      this.#open.bind(this),
+    );
     this.#sender = new PacketSender({ pool: this.#pool, negotiator, counters, options });
     this.#acceptor = new Acceptor({ counters, options });
     const app = this.#acceptor.routes();
@@ -203,9 +212,7 @@ class Http2 implements Http2Transport {
     this.#counters.openConnections++;
     session.connections++;
     const body = request.conn({
-      onActivity: () => {
-        session.lastActivityAt = performance.now();
-      },
+      onActivity: () => session.recordActivity(),
       onClosed: () => {
         session.connections--;
         this.#counters.openConnections--;
@@ -218,7 +225,10 @@ class Http2 implements Http2Transport {
     if (signal.aborted) end();
     return framed(body, {
       maxFrameBytes: this.#options.maxFrameBytes,
-      onSent: (bytes) => this.#counters.connectionBytesSent += bytes,
+      onSent: (bytes) => {
+        session.recordWrite();
+        this.#counters.connectionBytesSent += bytes;
+      },
       onReceived: (bytes) => this.#counters.connectionBytesReceived += bytes,
     });
   }
@@ -230,6 +240,7 @@ class Http2 implements Http2Transport {
       this.#acceptor.close();
       this.#dialled.close();
       this.#pool.close();
+      this.#liveness.close();
       this.#negotiator.close();
     }
     return Promise.resolve();

@@ -7,6 +7,7 @@
 import { EMPTY_FRAME } from "../http2/protocol.ts";
 import { joined } from "../_joined.ts";
 import { encodeFrame, FrameReader } from "../frame.ts";
+import type { DelayedAck } from "../liveness/delayed_ack.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 
 /** Options of {@link framed}. */
@@ -15,6 +16,8 @@ export interface FramedOptions {
   readonly maxFrameBytes: number;
   /** Whether to acknowledge incoming data with an empty frame. @default {false} */
   readonly acknowledges?: boolean;
+  /** Otherwise, chooses the data to acknowledge. */
+  readonly delayedAck?: DelayedAck;
   /** Called with the number of payload bytes sent. */
   readonly onSent?: (bytes: number) => void;
   /** Called with the number of payload bytes received. */
@@ -47,7 +50,7 @@ export function framed(body: Conn, options: FramedOptions): Conn {
         if (!reader.end()) throw malformed(new SyntaxError("The body ended inside a frame"));
         return undefined;
       }
-      if (options.acknowledges) acknowledge();
+      if (options.acknowledges || options.delayedAck?.received()) acknowledge();
       try {
         payloads = reader.push(chunk).filter((payload) => payload.length > 0);
       } catch (error) {
@@ -63,6 +66,7 @@ export function framed(body: Conn, options: FramedOptions): Conn {
 
   async function write(bytes: Uint8Array): Promise<void> {
     if (bytes.length === 0) return;
+    options.delayedAck?.sent();
     const frames: Uint8Array[] = [];
     for (let at = 0; at < bytes.length; at += maxFrameBytes) {
       frames.push(encodeFrame(bytes.subarray(at, at + maxFrameBytes)));

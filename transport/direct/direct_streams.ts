@@ -11,10 +11,20 @@ import { connectorFor } from "../conn/connector.ts";
 import { type DialScope, OutboundConns } from "../conn/outbound_conns.ts";
 import { handOver } from "../conn/hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
-import type { Conn, Transport, TransportHandlers } from "../transport.ts";
-import { PREFACE } from "./sniff.ts";
+import { timeoutError } from "../http2/connect_failure.ts";
+import type { LivenessMonitor } from "../liveness/monitor.ts";
+import { socketMonitor } from "../liveness/socket_monitor.ts";
+import {
+  type Conn,
+  ConnResetError,
+  type Transport,
+  type TransportHandlers,
+  UnreachableError,
+} from "../transport.ts";
+import { PREFACE, RAW_PREFACE } from "./sniff.ts";
 import { SocketConn } from "./socket_conn.ts";
 
+const CONNECT_TIMEOUT_MS = 2_000;
 const HANDSHAKE_TIMEOUT_MS = 3_000;
 /**
  * Time for which only HTTP/2 is used after a handshake timeout, as happens behind an HTTP proxy.
@@ -27,6 +37,7 @@ export class DirectStreams {
   readonly #tls: ClientTlsOptions | undefined;
   readonly #keepAlive: KeepAlive | undefined;
   readonly #dialled: OutboundConns;
+  readonly #liveness: LivenessMonitor;
   readonly #accepted = new Set<Socket>();
   readonly #fallbackUntilMs = new Map<string, number>();
   #handlers: TransportHandlers | undefined;
@@ -35,6 +46,7 @@ export class DirectStreams {
     this.#keepAlive = keepAlive;
     this.#dialled = new OutboundConns(keepAlive);
     this.#tls = tls;
+    this.#liveness = socketMonitor(tls);
   }
 
   /** Accepts a socket that the listener identified as a direct stream. */
@@ -45,10 +57,12 @@ export class DirectStreams {
     );
     if (this.#handlers === undefined || this.#accepted.size >= MAX_ACCEPTED) return conn.abort();
     this.#accepted.add(socket.on("close", () => this.#accepted.delete(socket)));
-    readPreface(conn).then(() => conn.write(PREFACE)).then(
-      () => handOver(conn, this.#handlers),
-      () => conn.abort(),
-    );
+    conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
+    readPreface(conn, [PREFACE, RAW_PREFACE]).then((preface) => {
+      socket.write(preface);
+      if (preface === PREFACE) conn.useRecords();
+      handOver(conn, this.#handlers);
+    }).catch(() => conn.abort());
   };
 
   /** A transport that dials directly when `lowLatency` is set or `prefersDirect`, and otherwise, or if that fails, by `base`. */
@@ -56,6 +70,7 @@ export class DirectStreams {
     const close = () => {
       this.#handlers = undefined;
       this.#dialled.close();
+      this.#liveness.close();
       for (const socket of this.#accepted) socket.destroy();
       return base.close();
     };
@@ -67,8 +82,9 @@ export class DirectStreams {
       send: (to, packet, options) => base.send(to, packet, options),
       dial: (to, options = {}) =>
         (options.lowLatency === true || prefersDirect?.(to)) && this.#mayDial(to)
-          ? this.#dialled.dial(to, options, (scope) => this.#dial(to, scope)).catch(() =>
-            base.dial(to, options)
+          ? this.#dialled.dial(to, options, (scope) => this.#dial(to, scope)).catch((error) =>
+            // A dial that straddles the end of a partition must not stay on the slower transport.
+            error instanceof UnreachableError ? Promise.reject(error) : base.dial(to, options)
           )
           // A members' port has no limits, and its streams share one HTTP/2 socket.
           : base.dial(to, { ...options, longLived: false }),
@@ -85,37 +101,47 @@ export class DirectStreams {
     return !this.#fallbackUntilMs.has(to) && (this.#tls === undefined || "Deno" in globalThis);
   }
 
-  async #dial(to: string, { signal, release }: DialScope): Promise<Conn> {
+  async #dial(to: string, scope: DialScope, preface: Uint8Array = PREFACE): Promise<Conn> {
+    const { signal, release } = scope;
     const socket = (await connectorFor(this.#tls))(to, this.#tls?.certificates?.() ?? this.#tls);
     if (this.#keepAlive !== undefined) socket.on("close", this.#keepAlive.add(socket));
-    const conn = new SocketConn(socket.on("close", release), to);
+    const conn = new SocketConn(socket, to);
     signal.addEventListener("abort", () => conn.abort());
     if (signal.aborted) conn.abort();
     let isConnected = false;
+    conn.setReadDeadline(CONNECT_TIMEOUT_MS);
     socket.once(this.#tls === undefined ? "connect" : "secureConnect", () => {
       isConnected = true;
-      socket.setNoDelay(true).write(PREFACE);
+      conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
+      socket.setNoDelay(true).write(preface);
     });
     try {
-      await readPreface(conn);
-      return conn;
+      await readPreface(conn, [preface]);
     } catch (error) {
-      if (isConnected && (error as Error).name === "TimeoutError") {
+      conn.abort();
+      if ((error as Error).name === "TimeoutError") {
+        if (!isConnected) throw timeoutError(to, CONNECT_TIMEOUT_MS);
         this.#fallbackUntilMs.set(to, performance.now() + FALLBACK_MS);
       }
-      conn.abort();
+      const mayBeOlder = isConnected && preface === PREFACE && error instanceof ConnResetError;
+      if (mayBeOlder && !signal.aborted) return await this.#dial(to, scope, RAW_PREFACE);
       throw error;
     }
+    socket.on("close", release);
+    if (preface === PREFACE) conn.useRecords(this.#liveness);
+    return conn;
   }
 }
 
-/** Neither end sends more before the client has read the echo. */
-async function readPreface(conn: Conn): Promise<void> {
-  conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
+/** Reads one of these prefaces. Neither end sends more before the client has read the echo. */
+async function readPreface(conn: Conn, prefaces: readonly Uint8Array[]): Promise<Uint8Array> {
   for (let at = 0; at < PREFACE.length;) {
-    if (!(await conn.read())?.every((byte) => byte === PREFACE[at++])) {
-      throw new Error("The peer has no direct streams");
-    }
+    const bytes = await conn.read();
+    if (bytes === undefined) throw new ConnResetError("The peer ended the stream in its preface");
+    prefaces = prefaces.filter((preface) => bytes.every((byte, i) => byte === preface[at + i]));
+    if (prefaces.length === 0) throw new Error("The peer has no direct streams");
+    at += bytes.length;
   }
   conn.setReadDeadline(undefined);
+  return prefaces[0]!;
 }

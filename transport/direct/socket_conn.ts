@@ -1,9 +1,18 @@
 import type { Socket } from "node:net";
+import { unref } from "../../kit/timeout.ts";
 import { Inbox } from "../conn/inbox.ts";
+import { DATA, encodeRecord, PADDING, PROGRESS, RecordReader } from "../http1/records.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
+import { ACK_DELAY_MS, DelayedAck } from "../liveness/delayed_ack.ts";
+import type { LivenessMonitor, Watch } from "../liveness/monitor.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 
 const READ_AHEAD_BYTES = 256 * 1024;
+/** Beyond this size, a second write for the header costs less than a copy. */
+const MAX_COPIED_BYTES = 32 * 1024;
+const MAX_RECORD_BYTES = 0xff_ffff;
+const PING = Uint8Array.of(PROGRESS, 0, 0, 0);
+const ACK = Uint8Array.of(PADDING);
 const WRITTEN = Promise.resolve();
 
 /**
@@ -13,33 +22,48 @@ const WRITTEN = Promise.resolve();
 export class SocketConn implements Conn {
   readonly remoteAddr: string;
   readonly #socket: Socket;
-  readonly #inbox: Inbox;
+  readonly #inbox: Inbox = new Inbox({ onTaken: () => this.#resume() });
+  #records: RecordReader | undefined;
+  /** At the dialler's end. */
+  #watch: Watch | undefined;
+  /** At the acceptor's end. */
+  #ack: DelayedAck | undefined;
+  #whilePaused: ReturnType<typeof setInterval> | undefined;
   #drained: PromiseWithResolvers<void> | undefined;
 
   constructor(socket: Socket, remoteAddr: string) {
     this.remoteAddr = remoteAddr;
     this.#socket = socket;
-    const inbox = this.#inbox = new Inbox({
-      onTaken: () =>
-        void (socket.isPaused() && this.#inbox.bufferedBytes <= READ_AHEAD_BYTES &&
-          socket.resume()),
-    });
-    const lost = (cause: unknown) => {
-      const error = new ConnResetError("The connection was lost", { cause });
-      inbox.fail(error);
-      this.#drained?.reject(error);
-    };
+    const lost = (cause: unknown) =>
+      this.#fail(new ConnResetError("The connection was lost", { cause }));
     socket.setNoDelay(true);
-    socket.on("end", () => inbox.end()).on("error", lost).on("close", lost);
+    socket.on("end", () => (this.#watch?.stop(), this.#inbox.end()));
+    socket.on("error", lost).on("close", lost);
     socket.on("drain", () => {
       this.#drained?.resolve();
       this.#drained = undefined;
     });
-    socket.on("data", (chunk: Uint8Array) => {
-      inbox.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
-      if (inbox.bufferedBytes > READ_AHEAD_BYTES) socket.pause();
+    socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
+      this.#receive(new Uint8Array(buffer, byteOffset, length));
     });
     socket.resume();
+  }
+
+  /**
+   * Sends and expects records from here on, so that pings can travel between the data.
+   *
+   * @param monitor Watches the dialler's end. The acceptor's end has none.
+   */
+  useRecords(monitor?: LivenessMonitor): void {
+    this.#records = new RecordReader({
+      data: (bytes) => this.#inbox.push(bytes),
+      control: () => this.#acknowledge(),
+    }, { copies: false });
+    if (monitor === undefined) this.#ack = new DelayedAck();
+    this.#watch = monitor?.watch(this.remoteAddr, {
+      ping: () => void (this.#socket.writable && this.#socket.write(PING)),
+      replace: (error) => this.#fail(error),
+    });
   }
 
   read(): Promise<Uint8Array | undefined> {
@@ -51,9 +75,10 @@ export class SocketConn implements Conn {
     if (!this.#socket.writable) {
       return Promise.reject(new ConnResetError("The connection is closed"));
     }
-    return this.#socket.write(bytes)
-      ? WRITTEN
-      : (this.#drained ??= Promise.withResolvers()).promise;
+    this.#watch?.sent();
+    this.#ack?.sent();
+    const hasRoom = this.#records ? this.#writeRecords(bytes) : this.#socket.write(bytes);
+    return hasRoom ? WRITTEN : (this.#drained ??= Promise.withResolvers()).promise;
   }
 
   setReadDeadline(afterMs: number | undefined): void {
@@ -61,17 +86,76 @@ export class SocketConn implements Conn {
   }
 
   close(): Promise<void> {
+    this.#watch?.stop();
     this.#inbox.shut(new ConnResetError("The connection is closed"));
-    this.#socket.setTimeout(LINGER_MS, () => this.abort()).end(() => this.abort());
+    this.#resume();
+    // The socket stays open until the peer's end: an acknowledgement to a closed socket would cause
+    // a reset, which discards the data that the peer has not read.
+    this.#socket.setTimeout(LINGER_MS, () => this.abort()).end(() => this.#socket.unref());
     return WRITTEN;
   }
 
   abort(): void {
-    this.#inbox.shut(new ConnResetError("The connection is closed"));
-    this.#socket.destroy();
+    const error = new ConnResetError("The connection is closed");
+    this.#inbox.shut(error);
+    this.#fail(error);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #writeRecords(bytes: Uint8Array): boolean {
+    const socket = this.#socket;
+    if (bytes.length <= MAX_COPIED_BYTES) {
+      return socket.write(encodeRecord(DATA, bytes.length, bytes));
+    }
+    let hasRoom = true;
+    for (let at = 0; at < bytes.length; at += MAX_RECORD_BYTES) {
+      const part = bytes.subarray(at, at + MAX_RECORD_BYTES);
+      socket.write(encodeRecord(DATA, part.length));
+      hasRoom = socket.write(part);
+    }
+    return hasRoom;
+  }
+
+  #receive(chunk: Uint8Array): void {
+    this.#watch?.received();
+    if (this.#ack?.received()) this.#acknowledge();
+    if (this.#records === undefined) this.#inbox.push(chunk);
+    else if (!this.#records.push(chunk)) {
+      return this.#fail(new ConnResetError("The peer sent a record of an unknown type"));
+    }
+    if (this.#inbox.bufferedBytes > READ_AHEAD_BYTES) this.#pause();
+  }
+
+  #acknowledge(): void {
+    const socket = this.#socket;
+    if (this.#ack && socket.writable && socket.writableLength === 0) socket.write(ACK);
+  }
+
+  /** A paused socket delivers no pings or acknowledgements, but a slow reader is no stall. */
+  #pause(): void {
+    this.#socket.pause();
+    this.#whilePaused ??= setInterval(() => {
+      this.#watch?.received();
+      this.#acknowledge();
+    }, ACK_DELAY_MS);
+    unref(this.#whilePaused);
+  }
+
+  #resume(): void {
+    if (this.#whilePaused === undefined || this.#inbox.bufferedBytes > READ_AHEAD_BYTES) return;
+    clearInterval(this.#whilePaused);
+    this.#whilePaused = undefined;
+    this.#socket.resume();
+  }
+
+  #fail(error: ConnResetError): void {
+    clearInterval(this.#whilePaused);
+    this.#watch?.stop();
+    this.#inbox.fail(error);
+    this.#drained?.reject(error);
+    this.#socket.destroy();
   }
 }

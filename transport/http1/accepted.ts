@@ -3,6 +3,7 @@ import { unref } from "../../kit/timeout.ts";
 import type { Counters } from "../_counters.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
+import { DelayedAck } from "../liveness/delayed_ack.ts";
 import {
   GONE,
   HEARTBEAT_MS,
@@ -78,9 +79,10 @@ export class Accepted {
     const { promise, resolve } = Promise.withResolvers<number>();
     this.#respond?.(409);
     this.#respond = resolve;
+    const ack = new DelayedAck();
     const consume = (chunk: Uint8Array) => {
       if (this.#respond !== resolve) return false;
-      if (probe > 0) this.#send(encodeRecord(PROGRESS, probe));
+      if (ack.received() || probe > 0) this.#send(encodeRecord(PROGRESS, probe));
       probe = 0;
       const repeatedBytes = this.#receivedBytes - offset;
       offset += chunk.length;

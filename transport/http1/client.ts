@@ -4,7 +4,8 @@ import type { Counters } from "../_counters.ts";
 import type { DialScope } from "../conn/outbound_conns.ts";
 import { statusFailure, timeoutError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
-import type { Conn } from "../transport.ts";
+import { type LivenessMonitor, StalledError } from "../liveness/monitor.ts";
+import { type Conn, UnreachableError } from "../transport.ts";
 import { HEARTBEAT_MS, ID_HEADER, OPEN_PATH, PACKETS_PATH } from "./protocol.ts";
 import { RecordConn } from "./record_conn.ts";
 import { SocketPool } from "./socket_pool.ts";
@@ -16,8 +17,12 @@ export class Http1Client {
   readonly #counters: Counters;
   readonly #pool: SocketPool;
 
-  static async create(options: ResolvedHttp2Options, counters: Counters): Promise<Http1Client> {
-    const pool = new SocketPool(options, await connectorFor(options.tls));
+  static async create(
+    options: ResolvedHttp2Options,
+    counters: Counters,
+    liveness: LivenessMonitor,
+  ): Promise<Http1Client> {
+    const pool = new SocketPool(options, await connectorFor(options.tls), liveness);
     return new Http1Client(options, counters, pool);
   }
 
@@ -80,7 +85,10 @@ export class Http1Client {
         end: (outcome) => {
           const cause = typeof outcome === "number" ? undefined : outcome;
           if (conn !== undefined) conn.disconnect(cause);
-          else fail(cause ?? statusFailure(to, outcome as number));
+          // A stall says nothing about the peer's HTTP version.
+          else if (cause instanceof StalledError) {
+            fail(new UnreachableError(to, cause.message, { cause }));
+          } else fail(cause ?? statusFailure(to, outcome as number));
         },
       });
       signal.addEventListener("abort", abort);

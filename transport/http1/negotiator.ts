@@ -10,6 +10,7 @@ import type { Counters } from "../_counters.ts";
 import type { DialScope } from "../conn/outbound_conns.ts";
 import { mayLackHttp2, VersionError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
+import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import type { Http1Client } from "./client.ts";
 
@@ -29,12 +30,19 @@ export type Http2Dial = (to: string, scope: DialScope, cancel: AbortSignal) => P
 export class Negotiator {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters;
+  readonly #liveness: LivenessMonitor;
   readonly #dialHttp2: Http2Dial;
   readonly #choices = new Map<string, Choice>();
   #client: Promise<Http1Client> | undefined;
   #isClosed = false;
 
-  constructor(options: ResolvedHttp2Options, counters: Counters, dialHttp2: Http2Dial) {
+  constructor(
+    options: ResolvedHttp2Options,
+    counters: Counters,
+    liveness: LivenessMonitor,
+    dialHttp2: Http2Dial,
+  ) {
+    this.#liveness = liveness;
     this.#options = options;
     this.#counters = counters;
     this.#dialHttp2 = dialHttp2;
@@ -58,6 +66,11 @@ export class Negotiator {
     return typeof choice === "string" || (prefersHttp1 && performance.now() >= choice)
       ? this.#http1First(to, scope)
       : this.#http2First(to, scope);
+  }
+
+  /** Called when a session has stalled, which may have looked like a server that holds back streams. */
+  forget(to: string): void {
+    this.#choices.delete(to);
   }
 
   close(): void {
@@ -123,7 +136,7 @@ export class Negotiator {
   #load(to: string): Promise<Http1Client> {
     if (this.#isClosed) return Promise.reject(new UnreachableError(to, "The transport is closed"));
     return this.#client ??= import("./client.ts").then(({ Http1Client }) =>
-      Http1Client.create(this.#options, this.#counters)
+      Http1Client.create(this.#options, this.#counters, this.#liveness)
     );
   }
 

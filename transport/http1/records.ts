@@ -1,5 +1,5 @@
 /**
- * The records of a connection over HTTP/1.1: a byte of type and a big-endian 24-bit number.
+ * The records of a connection over HTTP/1.1, or of a direct stream: a byte of type and a big-endian 24-bit number.
  *
  * @module
  */
@@ -13,7 +13,7 @@ export const DATA = 1;
 export const CREDIT = 2;
 /** The sender has closed the connection. A stream that stops without this record was reset. */
 export const END = 3;
-/** The upload with this probe number has begun to arrive. */
+/** The upload with this probe number has begun to arrive; with 0, more of an upload has. On a direct stream, a ping. */
 export const PROGRESS = 4;
 
 const HEADER_BYTES = 4;
@@ -22,6 +22,12 @@ const HEADER_BYTES = 4;
 export function allocate(length: number): Uint8Array {
   const { buffer, byteOffset } = Buffer.allocUnsafe(length);
   return new Uint8Array(buffer, byteOffset, length);
+}
+
+function copyOf(bytes: Uint8Array): Uint8Array {
+  const copy = allocate(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** Encodes a record. */
@@ -37,19 +43,22 @@ export function encodeRecord(type: number, number: number, data?: Uint8Array): U
 
 /** The callbacks of a {@link RecordReader}. */
 export interface RecordHandlers {
-  /** A copy of the next data, which may be part of a record. */
+  /** The next data, which may be part of a record. */
   data(bytes: Uint8Array): void;
   control(type: number, number: number): void;
 }
 
-/** Decodes records from chunks of any size, and keeps no reference to a chunk. */
+/** Decodes records from chunks of any size. */
 export class RecordReader {
   readonly #handlers: RecordHandlers;
+  readonly #copies: boolean;
   #header = 0;
   #headerBytes = 0;
   #remainingBytes = 0;
 
-  constructor(handlers: RecordHandlers) {
+  /** Unless `copies` is false, the data shares no memory with a chunk. */
+  constructor(handlers: RecordHandlers, { copies = true }: { readonly copies?: boolean } = {}) {
+    this.#copies = copies;
     this.#handlers = handlers;
   }
 
@@ -57,10 +66,10 @@ export class RecordReader {
   push(chunk: Uint8Array): boolean {
     for (let at = 0; at < chunk.length;) {
       if (this.#remainingBytes > 0) {
-        const data = allocate(Math.min(this.#remainingBytes, chunk.length - at));
-        data.set(chunk.subarray(at, at += data.length));
+        const data = chunk.subarray(at, at + this.#remainingBytes);
+        at += data.length;
         this.#remainingBytes -= data.length;
-        this.#handlers.data(data);
+        this.#handlers.data(this.#copies ? copyOf(data) : data);
         continue;
       }
       const byte = chunk[at++]!;

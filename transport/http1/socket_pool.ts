@@ -12,6 +12,7 @@ import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
 import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "../http2/options.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
+import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
 import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
 
@@ -37,6 +38,8 @@ export interface PostOptions extends Partial<ResponseHandlers> {
 export interface Post {
   /** Sends more of the body. */
   write(bytes: Uint8Array): void;
+  /** Records that the peer has reported receiving a part of the body. */
+  recordProgress(): void;
   cancel(): void;
 }
 
@@ -52,12 +55,14 @@ interface Pooled {
 export class SocketPool {
   readonly #options: ResolvedHttp2Options;
   readonly #connect: Connector;
+  readonly #liveness: LivenessMonitor;
   readonly #open = new Set<Socket>();
   readonly #idle = new Map<string, Pooled[]>();
   #sweeper: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
-  constructor(options: ResolvedHttp2Options, connect: Connector) {
+  constructor(options: ResolvedHttp2Options, connect: Connector, liveness: LivenessMonitor) {
+    this.#liveness = liveness;
     this.#options = options;
     this.#connect = connect;
   }
@@ -73,11 +78,20 @@ export class SocketPool {
       if (isOver) return;
       isOver = true;
       clearTimeout(timer);
+      watch.stop();
       untrack?.();
       if (outcome === 200 && isKeptAlive && unsentBytes === 0) this.#giveBack(to, pooled);
       else socket.destroy();
       if (outcome !== undefined) request.end(outcome);
     };
+    // There is no ping: a request is due a response, and a streamed response has heartbeats.
+    const watch = this.#liveness.watch(to, {
+      replace: (error) => {
+        for (const idle of this.#idle.get(to)?.splice(0) ?? []) idle.socket.destroy();
+        finish(error);
+      },
+    });
+    watch.sent();
     const timer = timeout(timeoutMs, () => finish(timeoutError(to, timeoutMs)));
     unref(timer);
     socket.ref();
@@ -93,6 +107,7 @@ export class SocketPool {
     });
     pooled.onClose = finish;
     pooled.onData = (chunk) => {
+      watch.received();
       try {
         parser.push(chunk);
       } catch (error) {
@@ -108,6 +123,7 @@ export class SocketPool {
         unsentBytes -= bytes.length;
         if (!isOver) socket.write(bytes);
       },
+      recordProgress: () => (watch.received(), watch.sent()),
       cancel: () => finish(),
     };
   }

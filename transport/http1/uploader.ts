@@ -57,6 +57,7 @@ export class Uploader {
 
   onProgress(probe: number): void {
     const upload = this.#upload;
+    upload?.post?.recordProgress();
     if (upload?.planned.probe === probe && upload.remainingBytes > 0) this.#plan.recordStreaming();
   }
 
@@ -115,7 +116,8 @@ export class Uploader {
   #end(upload: Upload, outcome: number | Error): void {
     clearTimeout(upload.timer);
     this.#upload = undefined;
-    // The acceptor has ended its response, whose last records may still be on their way.
+    // The acceptor has ended its response, whose last records may still be on their way. If its
+    // host has rebooted instead, the response stalls, which ends the connection.
     if (outcome === GONE) return this.close();
     if (outcome !== 200 || upload.remainingBytes > 0) return this.#retry(upload, outcome);
     this.#failures = 0;

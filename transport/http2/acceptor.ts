@@ -10,6 +10,7 @@ import { framed } from "../conn/framed.ts";
 import { handOver } from "../conn/hand_over.ts";
 import { Accepted } from "../http1/accepted.ts";
 import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/protocol.ts";
+import { DelayedAck } from "../liveness/delayed_ack.ts";
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import { httpVersionMajor, isNodeEnv, remoteAddrOf } from "./http_version.ts";
@@ -188,6 +189,7 @@ export class Acceptor {
     const conn = framed(body, {
       maxFrameBytes: this.#options.maxFrameBytes,
       acknowledges: c.req.header(ACK_HEADER) !== undefined,
+      delayedAck: new DelayedAck(),
       onSent: (bytes) => this.#counters.connectionBytesSent += bytes,
       onReceived: (bytes) => this.#counters.connectionBytesReceived += bytes,
     });

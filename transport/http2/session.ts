@@ -4,6 +4,7 @@
  * @module
  */
 import { timeout } from "../../kit/timeout.ts";
+import type { Watch, Watched } from "../liveness/monitor.ts";
 import type { Link, PacketRequest, StreamRequest } from "./client.ts";
 import { ResetBudget } from "./resets.ts";
 import type { TlsCredentials } from "./options.ts";
@@ -19,6 +20,10 @@ export interface SessionOptions {
   readonly pingTimeoutMs: number;
   /** Timeout for the peer's first frame, from connecting or from a lazy link's first request. */
   readonly firstFrameTimeoutMs: number;
+  /** Starts to watch the session for a stall. */
+  readonly watch: (target: Watched) => Watch;
+  /** Called before a stalled session is destroyed. */
+  readonly onStalled: () => void;
   /** Called once, when the session has closed. */
   readonly onClosed: () => void;
   /** Called once, before `onClosed`, if the session failed before the peer sent anything. */
@@ -42,6 +47,8 @@ export class Session {
   readonly #link: Link;
   readonly #options: SessionOptions;
   readonly #resets = new ResetBudget();
+  /** Only while a stream is open or a request has had no response, so that an idle session sends nothing. */
+  #watch: Watch | undefined;
   #active = 0;
   #retired = false;
   #pinging = false;
@@ -62,6 +69,7 @@ export class Session {
       onRetired: () => this.retire(),
       onClosed: () => {
         this.#isReleased = true;
+        this.#watch?.stop();
         for (const timer of this.#timers) clearTimeout(timer);
         this.#timers.clear();
         this.retire();
@@ -93,6 +101,13 @@ export class Session {
     this.hasResponded = true;
     this.lastActivityAt = performance.now();
     clearTimeout(this.#opening);
+    this.#watch?.received();
+    this.#unwatchIfIdle();
+  }
+
+  /** Records a write to one of its streams. */
+  recordWrite(): void {
+    this.#watch?.sent();
   }
 
   /**
@@ -165,6 +180,15 @@ export class Session {
       throw error;
     }
     this.#active++;
+    this.#watch ??= this.#options.watch({
+      ping: () => void this.#link.ping().then((isAlive) => isAlive && this.recordActivity()),
+      replace: () => {
+        this.timedOutAfterMs = Math.round(performance.now() - this.lastActivityAt);
+        this.#options.onStalled();
+        this.destroy();
+      },
+    });
+    this.#watch.sent();
     this.lastUsedAt = performance.now();
     if (this.#link.lazy) this.#awaitFirstFrame();
     return opened;
@@ -181,10 +205,18 @@ export class Session {
   #done(status: number, cancelled: boolean, lost: boolean, reset: boolean): void {
     if (reset) this.#resets.add(performance.now());
     this.#active--;
-    if (status > 0) this.recordActivity();
+    // A stream that was reset may have received its status long ago.
+    if (status > 0 && !reset) this.recordActivity();
     else if (!this.hasResponded && !cancelled) this.#fail();
     else if (lost) this.retire();
+    this.#unwatchIfIdle();
     if (this.#retired && this.#active === 0) this.#end();
+  }
+
+  #unwatchIfIdle(): void {
+    if (this.#active > 0 || this.#watch?.isUnanswered) return;
+    this.#watch?.stop();
+    this.#watch = undefined;
   }
 
   #fail(): void {

@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import { unref } from "../../kit/timeout.ts";
+import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
 import type { Client, Link } from "./client.ts";
 import { clientFor } from "./client_for.ts";
@@ -32,6 +33,8 @@ const FORGET_FAILURES_MS = 60_000;
 /** Sessions by address. */
 export class SessionPool {
   readonly #options: ResolvedHttp2Options;
+  readonly #liveness: LivenessMonitor;
+  readonly #onStalled: (address: string) => void;
   readonly #entries = new Map<string, Entry>();
   /** All sessions with an open socket, including retired ones. */
   readonly #open = new Set<Session>();
@@ -39,7 +42,13 @@ export class SessionPool {
   #reaper: ReturnType<typeof setInterval> | undefined;
   #closed = false;
 
-  constructor(options: ResolvedHttp2Options) {
+  constructor(
+    options: ResolvedHttp2Options,
+    liveness: LivenessMonitor,
+    onStalled: (address: string) => void,
+  ) {
+    this.#liveness = liveness;
+    this.#onStalled = onStalled;
     this.#options = options;
   }
 
@@ -125,6 +134,8 @@ export class SessionPool {
       firstFrameTimeoutMs: link.lazy
         ? this.#options.connectTimeoutMs + this.#options.packetTimeoutMs
         : this.#options.settingsTimeoutMs,
+      watch: (target) => this.#liveness.watch(address, target),
+      onStalled: () => this.#onStalled(address),
       onRetired: () => {
         entry.sessions.delete(session);
       },

@@ -85,6 +85,11 @@ export class Connection {
     return this.#outbox.isBacklogged;
   }
 
+  /** Whether a call awaits its response. Close listeners still see the calls that are about to fail. */
+  get hasCallsInFlight(): boolean {
+    return this.#pending.size > 0;
+  }
+
   /** Sends a request. Without a callback no response is sent. The callback is never called in this turn. */
   call<Req, Res>(method: Method<Req, Res>, request: Req, callback?: Callback<Res>): void {
     if (this.isClosed) {

@@ -5,6 +5,8 @@
  * @module
  */
 import { detached } from "../../kit/context.ts";
+import { StalledError } from "../liveness/monitor.ts";
+import { isNotServed } from "../protocols/negotiation.ts";
 import type { Conn, Transport } from "../transport.ts";
 import { Connection, type ConnectionOptions, type Service } from "./connection.ts";
 import { jsonMethod, type Lane, type Method, NoResponseError } from "./method.ts";
@@ -27,16 +29,20 @@ export interface MemberRpcOptions extends Omit<ConnectionOptions, "services"> {
 
 /** The connections and services of one member. It dials at most one stream per peer and lane. */
 export class MemberRpc {
+  /** Called with the address of a peer whose connection has stalled, or ended with calls in flight. */
+  readonly failureListeners: Set<(addr: string) => void> = new Set();
   readonly #options: MemberRpcOptions & ConnectionOptions;
   readonly #services = new Map<string, Service>();
   readonly #responders = new Map<string, (request: never) => unknown>();
   readonly #connections = new Set<Connection>();
   readonly #lanes = new Map<Lane, Map<string, Connection>>();
+  /** The data streams that peers have dialled and offered. */
+  readonly #shared = new WeakSet<Connection>();
   #isClosed = false;
 
   constructor(options: MemberRpcOptions) {
     this.#options = { ...options, services: this.#services };
-    this.serve(SHARE, (addr, { connection }) => this.#route(addr, "data", connection));
+    this.serve(SHARE, (addr, { connection }) => this.#share(addr, connection));
     options.transport.serve({
       packet: () => {},
       connection: (conn) => void this.#open(Promise.resolve(conn), conn.remoteAddr),
@@ -123,9 +129,22 @@ export class MemberRpc {
     return connection;
   }
 
+  #share(addr: string, connection: Connection): void {
+    const before = this.#lanes.get("data")?.get(addr);
+    this.#shared.add(connection);
+    this.#route(addr, "data", connection);
+    // The peer has given up its earlier stream, whose reset may never arrive.
+    if (before !== undefined && before !== connection && this.#shared.has(before)) before.close();
+  }
+
   #route(addr: string, lane: Lane, connection: Connection): void {
     const routes = this.#lanes.get(lane) ?? new Map<string, Connection>();
     this.#lanes.set(lane, routes.set(addr, connection));
-    connection.closeListeners.add(() => routes.get(addr) === connection && routes.delete(addr));
+    connection.closeListeners.add((cause) => {
+      if (routes.get(addr) === connection) routes.delete(addr);
+      if (cause instanceof StalledError || (connection.hasCallsInFlight && !isNotServed(cause))) {
+        for (const listener of this.failureListeners) listener(addr);
+      }
+    });
   }
 }
