@@ -32,8 +32,16 @@ interface Versioned extends MemberReport {
   readonly version: number;
 }
 
-/** The request is the version that the caller has. The response is `null` if that is current. */
-const PROBE = jsonMethod<number, Versioned | null>("probe", "control");
+/**
+ * The request is the version that the caller has. The response is `null` if that is current. A large
+ * probe sends padding instead, which every release takes for an outdated version.
+ */
+const PROBE = jsonMethod<number | string, (Versioned & { readonly padding?: string }) | null>(
+  "probe",
+  "control",
+);
+/** More than a jumbo frame. */
+const PADDING = " ".repeat(9_100);
 
 const MAX_TICK_MS = 250;
 /** Ticks vary in length, or periodic blocking could always end just as one is due. */
@@ -83,10 +91,15 @@ export class PeerMonitor {
     this.#options = options;
     this.#probes = new PeerProbes(context.local.leaseMs);
     this.#lag = new EventLoopLag(Math.max(LAG_MS, context.local.leaseMs / 100));
-    context.rpc.serve(
-      PROBE,
-      (version, reply) => reply.resolve(version === this.#own.version ? null : this.#own),
-    );
+    context.rpc.serve(PROBE, (version, reply) => {
+      if (typeof version === "string") reply.resolve({ ...this.#own, padding: PADDING });
+      else reply.resolve(version === this.#own.version ? null : this.#own);
+    });
+    context.rpc.failureListeners.add((addr) => {
+      for (const member of context.state.members) {
+        if (member.addr === addr) this.#probes.suspect(member.id);
+      }
+    });
   }
 
   /** The live members that do not respond, for the controller. */
@@ -193,12 +206,13 @@ export class PeerMonitor {
     const { member, session, addr } = probe;
     const version = this.#reports.get(member)?.version ?? 0;
     const connection = this.#context.rpc.connect(addr, PROBE.lane);
-    connection.call(PROBE, version, {
+    connection.call(PROBE, probe.isLarge ? PADDING : version, {
       resolve: (report) => {
         this.#probes.settled(probe, true);
         this.exits.responded(addr, session, connection);
         if (!isReport(report)) return;
-        this.#reports.set(member, { ...report, session });
+        const { padding: _, ...content } = report;
+        this.#reports.set(member, { ...content, session });
         this.#options.changed();
       },
       reject: () => this.#probes.settled(probe, false),

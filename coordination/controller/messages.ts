@@ -28,6 +28,8 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly urgent?: true;
   /** Live members that do not respond to this one. Needs level 2. */
   readonly unreachable?: readonly MemberId[];
+  /** The version at which this member's state is stuck. Controllers before protocol 4 ignore it. */
+  readonly staleVersion?: number;
   readonly profile: Profile;
 }
 

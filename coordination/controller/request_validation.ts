@@ -125,7 +125,13 @@ const REQUESTER = {
 /** Whether a request has all fields of its type, within their limits. */
 export const isControllerRequest: Check = byType({
   join: shape(REQUESTER),
-  renew: shape({ ...REQUESTER, cluster: isString, start: isString, unreachable: members }),
+  renew: shape({
+    ...REQUESTER,
+    cluster: isString,
+    start: isString,
+    unreachable: members,
+    staleVersion: optional(isCount),
+  }),
   command: shape({ cluster: isString, command: isCommand }),
   exited: shape({ cluster: isString, session: isCount }),
   bye: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),

@@ -10,6 +10,7 @@ import { pause } from "../../kit/pause.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, SessionLease } from "../core/lease.ts";
 import { hasSessionEnded, type MemberId, type State } from "../core/state.ts";
+import { StateWatchdog } from "../core/state_watchdog.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftControllerClient } from "../raft/controller_client.ts";
@@ -38,6 +39,8 @@ type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 const WARN_INTERVAL_MS = 30_000;
 const HUNG_LOG =
   "the disk of the Raft log does not respond, so this member leads nothing: check its volume";
+const STALE_STATE =
+  "this member receives no updates of the cluster's state, so it leads nothing: check its network, and the MTU on the path";
 
 /** The successive sessions of one process. */
 export class MemberSession {
@@ -58,6 +61,7 @@ export class MemberSession {
   #lapsed = true;
   readonly #calls = new Calls();
   #watchdog: LogWatchdog | undefined;
+  readonly #stateWatchdog: StateWatchdog;
   #abandoned = false;
   /** The session whose end this process has announced. */
   #forfeited = 0;
@@ -70,6 +74,7 @@ export class MemberSession {
     this.#controller = controller;
     this.start = Math.floor(options.random() * 2 ** 52).toString(36);
     this.#lease = new SessionLease(options.leaseMs);
+    this.#stateWatchdog = new StateWatchdog(options.leaseMs, options.clock.now());
     this.#started.promise.catch(() => {});
   }
 
@@ -122,6 +127,7 @@ export class MemberSession {
   /** Discards the session after a change of cluster. */
   forget(): void {
     this.#lease.forget();
+    this.#stateWatchdog.observe(0);
     this.#lastContactMs = -Infinity;
     this.#options.sessionChanged();
   }
@@ -258,11 +264,14 @@ export class MemberSession {
       this.#options.sessionChanged();
     }
     if (!this.#isLogHung(group.node)) void this.renewOnce(group);
-    else if (this.refusal !== HUNG_LOG) {
-      this.#options.logger.error(this.refusal = HUNG_LOG);
-      this.#lapsed = true;
-      this.#options.sessionChanged();
-    }
+    else this.#reportFault(HUNG_LOG);
+  }
+
+  #reportFault(reason: string): void {
+    this.#lapsed = true;
+    if (this.refusal === reason) return;
+    this.#options.logger.error(this.refusal = reason);
+    this.#options.sessionChanged();
   }
 
   #isLogHung(node: RaftNode<Outcome> | undefined): boolean {
@@ -279,6 +288,8 @@ export class MemberSession {
     const leaseStartMs = this.#lease.timeOf(sentAt);
     const { cluster } = group;
     const unreachable = this.#options.unreachable?.() ?? [];
+    const { version } = this.#identity.state;
+    const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs);
     const response = await this.#controller.request({
       type: "renew",
       cluster,
@@ -286,15 +297,19 @@ export class MemberSession {
       start: this.start,
       ...((!this.holdsLease || this.#lapsed) && { urgent: true }),
       ...(unreachable.length > 0 && { unreachable }),
+      ...(isStale && { staleVersion: version }),
     });
     if (group !== this.#identity.group || this.#abandoned || response === undefined) return;
     if (response.type !== "notController") this.#lastContactMs = sentAt.monotonicMs;
     else if (this.holdsLease) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
+    // Only a response shows that the fault is not an outage of the controller.
+    if (isStale && response.type !== "notController") this.#reportFault(STALE_STATE);
     if (response.type === "session") {
       if (response.number === this.#forfeited) return void this.reportExit(response.number);
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
-      this.refusal = undefined;
+      if (!isStale) this.refusal = undefined;
+      this.#stateWatchdog.observe(response.readsFrom ?? 0);
       this.#lease.renewed(response.number, leaseStartMs, response.readsFrom);
       if (isChange) sessionChanged();
       this.#started.resolve();

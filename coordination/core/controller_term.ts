@@ -87,7 +87,11 @@ export class ControllerTerm {
   /** Records a renewal. @returns The response, unless a session must be opened first. */
   renewed(
     state: State,
-    requester: Requester & { readonly start: string; readonly unreachable?: readonly MemberId[] },
+    requester: Requester & {
+      readonly start: string;
+      readonly unreachable?: readonly MemberId[];
+      readonly staleVersion?: number;
+    },
     nowMs: number,
   ): Verdict | undefined {
     const record = memberOf(state, requester.member);
@@ -97,6 +101,8 @@ export class ControllerTerm {
     if (refusal !== undefined) return refusal;
     if (this.#departed.has(requester.start)) return { type: "wait" };
     if (nowMs < (this.#exited.get(requester.start) ?? -Infinity)) return { type: "wait" };
+    // A member that receives no state could not hand off, so its session must expire.
+    if ((requester.staleVersion ?? Infinity) < state.version) return { type: "wait" };
     if (record.session === undefined) return otherSettings(state, requester);
     if (record.session.start !== requester.start) {
       return this.#nameConflict(record, requester.start, nowMs);

@@ -5,6 +5,8 @@ export interface Probe {
   readonly member: MemberId;
   readonly session: number;
   readonly addr: string;
+  /** Whether it must fill whole packets in both directions, since a link may lose only those. */
+  readonly isLarge: boolean;
 }
 
 interface Peer {
@@ -14,6 +16,8 @@ interface Peer {
   /** Running time since the first probe without a response. */
   waitedMs: number | undefined;
   isInFlight: boolean;
+  /** From the start of its session, and after a failure, until a large probe gets a response. */
+  isSuspect: boolean;
 }
 
 /** Probes each live peer once per lease, and four times as often while it does not respond. */
@@ -37,26 +41,39 @@ export class PeerProbes {
     const probes: Probe[] = [];
     for (const { id, addr, session } of live) {
       const known = before.get(id);
-      const peer = known?.session === session!.number
-        ? known
-        : { session: session!.number, dueInMs: 0, waitedMs: undefined, isInFlight: false };
+      const peer = known?.session === session!.number ? known : {
+        session: session!.number,
+        dueInMs: 0,
+        waitedMs: undefined,
+        isInFlight: false,
+        isSuspect: true,
+      };
       this.#peers.set(id, peer);
       peer.dueInMs -= elapsedMs;
       if (peer.waitedMs !== undefined) peer.waitedMs += elapsedMs;
       if (peer.dueInMs > 0 || peer.isInFlight) continue;
       peer.isInFlight = true;
       peer.waitedMs ??= 0;
-      probes.push({ member: id, session: peer.session, addr });
+      probes.push({ member: id, session: peer.session, addr, isLarge: peer.isSuspect });
     }
     return probes;
   }
 
+  /** Records that a connection to a peer has failed while it was in use. */
+  suspect(member: MemberId): void {
+    const peer = this.#peers.get(member);
+    if (peer === undefined || peer.isSuspect) return;
+    peer.isSuspect = true;
+    peer.dueInMs = 0;
+  }
+
   /** Records the outcome of a probe. */
-  settled({ member, session }: Probe, hasResponded: boolean): void {
+  settled({ member, session, isLarge }: Probe, hasResponded: boolean): void {
     const peer = this.#peers.get(member);
     if (peer?.session !== session) return;
     peer.isInFlight = false;
-    peer.dueInMs = hasResponded ? this.#leaseMs : this.#leaseMs / 4;
+    peer.isSuspect = !hasResponded || (peer.isSuspect && !isLarge);
+    peer.dueInMs = peer.isSuspect ? this.#leaseMs / 4 : this.#leaseMs;
     if (hasResponded) peer.waitedMs = undefined;
   }
 
