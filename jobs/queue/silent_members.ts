@@ -9,7 +9,7 @@ export const HAS_CLAIMED: Method<number, boolean> = jsonMethod("queue.hasClaimed
 const PROBE_INTERVAL_MS = 500;
 const MAX_SESSIONS = 1_024;
 
-/** Detects the exits that this member did not witness, such as those before its own start. */
+/** Detects the exits that were not announced to this member. */
 export class SilentMembers {
   readonly #context: MemberContext;
   readonly #nextProbeMs = new Map<number, number>();

@@ -40,7 +40,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
       if (local.session === session && local.holdsLease) {
         return Math.max(0, local.leaseExpiresMs - clock.now());
       }
-      return monitor.exits.isCertain(session) ? "exited" : 0;
+      return monitor.exits.has(session) ? "exited" : 0;
     },
     watch: (request) => sendWatch(context, request),
     send: (partition, command) => sendCommand(context, partition, command),

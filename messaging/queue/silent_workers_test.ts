@@ -57,11 +57,22 @@ describe("a member's worker that falls silent", () => {
     assertEquals([repeated(), aborted()], [[], [true, true]]);
   });
 
-  it("loses them with its session when its connections close, even if its address vanishes", async () => {
+  for (const maxProtocol of [3, 4]) {
+    it(`keeps them when only its connections close, at level ${maxProtocol}`, async () => {
+      const { world, repeated } = await running({ stalledAfterMs: 8_000 }, { maxProtocol });
+      world.crash("b");
+      await world.advance(10);
+      world.split(["a", "c"]);
+      await world.advance(8_000);
+      assertEquals(repeated(), []);
+      await world.advance(6_000);
+      assertEquals(repeated(), [2, 2]);
+    });
+  }
+
+  it("loses them with its session when its port refuses connections", async () => {
     const { world, repeated } = await running();
     world.crash("b");
-    await world.advance(10);
-    world.split(["a", "c"]);
     await world.advance(4_000);
     assertEquals(repeated(), [2, 2]);
   });
