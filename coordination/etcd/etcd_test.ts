@@ -13,6 +13,7 @@ import { backendOf } from "../coordination.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { encodeValue } from "../../store/values.ts";
 import { decides, Members, settled } from "../external/_harness.ts";
+import { Relay } from "../external/_harness_relay.ts";
 import { EtcdGateway, keysOf } from "./mod.ts";
 
 describe("etcd()", () => {
@@ -195,6 +196,15 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     await old.close();
     await members.logged(/raised the protocol level/);
     await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 4");
+  });
+
+  it("replaces a watch that has gone silent", async (members, { endpoints }) => {
+    using relay = await Relay.to(endpoints[0]!);
+    const a = await members.join("a", { partitions: 2 });
+    await using b = await members.join("b", {}, { endpoints: [relay.url] });
+    relay.forget();
+    await a.setting("after").set(true);
+    await eventually(() => assert(b.setting("after").value));
   });
 
   it("a closing controller hands off, and the last member leaves no session behind", async (members) => {

@@ -148,6 +148,11 @@ export class TestPostgres {
     for (const one of [...children, pid]) process.kill(Number(one), signal);
   }
 
+  /** The database's log since its last start. */
+  get log(): string {
+    return this.#server!.err;
+  }
+
   /** The CPU time of the database's processes, including those that have ended. */
   get cpuMs(): number {
     const { pid } = this.#server!;

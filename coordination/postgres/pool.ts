@@ -55,7 +55,7 @@ export interface PgPool extends PostgresPool {
     readonly onConnect?: (client: PgClient) => unknown;
     readonly verify?: (client: PgClient, done: (error?: Error) => void) => void;
   };
-  emit(event: "connect" | "remove", client: PgClient): unknown;
+  rawListeners(event: "connect" | "remove"): readonly ((client: PgClient) => unknown)[];
 }
 
 /**

@@ -75,6 +75,9 @@ class PrivateClient implements OpenClient {
     const { pipeline: _, ...options } = Object.getOwnPropertyDescriptors(pool.options);
     this.client = new pool.Client(Object.defineProperties({}, options));
     this.client.on("error", () => {});
+    // Listeners rarely await their queries, and those fail if the member closes the connection.
+    const query = this.client.query.bind(this.client);
+    this.client.query = (...args) => handled(query(...args));
     this.acceptsPipelines = hasWireProtocol(this.client);
   }
 
@@ -86,7 +89,7 @@ class PrivateClient implements OpenClient {
     await options.onConnect?.(client);
     if (this.isClosed) throw new Error("the attempt was cancelled");
     this.#isAnnounced = true;
-    this.#pool.emit("connect", client);
+    this.#emit("connect");
     await new Promise<void>((resolve, reject) => {
       if (!options.verify) return resolve();
       options.verify(client, (error) => error ? reject(error) : resolve());
@@ -97,11 +100,23 @@ class PrivateClient implements OpenClient {
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
-    this.client.end().then(() => this.#isAnnounced && this.#pool.emit("remove", this.client))
+    this.client.end().then(() => this.#isAnnounced && this.#emit("remove"))
       .catch(() => {});
     // `end()` waits for the server to close its side, which never happens on a dead connection.
     const socket = this.client.connection?.stream;
     if (this.#isAnnounced) socket?.once("finish", () => socket.destroy());
     else socket?.destroy();
   }
+
+  #emit(event: "connect" | "remove"): void {
+    for (const listener of this.#pool.rawListeners(event)) {
+      handled(listener.call(this.#pool, this.client));
+    }
+  }
+}
+
+/** Keeps a rejection from ending the process. */
+function handled<T>(result: T): T {
+  if (result instanceof Promise) result.catch(() => {});
+  return result;
 }
