@@ -4,7 +4,7 @@ import type { QueuePolicy } from "../../coordination/core/state.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "../../jobs/queue/arguments.ts";
 import type { TaskOutcome } from "../../jobs/queue/core/commands.ts";
 import { encodeData } from "../../jobs/queue/data.ts";
-import { failedTaskOf, resultOf } from "../../jobs/queue/responses.ts";
+import { failedTaskOf, isOutage, resultOf } from "../../jobs/queue/responses.ts";
 import type {
   QueueClient,
   QueueControls,
@@ -12,10 +12,13 @@ import type {
   TaskOptions,
 } from "../../jobs/queue/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
+import { systemClock } from "../../kit/clock.ts";
+import { pause } from "../../kit/pause.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
 import type { RequestOptions, Session } from "./session.ts";
 
 const ADD = "add a task";
+const RETRY_MS = 250;
 /** Twice the number of policies that a cluster holds. */
 const MAX_DECLARED = 2_048;
 
@@ -56,7 +59,9 @@ export class DeclaredPolicies {
   #commit(queue: string, previous?: Promise<unknown>): Promise<unknown> | undefined {
     const declared = this.#declared.get(queue);
     if (declared === undefined || declared.committed !== undefined) return declared?.committed;
-    const call = { method: "configure", policy: declared.policy } as const;
+    // An older member would drop the field silently, but refuses an unknown method.
+    const method = declared.policy.ordered === false ? "configureUnordered" : "configure";
+    const call = { method, policy: declared.policy } as const;
     const send = () =>
       this.#session.request({ type: "queue", queue, call }, { repeat: "deduplicated" });
     declared.committed = previous?.then(send, send) ?? send();
@@ -130,13 +135,16 @@ export function queueCalls<T, R>(
       assertOptions(action, options, ["key", "signal"]);
       assertTask(action, id, options.key);
       const waitMs = session.context.settings.timeoutMs / 4;
-      for (;;) {
-        const outcome = await send<TaskOutcome>(
-          { method: "result", id, key: options.key, waitMs },
-          options,
-          "read",
-        );
-        if (outcome[0] !== "pending") return resultOf(outcome, queue, id) as R;
+      const call = { method: "result", id, key: options.key, waitMs } as const;
+      for (let wasServed = false;;) {
+        const outcome = await send<TaskOutcome>(call, options, "read").catch((error) => {
+          options.signal?.throwIfAborted();
+          // A member that is starting or closing serves no clients, like one of an old release.
+          if (!isOutage(error) && !(wasServed && error.reason === "upgradePending")) throw error;
+        });
+        if (!outcome) await pause(systemClock(), RETRY_MS, options.signal);
+        else if (outcome[0] === "pending") wasServed = true;
+        else return resultOf(outcome, queue, id) as R;
       }
     },
     async *failed(options = {}) {

@@ -25,7 +25,9 @@ const LOG_INTERVAL_MS = 30_000;
 
 /** The process of a client worker, and its way to the members. */
 export interface WorkerEnvironment
-  extends Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger"> {
+  extends
+    Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger">,
+    Pick<WorkerHost, "isolation"> {
   /** Sends a request to any member. After a rejection, `outcome` tells whether it may have run. */
   request(
     request: RelayRequest,
@@ -80,7 +82,7 @@ export class ClientWorker {
   }
 
   #hostOf(stopped: AbortSignal): WorkerHost {
-    const { clock, wallMs, defer, logger, request } = this.#environment;
+    const { clock, wallMs, defer, logger, isolation, request } = this.#environment;
     const { session } = this.#identity;
     const leaders = () => this.#leaders;
     let lastClaimId = 0;
@@ -90,13 +92,14 @@ export class ClientWorker {
       defer,
       logger,
       stopped,
+      isolation,
       canClaim: true,
       sessionLeaseMs: Infinity,
       lateClaimMs: LATE_CLAIM_MS,
       get leaders() {
         return leaders();
       },
-      nextClaim: () => ({ session, id: ++lastClaimId, isRenewable: true }),
+      nextClaim: () => ({ session, id: ++lastClaimId, survives: "outages" }),
       coverOf: () => 0,
       watch: (watch) =>
         request({ kind: "watch", ...watch }, { timeoutMs: MAX_TIMEOUT_MS, isIdempotent: true })

@@ -1,3 +1,4 @@
+import { Isolation } from "../../jobs/queue/core/isolation.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { detached } from "../../kit/context.ts";
 import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
@@ -27,6 +28,7 @@ export class ClientWorkers {
       wallMs: () => Date.now(),
       // `Math.random` repeats in processes that start from one snapshot.
       random: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 12n) / 2 ** 52,
+      isolation: new Isolation(),
       defer: nextTurn,
       logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
       request: async (request, { timeoutMs, isIdempotent }) => {

@@ -9,6 +9,7 @@ import type { SetRestore } from "../../coordination/core/commands.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
+import { levelOfPolicy } from "../../coordination/core/reduce_queues.ts";
 import { levelOf, upgradePending } from "../../coordination/protocol.ts";
 import { listed } from "../../kit/pure/words.ts";
 import type { StoreContext } from "../../store/client/member.ts";
@@ -114,7 +115,10 @@ export class Restore {
       else if (type === "setting") hold(held.settings, content);
       else if (type === "queues") {
         const { state } = this.#context;
-        if (levelOf(state) < 3) throw upgradePending(state, "restore the policies of queues", 3);
+        const level = content.reduce((max, { policy }) => Math.max(max, levelOfPolicy(policy)), 3);
+        if (levelOf(state) < level) {
+          throw upgradePending(state, "restore the policies of queues", level);
+        }
         held.queues = content;
       } else if (type === "entries") {
         for (const entry of content) if (isJob(entry[0])) hold(held.jobs, entry);

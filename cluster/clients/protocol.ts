@@ -46,7 +46,7 @@ export type QueueCall =
     readonly key: string | undefined;
     readonly waitMs: number;
   }
-  | { readonly method: "configure"; readonly policy: QueuePolicy }
+  | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy }
   | { readonly method: "failed"; readonly partition: number; readonly cursor: number };
 
 /** The result of `failed`. */

@@ -47,7 +47,8 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
         { key: call.key },
         Math.min(call.waitMs, MAX_WAIT_MS),
       );
-    case "configure": {
+    case "configure":
+    case "configureUnordered": {
       const action = "set the policy of a queue";
       if (!isQueuePolicy(call.policy)) throw new TypeError(`Cannot ${action} as it is malformed`);
       return await policiesOf(servingContext(host, action, 3)).commit(action, {

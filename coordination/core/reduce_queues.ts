@@ -5,16 +5,31 @@
  */
 import { type ConfigureQueue, type Outcome, tooLarge } from "./commands.ts";
 import type { StateDraft } from "./draft.ts";
+import { levelOf } from "./levels.ts";
 import type { QueuePolicy, QueueRecord } from "./state.ts";
 
 /** Queues that have a policy or are paused. */
 export const MAX_QUEUE_RECORDS = 1_024;
+/** The protocol level of `ordered: false`. */
+export const UNORDERED_LEVEL = 4;
+
+/** The protocol level that a queue's record with this policy needs. */
+export function levelOfPolicy(policy: QueuePolicy | undefined): number {
+  return policy?.ordered === false ? UNORDERED_LEVEL : 3;
+}
+
+/** The part of a policy that all members of a protocol level know, and so reduce alike. */
+export function policyAt(level: number, policy: QueuePolicy): QueuePolicy {
+  const { ordered, ...known } = policy;
+  return ordered === undefined || level >= UNORDERED_LEVEL ? policy : known;
+}
 
 /** Replaces a queue's policy, or pauses or resumes it. A running queue with the default policy needs no record. */
 export function configureQueue(draft: StateDraft, command: ConfigureQueue): Outcome | undefined {
   const { queues = [] } = draft.before;
   const before = queues.find(({ name }) => name === command.name);
-  const { name, policy = before?.policy ?? {}, paused = before?.paused } = command;
+  const { name, paused = before?.paused } = command;
+  const policy = policyAt(levelOf(draft.before), command.policy ?? before?.policy ?? {});
   if (hasPolicy(before, policy) && !paused === !before?.paused) return undefined;
   const after = queues.filter((queue) => queue !== before);
   if (paused || !hasPolicy(undefined, policy)) {
@@ -38,14 +53,16 @@ export function isQueuePolicy(value: unknown): value is QueuePolicy {
   const positive = [concurrency, keepResultMs, maxBytes];
   if (rate !== undefined) positive.push(rate?.limit, rate?.windowMs);
   return positive.every((number) => Number.isSafeInteger(number) && number > 0) &&
-    Number.isSafeInteger(keepFailedMs) && keepFailedMs >= 0;
+    Number.isSafeInteger(keepFailedMs) && keepFailedMs >= 0 &&
+    [undefined, false].includes((value as QueuePolicy).ordered);
 }
 
 /** Only the known fields, in a fixed order. */
 function normalized(policy: QueuePolicy): QueuePolicy {
-  const { concurrency, rate, keepResultMs, keepFailedMs, maxBytes } = policy;
+  const { concurrency, ordered, rate, keepResultMs, keepFailedMs, maxBytes } = policy;
   return Object.freeze({
     ...(concurrency !== undefined && { concurrency }),
+    ...(ordered === false && { ordered }),
     ...(rate && { rate: Object.freeze({ limit: rate.limit, windowMs: rate.windowMs }) }),
     ...(keepResultMs !== undefined && { keepResultMs }),
     ...(keepFailedMs !== undefined && { keepFailedMs }),

@@ -174,6 +174,8 @@ export interface StoreRecord {
 export interface QueuePolicy {
   /** Active tasks of one key. */
   readonly concurrency?: number;
+  /** The tasks of a key run by priority, not in order. Needs level 4. */
+  readonly ordered?: false;
   /** Claims of one key. */
   readonly rate?: { readonly limit: number; readonly windowMs: number };
   readonly keepResultMs?: number;

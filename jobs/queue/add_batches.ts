@@ -1,6 +1,6 @@
 /**
- * Merges consecutive adds with generated ids into one command. They then share a request, a log
- * entry and a deduplication record.
+ * Merges consecutive adds with generated ids and the same key into one command. They then share a
+ * request, a log entry and a deduplication record.
  *
  * @module
  */
@@ -12,12 +12,14 @@ import { sendCommand } from "./send.ts";
 
 /** The budget is checked once for a batch, so it must be small. */
 const MAX_BATCH_LENGTH = 16 * 1024;
+const MAX_BATCH_TASKS = 64;
 
 /** For each task of a batch, or `null` if all were added. */
 type Refusals = readonly (AddRefusal | null)[] | null;
 
 interface Batch {
   readonly partition: number;
+  readonly key: string | undefined;
   readonly stats: CallStats;
   readonly adds: Add[];
   readonly outcome: PromiseWithResolvers<Refusals>;
@@ -39,10 +41,10 @@ export class AddBatches {
   }
 
   /** Resolves once the task is committed or refused. Needs protocol level 3. */
-  add(partition: number, add: Add, stats: CallStats): Promise<AddRefusal | null> {
-    if (this.#open !== undefined && !fits(this.#open, partition, add)) this.flush();
+  add(partition: number, add: Add, stats: CallStats, key?: string): Promise<AddRefusal | null> {
+    if (this.#open !== undefined && !fits(this.#open, partition, add, key)) this.flush();
     if (this.#open === undefined) {
-      this.#open = { partition, stats, adds: [], outcome: Promise.withResolvers(), length: 0 };
+      this.#open = { partition, key, stats, adds: [], outcome: Promise.withResolvers(), length: 0 };
       void Promise.resolve().then(this.flush);
     }
     const index = this.#open.adds.push(add) - 1;
@@ -50,7 +52,7 @@ export class AddBatches {
     return this.#open.outcome.promise.then((refusals) => refusals?.[index] ?? null);
   }
 
-  /** The same in a command of its own, for a task with an id, a key or a signal. */
+  /** The same in a command of its own, for a task with an id or a signal. */
   async addAlone(partition: number, add: Add, settings: CallSettings): Promise<AddRefusal | null> {
     this.flush();
     return JSON.parse(await sendCommand(this.#context, partition, add, settings) ?? "null");
@@ -63,7 +65,7 @@ export class AddBatches {
     batch?.outcome.resolve(this.#send(batch));
   };
 
-  async #send({ partition, adds, stats }: Batch): Promise<Refusals> {
+  async #send({ partition, key, adds, stats }: Batch): Promise<Refusals> {
     const { queue, delayMs, attempts, backoffMs, priority } = adds[0]!;
     const command = {
       type: "addBatch",
@@ -75,14 +77,15 @@ export class AddBatches {
       priority,
       data: adds.map(({ data }) => data),
     } as const;
-    const settings = { stats, count: adds.length };
+    const settings = { stats, count: adds.length, isOrdered: key !== undefined };
     return JSON.parse(await sendCommand(this.#context, partition, command, settings) ?? "null");
   }
 }
 
-function fits(batch: Batch, partition: number, add: Add): boolean {
+function fits(batch: Batch, partition: number, add: Add, key: string | undefined): boolean {
   const first = batch.adds[0]!;
   return batch.partition === partition && batch.length + add.data.length <= MAX_BATCH_LENGTH &&
+    batch.key === key && batch.adds.length < MAX_BATCH_TASKS &&
     first.queue === add.queue && first.delayMs === add.delayMs && first.attempts === add.attempts &&
     first.backoffMs === add.backoffMs && first.priority === add.priority;
 }

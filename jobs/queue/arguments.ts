@@ -77,8 +77,11 @@ export function policyOf(options: QueueOptions = {}): QueuePolicy | undefined {
   assertOptions(USE, options, ["perKey", "keepResultMs", "keepFailedMs", "maxBytes"]);
   if (Object.values(options).every((value) => value === undefined)) return undefined;
   const { perKey = {}, keepResultMs = 0, keepFailedMs = Infinity, maxBytes = Infinity } = options;
-  assertNested("perKey", perKey, ["concurrency", "rate"]);
-  const { concurrency = 1, rate } = perKey;
+  assertNested("perKey", perKey, ["concurrency", "rate", "ordered"]);
+  const { concurrency = 1, rate, ordered = true } = perKey;
+  if (typeof ordered !== "boolean") {
+    throw new TypeError(misuse(USE, "'perKey.ordered' must be a boolean", shown(ordered)));
+  }
   if (concurrency !== Infinity) {
     assertRange(USE, "perKey.concurrency", concurrency, { type: "integer", min: 1 });
   }
@@ -94,6 +97,7 @@ export function policyOf(options: QueueOptions = {}): QueuePolicy | undefined {
   assertRange(USE, "maxBytes", maxBytes, { type: "number", min: 1 });
   return {
     ...(concurrency > 1 && { concurrency: Math.min(concurrency, Number.MAX_SAFE_INTEGER) }),
+    ...(!ordered && { ordered }),
     ...(rate && { rate: { limit: rate.limit, windowMs: Math.ceil(rate.windowMs) } }),
     ...(keepResultMs !== 0 &&
       { keepResultMs: checkedDurationMs(USE, "keepResultMs", keepResultMs) }),

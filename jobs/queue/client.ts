@@ -145,12 +145,13 @@ export function queueClientOf<T, R = unknown>(
       stats.count++;
       const partition = host.partition(placementOf(command.name));
       const isOrdered = key !== undefined || onDuplicate === "replace";
-      const isBatched = options.id === undefined && !isOrdered && signal === undefined &&
+      const isBatched = options.id === undefined && onDuplicate !== "replace" &&
+        signal === undefined &&
         context.data.level >= 3;
       const batches = addBatchesOf(context);
       const refusal = await host.waiting(
         isBatched
-          ? batches.add(partition, command, stats)
+          ? batches.add(partition, command, stats, key)
           : batches.addAlone(partition, command, { signal, stats, isOrdered }),
       );
       if (refusal === null) return id;

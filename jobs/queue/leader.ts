@@ -18,6 +18,7 @@ import { PartitionQueues } from "./core/partition_queues.ts";
 import { evaluateQuery, evaluateResult, withData } from "./core/queries.ts";
 import { stateKey, taskKey, type TaskState } from "./core/records.ts";
 import { failureOf } from "./failures.ts";
+import { SUSPECT_LEVEL } from "./levels.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
@@ -77,13 +78,13 @@ class Leader implements QueueLeader {
     return [...Map.groupBy(indexes, ({ queue }) => queue)].map(([name, parts]) => {
       const sum = { name, bytes: 0, waiting: 0, delayed: 0, active: 0, failed: 0 };
       let sinceMs = Infinity;
-      for (const { counts, bytes, ready } of parts) {
+      for (const { counts, bytes, ready, suspects } of parts) {
         sum.bytes += bytes;
         sum.waiting += counts.waiting;
         sum.delayed += counts.delayed;
         sum.active += counts.active;
         sum.failed += counts.failed;
-        sinceMs = Math.min(sinceMs, ready.sinceMs);
+        sinceMs = Math.min(sinceMs, ready.sinceMs, suspects.sinceMs);
       }
       return { ...sum, readySinceMs: sinceMs < Infinity ? sinceMs : undefined };
     });
@@ -165,6 +166,7 @@ class Leader implements QueueLeader {
           wallMs: Math.floor(wallMs),
           queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
           keepsDetails: data.level >= 3,
+          marksSuspects: data.level >= SUSPECT_LEVEL,
           isFull,
           isAbandoned,
         });

@@ -5,7 +5,13 @@
  */
 import { appliedByLeaders } from "../../coordination/applied.ts";
 import type { ConfigureQueue } from "../../coordination/core/commands.ts";
-import { hasPolicy, MAX_QUEUE_RECORDS } from "../../coordination/core/reduce_queues.ts";
+import {
+  hasPolicy,
+  levelOfPolicy,
+  MAX_QUEUE_RECORDS,
+  policyAt,
+  UNORDERED_LEVEL,
+} from "../../coordination/core/reduce_queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -13,6 +19,7 @@ import { levelOf, upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
 import { pause, within } from "../../kit/pause.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { warnOnce } from "../../store/client/arguments.ts";
 import type { CallSettings } from "../../store/client/call.ts";
 
@@ -37,6 +44,8 @@ export class Policies {
   readonly #declared = new Map<string, QueuePolicy>();
   /** The calls that wait for a declared policy, in call order. */
   readonly #held = new Map<string, Set<Held>>();
+  /** The declared policies that were committed without `ordered`, until the upgrade. */
+  readonly #partial = new Map<string, QueuePolicy>();
   #records: State["queues"];
   #byName = new Map<string, QueueRecord>();
   /** Proposals commit in call order. */
@@ -44,6 +53,7 @@ export class Policies {
 
   constructor(context: MemberContext) {
     this.#context = context;
+    context.watchers.subscribe(() => this.#completePolicies(), () => {});
   }
 
   readonly recordOf = (queue: string): QueueRecord | undefined => {
@@ -58,7 +68,8 @@ export class Policies {
   /** Resolves once every leader enforces the change. @throws {ClusterError} `upgradePending`, `tooLarge`, `noMajority`, `timeout` */
   async commit(action: string, change: Change, options: CallOptions): Promise<void> {
     const context = this.#context;
-    if (levelOf(context.state) < 3) throw upgradePending(context.state, action, 3);
+    const level = levelOfPolicy(change.policy);
+    if (levelOf(context.state) < level) throw upgradePending(context.state, action, level);
     await this.#limited(action, options, "unknown", async (signal) => {
       await this.#propose(action, change, signal);
       await appliedByLeaders(context, signal);
@@ -129,6 +140,18 @@ export class Policies {
     return await sent!;
   }
 
+  /** Declares the partial policies again after the upgrade, unless others have replaced them. */
+  #completePolicies(): void {
+    if (this.#partial.size === 0 || levelOf(this.#context.state) < UNORDERED_LEVEL) return;
+    for (const [name, policy] of this.#partial) {
+      this.#partial.delete(name);
+      const isInForce = hasPolicy(this.recordOf(name), policyAt(UNORDERED_LEVEL - 1, policy));
+      if (this.#declared.get(name) !== policy || !isInForce) continue;
+      this.#declared.delete(name);
+      this.declare(name, { ...policy });
+    }
+  }
+
   /** Forgets the declarations of the default policy, of which there can be any number. */
   #trim(): void {
     if (this.#declared.size <= 2 * MAX_QUEUE_RECORDS) return;
@@ -142,7 +165,16 @@ export class Policies {
     await context.until((state) => levelOf(state) >= 3, CONFIGURE, signal);
     while (this.#declared.get(name) === policy) {
       try {
-        await this.#propose(CONFIGURE, { name, policy }, signal);
+        const supported = policyAt(levelOf(context.state), policy);
+        await this.#propose(CONFIGURE, { name, policy: supported }, signal);
+        if (supported !== policy) {
+          warnOnce(
+            context,
+            `the keys of queues stay ordered until all members support protocol version ${UNORDERED_LEVEL}`,
+          );
+          trimOldest(this.#partial.set(name, policy), MAX_QUEUE_RECORDS);
+          this.#completePolicies();
+        }
         // One unreachable leader must not hold up the calls to all others.
         return await within(
           context.clock,

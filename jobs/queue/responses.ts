@@ -11,6 +11,23 @@ import { NOT_STORED, parseTaskName } from "./core/records.ts";
 import { failureOf, thrownOf } from "./failures.ts";
 import type { FailedTask } from "./types.ts";
 
+const OUTAGES: ReadonlySet<string> = new Set([
+  "databaseUnavailable",
+  "diskFailed",
+  "noLeader",
+  "noMajority",
+  "overloaded",
+  "restoring",
+  "timeout",
+  "tooFewReplicas",
+  "unreachable",
+]);
+
+/** Whether a read that failed so can succeed later, with no change to the caller's configuration. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof ClusterError && OUTAGES.has(error.reason);
+}
+
 export function addErrorOf(refusal: AddRefusal, queue: string, id: string): ClusterError {
   const [reason, cause] = ({
     tooMany: [

@@ -14,6 +14,7 @@ import { Timeouts } from "../timeouts.ts";
 import type { TaskOutcome } from "./core/commands.ts";
 import { stateKey } from "./core/records.ts";
 import { policiesOf } from "./policies.ts";
+import { isOutage } from "./responses.ts";
 import { sendQuery } from "./send.ts";
 
 const MAX_WAITERS = 65_536;
@@ -29,7 +30,7 @@ export interface TaskAddress {
 /** Responds when the task is gone or has failed for good, at most after a lease. `false`: retry later. */
 export const ENDED: Method<TaskAddress, boolean> = jsonMethod("queue.ended", "control");
 
-/** Reads until the task has ended or `maxWaitMs` has passed. Rejects as a read from a store does. */
+/** Reads until the task has ended or `maxWaitMs` has passed. Without that limit, it waits through outages. */
 export async function outcomeOf(
   context: StoreContext,
   task: TaskAddress,
@@ -40,8 +41,15 @@ export async function outcomeOf(
   const { clock, rpc } = context;
   for (const untilMs = clock.now() + maxWaitMs;;) {
     const query = { type: "result", queue, name } as const;
+    const read = await sendQuery<TaskOutcome>(context, partition, query, signal).catch(
+      async (error) => {
+        if (maxWaitMs < Infinity || !isOutage(error)) throw error;
+        await pause(clock, RETRY_MS, signal);
+        return ["pending"] as const;
+      },
+    );
     // A partition that has never had data evaluates no query.
-    const outcome: TaskOutcome = await sendQuery(context, partition, query, signal) ??
+    const outcome: TaskOutcome = read ??
       [policiesOf(context).recordOf(queue)?.policy.keepResultMs ? "unknown" : "notKept"];
     const leftMs = untilMs - clock.now();
     if (outcome[0] !== "pending" || leftMs < 1) return outcome;

@@ -36,8 +36,9 @@ export async function sendCommand(
   settings: CallSettings = NO_SETTINGS,
 ): Promise<string | null> {
   const { type } = command;
-  const key = settings.isOrdered && type === "add"
-    ? taskKey(command.queue, placementOf(command.name))
+  const name = type === "add" ? command.name : type === "addBatch" ? command.names[0] : undefined;
+  const key = settings.isOrdered && name !== undefined
+    ? taskKey(command.queue, placementOf(name))
     : TASKS;
   const call = operation(
     type === "renew" ? "query" : "call",

@@ -22,25 +22,44 @@ export interface QueueOptions {
 
 /** The limits of each key of a queue. A key at a limit occupies no worker, and its tasks use up no attempts. */
 export interface KeyLimits {
-  /** How many tasks of one key run at once: an integer, or `Infinity`. They start in order. @default {1} */
+  /** How many tasks of one key run at once: an integer, or `Infinity`. @default {1} */
   readonly concurrency?: number | undefined;
   /** At most `limit` attempts of one key are claimed in any `windowMs`. @default {no limit} */
   readonly rate?: { readonly limit: number; readonly windowMs: number } | undefined;
+  /**
+   * Whether the tasks of one key start in the order of their adds. With `false` the limits still hold,
+   * due tasks start by priority and then oldest first, and a delayed one blocks no other. That needs
+   * protocol level 4.
+   *
+   * @example Limit a whole queue
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { queue } from "@ck/cluster/messaging";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const mail = queue(cluster, "mail", { perKey: { ordered: false, concurrency: 10 } });
+   * await mail.add("reminder", { key: "all", delayMs: 86_400_000 });
+   * await mail.add("password reset", { key: "all" }); // does not wait for the reminder
+   * ```
+   *
+   * @default {true}
+   */
+  readonly ordered?: boolean | undefined;
 }
 
 /** Options of `add`. */
 export interface AddOptions extends CallOptions {
   /** 1 to 200 characters. While a task with this id and `key` exists, also as failed, `onDuplicate` applies. @default {a unique id} */
   readonly id?: string | undefined;
-  /** 1 to 200 characters. Tasks of one key start in the order in which they were added, by default one at a time. */
+  /** 1 to 200 characters. By default, tasks of one key run one at a time, in the order in which they were added. */
   readonly key?: string | undefined;
   /** The task does not run earlier, by the clock of its partition's leader. A negative value means now. @default {0} */
   readonly delayMs?: number | undefined;
-  /** How often it may run before it is kept as failed: 1 to 1,000,000. @default {5} */
+  /** How often it may run before it is kept as failed: 1 to 1,000,000. Above 1, a crash that another task may have caused does not use the last one. @default {5} */
   readonly attempts?: number | undefined;
   /** The delay before the second attempt. It doubles after each failure up to an hour, less a jitter of up to half. @default {1000} */
   readonly backoffMs?: number | undefined;
-  /** An integer; higher runs first. It is exact within a partition, and never reorders the tasks of a key. @default {0} */
+  /** An integer; higher runs first. It is exact within a partition, and reorders the tasks of a key only with `ordered: false`. @default {0} */
   readonly priority?: number | undefined;
   /**
    * The effect if the task exists. `ignore` does nothing, and `error` rejects with `duplicate`. `replace` gives
@@ -133,6 +152,7 @@ export interface QueueClient<T> {
 export interface QueueControls<R> {
   /**
    * Waits until a task has ended, and resolves to what its handler returned, encoded as data is.
+   * It waits through outages and deploys, so pass a `signal` to limit it.
    *
    * @example Usage
    * ```ts

@@ -18,6 +18,7 @@ interface Announced {
   readonly index: TaskIndex;
   priority: number;
   kinds: number;
+  hasSuspects: boolean;
 }
 
 interface QueueWatches {
@@ -64,23 +65,25 @@ export class Watches {
 
   /** Call after each change of a queue's tasks. `undefined`: this member leads none in that partition. */
   update(queue: string, partition: number, index: TaskIndex | undefined): void {
-    const priority = index?.next?.priority;
-    if (index === undefined || priority === undefined) {
+    const next = index?.next();
+    if (index === undefined || next === undefined) {
       const watches = this.#queues.get(queue);
       if (watches?.ready.delete(partition)) this.#prune(queue, watches);
       return;
     }
     const watches = this.#open(queue);
     const known = watches.ready.get(partition), { kinds } = index.ready;
+    const priority = index.ready.first?.priority ?? -Infinity, hasSuspects = next.isSuspect;
     if (
-      known?.index === index &&
+      known?.index === index && (known.hasSuspects || !hasSuspects) &&
       (priority < known.priority || (priority === known.priority && (kinds & ~known.kinds) === 0))
     ) {
       known.priority = priority;
       known.kinds = kinds;
+      known.hasSuspects = hasSuspects;
       return;
     }
-    watches.ready.set(partition, { version: ++this.#version, index, priority, kinds });
+    watches.ready.set(partition, { version: ++this.#version, index, priority, kinds, hasSuspects });
     watches.pending.values().next().value?.respond();
     if (watches.pending.size === 0) return;
     watches.cancelWakeAll ??= this.#clock.setTimer(WAKE_ALL_MS, () => {

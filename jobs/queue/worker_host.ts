@@ -5,8 +5,9 @@
  */
 import { memberWithSession, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import type { SessionCover } from "./core/claim_leases.ts";
+import type { SessionCover, Survival } from "./core/claim_leases.ts";
 import type { Command, Renewal } from "./core/commands.ts";
+import type { Isolation } from "./core/isolation.ts";
 import { type Ready, WATCH, type Watch } from "./method.ts";
 
 /** A request of a worker to a partition's leader. Only `claim` is not idempotent. */
@@ -18,8 +19,7 @@ export type WorkerCommand =
 export interface Claimant {
   readonly session: number;
   readonly id: number;
-  /** Whether leaders support leases on claims. */
-  readonly isRenewable: boolean;
+  readonly survives: Survival;
   /** A member's address. */
   readonly addr?: string | undefined;
 }
@@ -28,6 +28,8 @@ export interface Claimant {
 export interface WorkerHost extends Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger"> {
   /** Aborts when nothing more can be sent. */
   readonly stopped: AbortSignal;
+  /** Shared by all workers of the member or client. */
+  readonly isolation: Isolation;
   readonly canClaim: boolean;
   /** `Infinity` for a client. */
   readonly sessionLeaseMs: number;

@@ -1,4 +1,5 @@
 import type { Claimed, Report } from "../../jobs/queue/core/commands.ts";
+import type { Turn } from "../../jobs/queue/core/isolation.ts";
 import { parseTaskName } from "../../jobs/queue/core/records.ts";
 import { encodeResult } from "../../jobs/queue/data.ts";
 import { encodeFailure } from "../../jobs/queue/failures.ts";
@@ -15,6 +16,8 @@ export class Attempt {
   readonly token: number;
   readonly #keepsResult: boolean;
   startedMs: number = 0;
+  /** Set for a suspect. */
+  turn: Turn | undefined;
   cancelTimeout: (() => void) | undefined;
   readonly #abort: LazyAbort;
 

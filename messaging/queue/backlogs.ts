@@ -16,6 +16,8 @@ interface Watched {
  * before it claims, so no order of responses loses a wake-up. A stale hint costs an empty claim.
  */
 export class Backlogs {
+  /** The partitions with suspects, in the order in which they are tried. */
+  readonly suspects: Set<number> = new Set();
   readonly #host: WorkerHost;
   readonly #queue: string;
   readonly #signal: AbortSignal;
@@ -38,7 +40,9 @@ export class Backlogs {
   }
 
   add(partition: number, backlog: Backlog): void {
-    this.#hints.add(partition, backlog);
+    const suspects = backlog.at(4);
+    if (suspects !== undefined) this.suspects.add(partition);
+    if (suspects !== "only") this.#hints.add(partition, backlog);
   }
 
   delete(partition: number): void {

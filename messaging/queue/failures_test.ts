@@ -85,7 +85,7 @@ describe("a queue under failures", () => {
     });
     world.split(["b"], ["a", "c"]);
     await world.advance(3_000);
-    assert(first.started[0].signal.aborted);
+    assert(!first.started[0].signal.aborted);
     await world.advance(35_000);
     assertEquals(wasAborted, [true]);
     world.split();
@@ -96,6 +96,18 @@ describe("a queue under failures", () => {
     await queue(a, "q").add(2);
     await world.advance(100);
     assertEquals(first.started.map(({ data }) => data), [1, 2]);
+  });
+
+  it("waits for a result through an outage that is longer than the timeout of a read", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc");
+    const tasks = queue(a, "q", { keepResultMs: 60_000 });
+    const result = tasks.result(await tasks.add(1)).catch((error) => error);
+    world.split(["a"], ["b", "c"]);
+    await world.advance(45_000);
+    world.split();
+    queue(b, "q").work(() => "done");
+    await world.advance(15_000);
+    assertEquals(await result, "done");
   });
 
   it("releases a claim whose response never came, without counting it", async () => {

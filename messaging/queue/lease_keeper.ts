@@ -33,14 +33,10 @@ export class LeaseKeeper {
     this.#core = new ClaimLeases(options.stalledAfterMs, host.sessionLeaseMs);
   }
 
-  get leaseMs(): number {
-    return this.#core.leaseMs;
-  }
-
   /** Call when a claim request is sent. */
-  open({ session, isRenewable }: Claimant): ClaimLease {
+  open({ session, survives }: Claimant): ClaimLease {
     this.scheduleCheck();
-    return this.#core.open(session, isRenewable, this.#now());
+    return this.#core.open(session, survives, this.#now());
   }
 
   /** See {@link ClaimLeases.admit}. */

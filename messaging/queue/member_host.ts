@@ -1,5 +1,7 @@
 import { memberOf, type State } from "../../coordination/core/state.ts";
 import { levelOf } from "../../coordination/protocol.ts";
+import { Isolation } from "../../jobs/queue/core/isolation.ts";
+import { OUTAGE_LEVEL } from "../../jobs/queue/levels.ts";
 import { sendCommand } from "../../jobs/queue/send.ts";
 import { HAS_CLAIMED } from "../../jobs/queue/silent_members.ts";
 import { leadersOf, sendWatch, type WorkerHost } from "../../jobs/queue/worker_host.ts";
@@ -18,6 +20,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     defer,
     logger,
     stopped,
+    isolation: new Isolation(),
     sessionLeaseMs: local.leaseMs,
     // A leader rejects a request once a later one of the same member shows that it was given up.
     lateClaimMs: 0,
@@ -34,7 +37,9 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
       const { state, local: { session, member } } = context;
       const addr = memberOf(state, member)?.addr;
       firstSession = Math.min(firstSession, session);
-      return { session, id: ++lastClaimId, isRenewable: levelOf(state) >= 3, addr };
+      const level = levelOf(state);
+      const survives = level >= OUTAGE_LEVEL ? "outages" : level >= 3 ? "blocking" : "nothing";
+      return { session, id: ++lastClaimId, survives, addr };
     },
     coverOf(session) {
       if (local.session === session && local.holdsLease) {

@@ -48,11 +48,16 @@ export class Reports {
     if ((this.#unsentLength += lengthOfReport(report)) > MAX_UNSENT_LENGTH) this.flush();
   }
 
+  /** Sends one report now, and resolves once it is committed or the host has stopped. */
+  commit(partition: number, report: Report): Promise<unknown> {
+    const reports = [report];
+    this.size++;
+    this.#unconfirmed.add(reports);
+    return this.#sendBatch(partition, reports);
+  }
+
   flush(): void {
-    for (const [partition, reports] of this.#batches) {
-      void this.#send(partition, { type: "report", queue: this.#queue, reports }, reports.length)
-        .then(() => this.#unconfirmed.delete(reports));
-    }
+    for (const [partition, reports] of this.#batches) void this.#sendBatch(partition, reports);
     this.#batches.clear();
     this.#unsentLength = 0;
   }
@@ -72,6 +77,11 @@ export class Reports {
       await pauseAtMost(clock, Math.min(waitMs, leaseMs / 2), stopped);
       await this.#send(partition, command, 0);
     }
+  }
+
+  #sendBatch(partition: number, reports: readonly Report[]): Promise<unknown> {
+    return this.#send(partition, { type: "report", queue: this.#queue, reports }, reports.length)
+      .then(() => this.#unconfirmed.delete(reports));
   }
 
   async #send(partition: number, command: WorkerCommand, count: number): Promise<void> {

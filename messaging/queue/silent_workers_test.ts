@@ -49,8 +49,27 @@ describe("a member's worker that falls silent", () => {
     assertEquals(await tasks.stats(), { ...EMPTY, active: 2 });
   });
 
-  it("aborts when it resumes and cannot confirm its claims", async () => {
-    const { world, aborted, repeated } = await running();
+  for (const groups of [["b", "ac"], ["a", "b", "c"]]) {
+    it(`keeps them through the partition ${groups.join("|")} for less than stalledAfterMs`, async () => {
+      const { world, tasks, aborted, repeated, finish } = await running();
+      world.split(...groups.map((names) => [...names]));
+      await world.advance(25_000);
+      world.split();
+      await world.advance(40_000);
+      await finish();
+      assertEquals([aborted(), repeated(), await tasks.stats()], [[false, false], [], EMPTY]);
+    });
+  }
+
+  it("aborts with its lease at level 3, where an older leader may not wait", async () => {
+    const { world, aborted } = await running({}, { maxProtocol: 3 });
+    world.split(["b"], ["a", "c"]);
+    await world.advance(3_000);
+    assertEquals(aborted(), [true, true]);
+  });
+
+  it("aborts at level 3 when it resumes and cannot confirm its claims", async () => {
+    const { world, aborted, repeated } = await running({}, { maxProtocol: 3 });
     world.pause("b", 4_000);
     world.split(["b"], ["a", "c"]);
     await world.advance(14_100);

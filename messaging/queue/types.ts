@@ -30,8 +30,9 @@ export interface WorkOptions {
   /** An attempt that takes longer fails with a `TimeoutError`, and its signal aborts. @default {Infinity} */
   readonly timeoutMs?: number | undefined;
   /**
-   * How long this worker keeps its tasks while it is silent, because its event loop is blocked or its
-   * host is lost: 100 ms or more. Then their attempts fail. Needs protocol level 3.
+   * How long this worker keeps its tasks while it is silent, because its event loop is blocked, its
+   * host is lost or the cluster is unavailable: 100 ms or more. Then their attempts fail. Needs
+   * protocol level 3, and on a member level 4 to outlast an outage.
    *
    * @default {30000}
    */

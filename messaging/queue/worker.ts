@@ -8,6 +8,7 @@ import { setMaxListeners } from "node:events";
 import type { ClusterError } from "../../coordination/errors.ts";
 import type { ClaimLease } from "../../jobs/queue/core/claim_leases.ts";
 import { type Claimed, MAX_CLAIM, type Report } from "../../jobs/queue/core/commands.ts";
+import type { Turn } from "../../jobs/queue/core/isolation.ts";
 import { type LeaseTerms, parseTaskName } from "../../jobs/queue/core/records.ts";
 import type { QueueCounters } from "../../jobs/queue/counters.ts";
 import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
@@ -79,6 +80,7 @@ export class TaskWorker {
       checked: () => this.#checkClaims(),
     });
     this.#timeouts = new Timeouts(host.clock);
+    host.isolation.workers.add(this);
     this.#updateSoon();
   }
 
@@ -92,6 +94,10 @@ export class TaskWorker {
     return this.#claims.values().map(({ id }) => id);
   }
 
+  get isBusy(): boolean {
+    return this.#running.size + this.#claims.size + this.#reports.size > 0;
+  }
+
   /** Sends reports, and claims for the free slots. */
   readonly update = (): void => {
     this.#isUpdateDue = false;
@@ -99,12 +105,16 @@ export class TaskWorker {
     if (this.#closing.signal.aborted) return this.#finishClosing();
     if (!this.#host.canClaim) return this.#leases.scheduleCheck();
     if (this.#freeSlots > 0) this.#backlogs.watch();
+    if (this.#freeSlots > 0 && this.#backlogs.suspects.size > 0) this.#claimSuspect();
     while (this.#freeSlots > 0) {
       const freeSlots = Math.min(this.#freeSlots, MAX_CLAIM);
       const [partition, count = 0] = this.#backlogs.next(this.#claims) ?? [];
       // Behind a backlog, slots wait for the claim in flight, or claims would get ever smaller.
       const isTooSmall = count > freeSlots && freeSlots < this.#claimedSlots;
       if (partition === undefined || isTooSmall) return;
+      if (this.#host.isolation.holdsClaim(this.#host.clock.now())) {
+        return this.#leases.scheduleCheck();
+      }
       const share = Math.floor(freeSlots / this.#backlogs.size);
       this.#backlogs.delete(partition);
       void this.#claim(partition, Math.min(freeSlots, Math.max(count, share)));
@@ -150,16 +160,27 @@ export class TaskWorker {
     return this.#settings.concurrency - this.#running.size - this.#claimedSlots;
   }
 
-  async #claim(partition: number, limit: number): Promise<void> {
+  #claimSuspect(): void {
+    const { isolation, clock } = this.#host;
+    const { suspects } = this.#backlogs;
+    const partition = suspects.values().find((one) => !this.#claims.has(one));
+    if (partition === undefined) return;
+    const turn = isolation.request(this, this.#settings.stalledAfterMs, clock.now());
+    if (turn === undefined) return this.#leases.scheduleCheck();
+    suspects.delete(partition);
+    void this.#claim(partition, 1, turn);
+  }
+
+  async #claim(partition: number, limit: number, turn?: Turn): Promise<void> {
     const host = this.#host;
     const { clock } = host;
     const claimant = host.nextClaim();
-    const { session, id, isRenewable, addr } = claimant;
-    const { leaseMs } = this.#leases;
+    const { session, id, survives, addr } = claimant;
     const claim = { id, slots: limit, sentMs: clock.now() };
     this.#claims.set(partition, claim);
     this.#claimedSlots += limit;
     const lease = this.#leases.open(claimant);
+    const leaseMs = lease.lengthMs;
     const terms: LeaseTerms = addr === undefined ? [leaseMs] : [leaseMs, addr];
     const command = {
       type: "claim",
@@ -167,22 +188,25 @@ export class TaskWorker {
       session,
       id,
       limit,
-      lease: isRenewable ? terms : undefined,
+      lease: survives === "nothing" ? undefined : terms,
+      scope: turn?.scope ?? "ordinary",
     } as const;
     try {
       const response = await host.send(partition, command);
       // With no `await` between, or another claim could take the slots.
       this.#freeSlotsOf(claim);
-      this.#claimed(partition, lease, response!.split("\n"));
+      this.#claimed(partition, lease, response!.split("\n"), turn);
     } catch (error) {
       this.#freeSlotsOf(claim);
+      if (turn) host.isolation.end(turn, clock.now());
       if ((error as ClusterError).outcome === "unknown") {
         void this.#reports.cancel(partition, claimant, leaseMs);
       }
       if (!this.#closing.signal.aborted) this.#log("warn", "tasks could not be claimed", { error });
       this.update();
       await pauseAtMost(clock, CLAIM_RETRY_MS, this.#closing.signal);
-      this.#backlogs.restore(partition);
+      if (turn) this.#backlogs.suspects.add(partition);
+      else this.#backlogs.restore(partition);
     }
     this.#claims.delete(partition);
     this.#updateSoon();
@@ -193,13 +217,18 @@ export class TaskWorker {
     claim.slots = 0;
   }
 
-  #claimed(partition: number, lease: ClaimLease, lines: readonly string[]): void {
+  #claimed(partition: number, lease: ClaimLease, lines: readonly string[], turn?: Turn): void {
     const [tasks, remaining] = JSON.parse(lines[0]!) as Claimed;
-    const { clock, logger } = this.#host;
+    const { clock, isolation, logger } = this.#host;
     const receivedMs = clock.now();
     let admittedMs = receivedMs;
     let holdsLease = this.#leases.admit(lease, 0);
     this.#backlogs.add(partition, remaining);
+    if (turn) {
+      if (tasks.length > 0) isolation.started(turn);
+      else if (remaining[4] === undefined) isolation.end(turn, receivedMs);
+      else isolation.drain(turn, receivedMs);
+    }
     tasks.forEach((claimed, index) => {
       const data = lines[index + 1]!;
       const nowMs = clock.now();
@@ -211,9 +240,10 @@ export class TaskWorker {
       if (holdsLease && data !== "" && this.#freeSlots > 0 && !this.#closing.signal.aborted) {
         const attempt = new Attempt(partition, claimed, logger);
         attempt.startedMs = nowMs;
+        attempt.turn = turn;
         this.#running.set(attempt, lease);
         void detached(() => this.#run(attempt, data));
-      } else this.#reports.add(partition, [claimed[0], claimed[2], "released"]);
+      } else this.#report(partition, [claimed[0], claimed[2], "released"], turn);
     });
   }
 
@@ -250,8 +280,17 @@ export class TaskWorker {
     attempt.cancelTimeout?.();
     if (this.#counters) this.#counters.attempts[report[2]]++;
     this.#counters?.durations.add(this.#host.clock.now() - attempt.startedMs);
-    this.#reports.add(attempt.partition, report);
+    this.#report(attempt.partition, report, attempt.turn);
     this.#updateSoon();
+  }
+
+  /** A suspect stays isolated until its report is committed, or the next crash would count against it. */
+  #report(partition: number, report: Report, turn: Turn | undefined): void {
+    if (turn === undefined) return this.#reports.add(partition, report);
+    void this.#reports.commit(partition, report).then(() => {
+      this.#host.isolation.end(turn, this.#host.clock.now());
+      this.#updateSoon();
+    });
   }
 
   /** Tasks that end in one turn share a report and a claim. */
@@ -277,11 +316,13 @@ export class TaskWorker {
   }
 
   #finishClosing(): void {
-    const isBusy = this.#running.size + this.#claims.size + this.#reports.size > 0;
-    if (this.#closing.signal.aborted && !isBusy) this.#dispose();
+    if (!this.#closing.signal.aborted) return;
+    this.#host.isolation.withdraw(this);
+    if (!this.isBusy) this.#dispose();
   }
 
   #dispose(): void {
+    this.#host.isolation.workers.delete(this);
     this.#leases.close();
     this.#timeouts.close();
     this.#closed.resolve();

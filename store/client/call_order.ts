@@ -39,6 +39,8 @@ export interface CallOrderOptions {
   readonly start: (call: Call) => void;
   /** Whether leaders know the operation `read`. */
   readonly canLogReads: () => boolean;
+  /** Whether leaders check the order of the operation `call`. */
+  readonly canPipelineCalls: () => boolean;
 }
 
 /** See the module. */
@@ -159,6 +161,7 @@ export class CallOrder {
       if (call.signal?.aborted) break;
       if (call.clearings > 0 || calls.started >= calls.maxStarted) break;
       const { previous, operation: { type, key } } = call;
+      if (previous !== undefined && type === "call" && !this.#options.canPipelineCalls()) break;
       if (previous !== undefined && !runTogether(previous, call)) {
         const hasBacklog = calls.writes - calls.startedWrites >= BACKLOG_WRITES;
         if (type !== "get" || !isPipelined(previous) || !hasBacklog) break;
@@ -186,7 +189,7 @@ function isWrite({ operation: { type } }: Call): boolean {
 
 /** Whether a later write may be sent behind this call. An update takes two requests. */
 function isPipelined({ operation: { type } }: Call): boolean {
-  return type !== "get" && type !== "reserve" && type !== "swap" && type !== "call";
+  return type !== "get" && type !== "reserve" && type !== "swap";
 }
 
 /** A write does not run beside an earlier `get`, whose retry would see it. */

@@ -19,6 +19,7 @@ import {
   type Result,
   valueOfRead,
 } from "../core/operation.ts";
+import { ORDERED_CALL_LEVEL } from "../core/write_order.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
@@ -49,6 +50,7 @@ export class StoreClient {
   readonly order: CallOrder = new CallOrder({
     start: (call) => this.#start(call),
     canLogReads: () => this.#data.level >= 3,
+    canPipelineCalls: () => this.#data.level >= ORDERED_CALL_LEVEL,
   });
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites((id) => this.barrier(id));
   readonly #context: MemberContext;

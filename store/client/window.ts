@@ -8,6 +8,14 @@ const MAX_PARTITION_BYTES = MAX_BYTES / 4;
 const MAX_RESERVE_BYTES = 8 * MAX_BYTES;
 const SMALL_CALL_BYTES = 8 * 1024;
 
+/** The adds of one task key share a partition, and still get as large a window as adds that spread over all. */
+function weightOf({ bytes, keyCalls, operation }: Call): number {
+  const isKeyedAdd = operation.type === "call" && keyCalls !== undefined;
+  return isKeyedAdd && bytes < MAX_PARTITION_BYTES
+    ? Math.ceil(bytes * MAX_PARTITION_BYTES / MAX_BYTES)
+    : bytes;
+}
+
 class Channel {
   readonly waiting: Queue<Call> = new Queue();
   /** By sequence number. Finished calls leave from the front. */
@@ -56,8 +64,8 @@ export class SendWindow {
     const channel = this.#channels.get(call.partition);
     if (channel === undefined) return;
     if (call.sequence > 0) {
-      this.#bytes -= call.bytes;
-      channel.bytes -= call.bytes;
+      this.#bytes -= weightOf(call);
+      channel.bytes -= weightOf(call);
       while (channel.admitted.at(0)?.isFinished) channel.admitted.shift();
     }
     if (channel.waiting.size + this.#line.size > 0) this.#advance(channel);
@@ -86,8 +94,8 @@ export class SendWindow {
   }
 
   #admit(channel: Channel, call: Call): void {
-    this.#bytes += call.bytes;
-    channel.bytes += call.bytes;
+    this.#bytes += weightOf(call);
+    channel.bytes += weightOf(call);
     call.sequence = ++channel.lastSequence;
     channel.admitted.push(call);
     this.#start(call);

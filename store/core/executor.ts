@@ -98,11 +98,11 @@ export class Executor<Caller> {
     if (!this.#tail.isFirstSeen(request) && this.#respondToRetry(request, input)) {
       return stamp && this.#order.markAppended(stamp);
     }
-    if (type === "call") return this.#call(input, now);
     if (this.queues.blocks(key, request)) return this.#enqueue(key, input);
     if (stamp !== undefined && !this.#order.isNext(stamp)) {
       return this.#respond(caller, REFUSED.outOfOrder, 0);
     }
+    if (type === "call") return this.#call(input, now);
     if (type === "read" && (this.#tail.get(key).text?.length ?? 0) > MAX_LOGGED_READ_LENGTH) {
       return this.#reveal(key, current(this.#tail, key, now), caller);
     }
@@ -233,7 +233,7 @@ export class Executor<Caller> {
   /** Checks the limits first, since a procedure cannot undo its evaluation. */
   #call({ operation, caller }: ClientRequest<Caller>, now: Now): void {
     const { limits } = this.#options;
-    const { key, text, argument, request } = operation;
+    const { key, text, argument, request, stamp } = operation;
     const full = limits.refuseGrowth(key) &&
       limits.refuseGrowth(this.procedure!.budgetKeyOf(operation));
     const refusal = limits.hasDiskFailed
@@ -246,6 +246,7 @@ export class Executor<Caller> {
     const { writes, result = null } = this.procedure!.call(operation, now, full !== undefined);
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
     this.#lastCallIndex = position;
+    if (stamp !== undefined) this.#order.markAppended(stamp);
     this.#respond(caller, done(this.#responseTo(operation, result), position, epoch), position);
   }
 

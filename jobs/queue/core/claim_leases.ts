@@ -1,9 +1,9 @@
 /**
  * A worker's side of the leases on claims: it decides when to renew, and when to abort.
  *
- * A member's session covers its claims. If that lease lapses while the member runs, it aborts at
- * once, as peers that see its connections close will not wait. If the member was blocked, it gets a
- * grace period to renew the claims themselves. A client has no session, and always renews.
+ * A member's session covers its claims. Without that lease it renews the claims themselves, as a
+ * client always does. At protocol level 3 a leader may take a closed connection for an exit, so there
+ * a member whose lease lapses aborts at once, or after a grace period if it was blocked.
  *
  * @module
  */
@@ -16,11 +16,15 @@ const GRACE_LEASES = 4;
 /** A timer that is late by this fraction of a session lease shows that the process was blocked. */
 const BLOCKED_FRACTION = 0.2;
 
+/** What a claim survives once no session covers it. For a member these are protocol levels 2, 3 and 4. */
+export type Survival = "nothing" | "blocking" | "outages";
+
 /** The lease on the tasks of one claim request. Times are those of a `LeaseTime`. */
 export interface ClaimLease {
   readonly session: number;
-  /** False at protocol level 2, where claims end with their session. */
-  readonly isRenewable: boolean;
+  readonly survives: Survival;
+  /** How long leaders wait for a silent worker. */
+  readonly lengthMs: number;
   /** No leader counts the lease from earlier than this. */
   startMs: number;
   /** When the last successful renewal was sent. */
@@ -32,9 +36,9 @@ export type SessionCover = number | "exited";
 
 /** See the module. */
 export class ClaimLeases {
-  /** How long leaders wait for a silent worker. */
-  readonly leaseMs: number;
   readonly renewalIntervalMs: number;
+  readonly #stalledAfterMs: number;
+  readonly #marginMs: number;
   readonly #sessionLeaseMs: number;
   #resumedMs = -Infinity;
 
@@ -42,10 +46,9 @@ export class ClaimLeases {
   constructor(stalledAfterMs: number, sessionLeaseMs: number) {
     assert(stalledAfterMs > 0 && sessionLeaseMs > 0, "leases have a length");
     this.#sessionLeaseMs = sessionLeaseMs;
-    const intervalMs = Math.ceil(stalledAfterMs / RENEWALS_PER_LEASE);
-    this.renewalIntervalMs = Math.min(intervalMs, sessionLeaseMs);
-    // A client's silence may begin just before a renewal is due.
-    this.leaseMs = stalledAfterMs + (this.#isClient ? intervalMs : 0);
+    this.#stalledAfterMs = stalledAfterMs;
+    this.#marginMs = Math.ceil(stalledAfterMs / RENEWALS_PER_LEASE);
+    this.renewalIntervalMs = Math.min(this.#marginMs, sessionLeaseMs);
   }
 
   get #isClient(): boolean {
@@ -53,8 +56,11 @@ export class ClaimLeases {
   }
 
   /** Call when the claim request is sent. */
-  open(session: number, isRenewable: boolean, nowMs: number): ClaimLease {
-    return { session, isRenewable, startMs: nowMs, renewedMs: this.#isClient ? nowMs : -Infinity };
+  open(session: number, survives: Survival, nowMs: number): ClaimLease {
+    // An outage may begin just before a renewal is due.
+    const lengthMs = this.#stalledAfterMs + (survives === "outages" ? this.#marginMs : 0);
+    const renewedMs = this.#isClient ? nowMs : -Infinity;
+    return { session, survives, lengthMs, startMs: nowMs, renewedMs };
   }
 
   timerFired(dueMs: number, nowMs: number): void {
@@ -69,17 +75,20 @@ export class ClaimLeases {
   admit(lease: ClaimLease, cover: SessionCover, nowMs: number, blockedMs: number): boolean {
     if (blockedMs >= this.renewalIntervalMs) return false;
     const remainingMs = this.check(lease, cover, nowMs);
-    return this.#isClient ? remainingMs > this.leaseMs / 2 : cover !== 0 && remainingMs > 0;
+    return this.#isClient ? remainingMs > lease.lengthMs / 2 : cover !== 0 && remainingMs > 0;
   }
 
   /** @returns For how many more ms the tasks may run. At 0 or less they must abort. */
   check(lease: ClaimLease, cover: SessionCover, nowMs: number): number {
     if (cover === "exited") return 0;
-    if (cover > 0) lease.startMs = nowMs + cover;
-    if (cover > 0 || !lease.isRenewable) return cover;
+    // A session can end before its lease would have.
+    lease.startMs = cover > 0 ? nowMs + cover : Math.min(lease.startMs, nowMs);
+    if (cover > 0 || lease.survives === "nothing") return cover;
+    const endMs = lease.startMs + lease.lengthMs * USABLE_FRACTION;
+    if (lease.survives === "outages") return endMs - nowMs;
     const graceMs = GRACE_LEASES * this.#sessionLeaseMs;
     const graceEndMs = Math.max(this.#resumedMs, lease.renewedMs) + graceMs;
-    return Math.min(lease.startMs + this.leaseMs * USABLE_FRACTION, graceEndMs) - nowMs;
+    return Math.min(endMs, graceEndMs) - nowMs;
   }
 
   isRenewalDue(lease: ClaimLease, cover: SessionCover, nowMs: number): boolean {

@@ -49,7 +49,7 @@ describe("a leader's lease on a claim", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const [leader, worker] = [new ClaimExpiry(), new ClaimLeases(1_000, Infinity)];
-        const [lease, claim] = [worker.open(1, true, 0), [1, 2, 7, worker.leaseMs]];
+        const lease = worker.open(1, "outages", 0), claim = [1, 2, 7, lease.lengthMs];
         let nowMs = 0;
         for (const [elapsedMs, renewal] of all) {
           leader.advance(nowMs += elapsedMs, true);
@@ -64,10 +64,19 @@ describe("a leader's lease on a claim", () => {
 });
 
 describe("a worker's lease on a claim", () => {
-  it("ends with a member's own lease, unless the member was blocked", () => {
+  it("outlasts a member's own lease, counted from its expiry or its earlier end", () => {
     const leases = new ClaimLeases(30_000, 1_000);
-    const lease = leases.open(1, true, 0);
-    assertEquals([leases.leaseMs, leases.check(lease, 900, 100)], [30_000, 900]);
+    for (const [noticedMs, endMs] of [[5_000, 30_700], [200, 29_900]]) {
+      const lease = leases.open(1, "outages", 0);
+      leases.check(lease, 900, 100);
+      assertEquals(noticedMs + leases.check(lease, 0, noticedMs), endMs);
+    }
+  });
+
+  it("ends at level 3 with a member's own lease, unless the member was blocked", () => {
+    const leases = new ClaimLeases(30_000, 1_000);
+    const lease = leases.open(1, "blocking", 0);
+    assertEquals([lease.lengthMs, leases.check(lease, 900, 100)], [30_000, 900]);
     leases.timerFired(801, 1_000);
     assert(leases.check(lease, 0, 1_000) <= 0);
     leases.timerFired(800, 1_000);
@@ -77,7 +86,7 @@ describe("a worker's lease on a claim", () => {
       true,
     ]);
     assertEquals(
-      [leases.check(lease, 0, 1_000), leases.check(leases.open(1, false, 0), 0, 1_000)],
+      [leases.check(lease, 0, 1_000), leases.check(leases.open(1, "nothing", 0), 0, 1_000)],
       [4_000, 0],
     );
     assertEquals([0, 1].map((cover) => leases.isRenewalDue(lease, cover, 1_000)), [true, false]);
@@ -92,7 +101,7 @@ describe("a worker's lease on a claim", () => {
 
   it("lets a client start a task only with half of it left, and not behind a handler that blocked", () => {
     const leases = new ClaimLeases(1_000, Infinity);
-    const lease = leases.open(1, true, 10);
+    const lease = leases.open(1, "outages", 10);
     assertEquals(
       [[449, 99], [450, 0], [200, 100]].map((times) => leases.admit(lease, 0, ...times)),
       [true, false, false],

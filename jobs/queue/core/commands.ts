@@ -59,6 +59,12 @@ export interface AddBatch extends AddSettings {
   readonly data: readonly string[];
 }
 
+/**
+ * The tasks that a claim accepts: no suspects; one suspect, unless it must run alone; or any one suspect.
+ * The claim of an older worker has no scope, and accepts all tasks.
+ */
+export type ClaimScope = "ordinary" | "suspect" | "alone";
+
 /** A change. Results are JSON: a {@link Claimed}, an {@link AddRefusal}, or whether anything changed. */
 export type Command =
   & { readonly queue: string }
@@ -71,6 +77,7 @@ export type Command =
       readonly id: number;
       readonly limit: number;
       readonly lease?: LeaseTerms | undefined;
+      readonly scope?: ClaimScope | undefined;
     }
     | { readonly type: "report"; readonly reports: readonly Report[] }
     /** Releases the tasks of a claim whose response was lost. */
@@ -99,8 +106,17 @@ export interface Renewal {
   readonly claims: readonly (readonly [name: string, token: number])[];
 }
 
-/** The tasks of a partition that can be claimed now, of the highest priority only. The defaults are 0 and {@link KEYLESS}. */
-export type Backlog = readonly [count: number, sinceMs: number, priority?: number, kinds?: number];
+/**
+ * The tasks of a partition that can be claimed now, of the highest priority only. The defaults are 0 and
+ * {@link KEYLESS}. If there are `only` suspects, the other fields describe those, for older workers.
+ */
+export type Backlog = readonly [
+  count: number,
+  sinceMs: number,
+  priority?: number,
+  kinds?: number,
+  suspects?: "also" | "only",
+];
 
 /** The result of `claim`. In the response, a line with each task's data follows; it is empty if the task is gone. */
 export type Claimed = readonly [
@@ -171,7 +187,8 @@ function hasFields(command: Command | Query | Renewal): boolean {
         command.names.length === command.data.length;
     case "claim":
       return isCount(command.session) && isCount(command.id) && isCount(command.limit) &&
-        (command.lease === undefined || isLease(command.lease));
+        (command.lease === undefined || isLease(command.lease)) &&
+        [undefined, "ordinary", "suspect", "alone"].includes(command.scope);
     case "renew":
       return command.claims.every((claim) =>
         Array.isArray(claim) && isText(claim[0]) && isCount(claim[1])

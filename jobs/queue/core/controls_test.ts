@@ -1,69 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { newReplica } from "../../../store/core/_harness.ts";
-import { decodeCommand, encodeCommand, KEYED, KEYLESS } from "./commands.ts";
+import { nameOf, Partition } from "./_harness.ts";
+import { KEYED, KEYLESS } from "./commands.ts";
 import { Hints } from "./hints.ts";
-import { loadTasks } from "./load.ts";
-import { PartitionQueues } from "./partition_queues.ts";
 import { addGrant, nextGrantMs } from "./rate.ts";
 import { resultKey, stateKey, taskKey, withoutClaim } from "./records.ts";
-
-/** `a1` is a task of the key `a`; an id without a digit has no key. */
-const nameOf = (id) => /\d/.test(id) ? `${id}\0${id[0]}` : id;
-
-class Partition {
-  entries = newReplica().entries;
-  step = { wallMs: 1_000, queueBytes: 0, isFull: false, keepsDetails: true };
-  tokens = new Map();
-
-  constructor(policy, failsOver) {
-    Object.assign(this, { record: { policy }, failsOver });
-    this.failOver();
-  }
-
-  get index() {
-    return this.queues.indexes.get("q");
-  }
-
-  read = (key) => this.entries.peek(key).text;
-
-  failOver() {
-    this.queues = new PartitionQueues(0, this.read, () => this.record);
-    Array.from(loadTasks(this.entries, this.queues));
-  }
-
-  run(command) {
-    const decoded = decodeCommand(encodeCommand({ queue: "q", ...command }));
-    const { writes, result } = this.queues.step(decoded, this.step);
-    for (const [key, text, expiresAtMs] of writes) this.entries.apply(key, text, 1, expiresAtMs);
-    if (this.failsOver) this.failOver();
-    return JSON.parse(result);
-  }
-
-  add(ids, options) {
-    const command = { type: "add", delayMs: 0, attempts: 1, backoffMs: 0, data: "1", ...options };
-    return ids.split(" ").map((id) => this.run({ ...command, name: nameOf(id) })).at(-1);
-  }
-
-  claim(limit = 100) {
-    const [tasks] = this.run({ type: "claim", session: 1, id: 1, limit });
-    for (const [name, , token] of tasks) this.tokens.set(name, token);
-    return tasks.map(([name, attempt]) => name.split("\0")[0] + "'".repeat(attempt - 1)).join(" ");
-  }
-
-  claimAfter(ms) {
-    this.step.wallMs += ms;
-    return this.claim();
-  }
-
-  end(ids, ...outcome) {
-    const reports = ids.split(" ").map(nameOf).map((
-      name,
-    ) => [name, this.tokens.get(name), ...outcome]);
-    this.run({ type: "report", reports });
-  }
-}
 
 for (const failsOver of [false, true]) {
   const partitionWith = (policy = {}) => new Partition(policy, failsOver);

@@ -1,7 +1,7 @@
 import { assert } from "@std/assert";
 import { Heap } from "../../../kit/pure/heap.ts";
 import type { Grants } from "./rate.ts";
-import type { Task } from "./task.ts";
+import { isMoreUrgent, type Task } from "./task.ts";
 
 const bySequence = (a: Task, b: Task): boolean => a.sequence < b.sequence;
 
@@ -11,6 +11,8 @@ export class KeyLine {
   size: number = 0;
   /** The task that this key offers to workers, while it is among the ready keys. */
   offered: Task | undefined;
+  /** Whether the offer is among the suspects. */
+  offersSuspect: boolean = false;
   /** Its rank among the ready keys. */
   priority: number = 0;
   turn: number = 0;
@@ -21,22 +23,41 @@ export class KeyLine {
   grants: Grants | undefined;
   #first: Task | undefined;
   #last: Task | undefined;
-  /** Started tasks that wait again. */
-  #returned: Heap<Task> | undefined;
+  #isOrdered: boolean;
+  /** The waiting tasks other than suspects. An ordered key has only those here that have started before. */
+  #waiting: Heap<Task> | undefined;
+  #suspects: Heap<Task> | undefined;
   #activeCount = 0;
+  #activeSuspectCount = 0;
   #backoffCount = 0;
 
-  constructor(key: string) {
+  constructor(key: string, isOrdered: boolean) {
     this.key = key;
+    this.#isOrdered = isOrdered;
   }
 
-  /** First attempts start in order. A task in backoff blocks the others only at a concurrency of 1. */
+  /**
+   * If ordered, first attempts start in order, and a task in backoff blocks the others only at a
+   * concurrency of 1. While one suspect runs, the key's other suspects let the rest pass.
+   */
   candidate(concurrency: number): Task | undefined {
     if (this.#activeCount >= concurrency) return undefined;
+    const suspect = this.#activeSuspectCount === 0 ? this.#suspects?.first : undefined;
+    const waiting = firstOf(suspect, this.#waiting?.first, this.#order);
+    if (!this.#isOrdered) return waiting;
     if (concurrency === 1 && this.#backoffCount > 0) return undefined;
-    const first = this.#first, returned = this.#returned?.first;
-    if (returned !== undefined && !(first && bySequence(first, returned))) return returned;
+    const first = firstOf(waiting, this.#first, bySequence);
     return first?.status === "waiting" ? first : undefined;
+  }
+
+  /** A change sorts all waiting tasks again. */
+  setOrdered(isOrdered: boolean): void {
+    if (isOrdered === this.#isOrdered) return;
+    const tasks = [...this.#waiting?.items ?? [], ...this.#suspects?.items ?? []];
+    this.#isOrdered = isOrdered;
+    this.#waiting = this.#suspects = undefined;
+    for (const task of tasks) if (task.isStarted) this.enter(task);
+    for (let task = this.#first; task !== undefined; task = task.next) this.enter(task);
   }
 
   /** Appends a task that has not started. */
@@ -59,16 +80,40 @@ export class KeyLine {
     else next.previous = previous;
   }
 
-  /** Counts a started task under its status. */
+  /** Records a task under its status. */
   enter(task: Task): void {
-    if (task.status === "active") this.#activeCount++;
-    else if (task.status === "delayed") this.#backoffCount++;
-    else (this.#returned ??= new Heap(bySequence)).add(task);
+    if (task.status === "waiting") this.#heapOf(task)?.add(task);
+    else this.#count(task, 1);
   }
 
   leave(task: Task): void {
-    if (task.status === "active") this.#activeCount--;
-    else if (task.status === "delayed") this.#backoffCount--;
-    else this.#returned!.delete(task);
+    if (task.status === "waiting") this.#heapOf(task)?.delete(task);
+    else this.#count(task, -1);
   }
+
+  get #order(): typeof bySequence {
+    return this.#isOrdered ? bySequence : isMoreUrgent;
+  }
+
+  #heapOf(task: Task): Heap<Task> | undefined {
+    if (this.#isOrdered && !task.isStarted) return undefined;
+    return task.isSuspect
+      ? this.#suspects ??= new Heap(this.#order)
+      : this.#waiting ??= new Heap(this.#order);
+  }
+
+  #count(task: Task, change: number): void {
+    if (task.status === "active") {
+      this.#activeCount += change;
+      if (task.isSuspect) this.#activeSuspectCount += change;
+    } else if (task.isStarted) this.#backoffCount += change;
+  }
+}
+
+function firstOf(
+  a: Task | undefined,
+  b: Task | undefined,
+  precedes: typeof bySequence,
+): Task | undefined {
+  return a === undefined || (b !== undefined && precedes(b, a)) ? b : a;
 }

@@ -50,6 +50,7 @@ function applyState(task: Task, state: TaskState): void {
   task.sequence = state.sequence;
   task.timeMs = state.timeMs;
   task.claim = state.claim;
+  task.suspicion = state.suspicion;
   task.isReplaced = state.isReplaced === true;
   task.isStarted = task.hasKey && state.error === undefined &&
     (state.isStarted ?? state.attempt > 0);

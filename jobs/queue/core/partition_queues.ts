@@ -29,6 +29,7 @@ import {
   rateKey,
   resultKey,
   stateKey,
+  type Suspicion,
   taskKey,
   type TaskState,
 } from "./records.ts";
@@ -53,6 +54,8 @@ export interface Step {
   readonly queueBytes: number;
   /** From protocol level 3. */
   readonly keepsDetails: boolean;
+  /** From protocol level 4. */
+  readonly marksSuspects: boolean;
   readonly isFull: boolean;
   /** Selects the claims that `recover` ends. @default {all} */
   readonly isAbandoned?: (claim: Claim) => boolean;
@@ -202,7 +205,7 @@ export class PartitionQueues {
 
   #claim(
     index: TaskIndex,
-    { session, id, limit, lease = [] }: CommandOf<"claim">,
+    { session, id, limit, lease = [], scope }: CommandOf<"claim">,
     step: Step,
   ): Claimed {
     const tasks: Claimed[0][number][] = [];
@@ -210,7 +213,7 @@ export class PartitionQueues {
     const limited = rate && new Set<KeyLine>();
     index.promote(step.wallMs, MAX_CLAIM);
     for (let bytes = 0; tasks.length < Math.min(limit, MAX_CLAIM) && bytes < MAX_CLAIM_BYTES;) {
-      const task = index.next;
+      const task = index.next(scope);
       if (task === undefined) break;
       bytes += task.bytes;
       const token = ++this.#lastToken;
@@ -262,15 +265,27 @@ export class PartitionQueues {
       step.isAbandoned?.(claim!) ?? true
     );
     for (const task of abandoned?.take(MAX_RECOVERED) ?? []) {
-      if (session >= MIN_CLIENT_SESSION) this.#fail(index, task, STALLED, step);
-      else this.#fail(index, task, CRASHED, step);
+      this.#crash(index, task, session >= MIN_CLIENT_SESSION ? STALLED : CRASHED, step);
     }
+  }
+
+  /** Any task of the process may be the cause, so a last attempt counts only if it ran alone, or is the only one. */
+  #crash(index: TaskIndex, task: Task, error: string, step: Step): void {
+    const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
+    const isFinal = maxAttempts === 1 || task.suspicion === "alone";
+    if (isFinal || task.isReplaced || !step.marksSuspects) {
+      return this.#fail(index, task, error, step);
+    }
+    task.attempt = Math.min(task.attempt, maxAttempts - 1);
+    const suspicion = task.suspicion === undefined ? "noted" : "suspect";
+    const next = task.attempt === maxAttempts - 1 ? "alone" : suspicion;
+    this.#backOff(index, task, backoffMs, step, next);
   }
 
   #release(index: TaskIndex, task: Task): void {
     if (task.isReplaced) return this.#runAgain(index, task);
     task.attempt--;
-    index.move(task, "waiting", task.timeMs);
+    index.move(task, "waiting", task.timeMs, task.suspicion);
     this.#save(index, task);
   }
 
@@ -285,8 +300,18 @@ export class PartitionQueues {
       error = error.slice(0, isFull ? FULL_ERROR_LENGTH : MAX_ERROR_LENGTH);
       return this.#save(index, task, error, keepsDetails && fits ? details : undefined);
     }
+    this.#backOff(index, task, backoffMs, step);
+  }
+
+  #backOff(
+    index: TaskIndex,
+    task: Task,
+    backoffMs: number,
+    { wallMs }: Step,
+    suspicion?: Suspicion,
+  ): void {
     const delayMs = retryDelayMs(backoffMs, task.attempt, task.claim![2]);
-    index.move(task, delayMs > 0 ? "delayed" : "waiting", wallMs + delayMs);
+    index.move(task, delayMs > 0 ? "delayed" : "waiting", wallMs + delayMs, suspicion);
     this.#save(index, task);
   }
 
@@ -306,13 +331,14 @@ export class PartitionQueues {
   }
 
   #save({ queue }: TaskIndex, task: Task, error?: string, details?: string): void {
-    const { name, attempt, sequence, timeMs, status, claim } = task;
+    const { name, attempt, sequence, timeMs, status, claim, suspicion } = task;
     const isDelayed = status === "delayed" || undefined;
     let state: TaskState = claim === undefined
       ? { attempt, sequence, timeMs, isDelayed, error }
       : { attempt, sequence, timeMs, claim };
     if (details !== undefined) state = { ...state, details };
     else if (task.isReplaced) state = { ...state, isReplaced: true };
+    else if (suspicion !== undefined) state = { ...state, suspicion };
     else if (task.isStarted && attempt === 0) state = { ...state, isStarted: true };
     this.#writes.push([stateKey(queue, name), JSON.stringify(state)]);
   }

@@ -1,10 +1,8 @@
 import { Heap } from "../../../kit/pure/heap.ts";
 import { type Backlog, KEYED, KEYLESS } from "./commands.ts";
 import type { KeyLine } from "./key_line.ts";
-import { isOlder, type Task } from "./task.ts";
+import { isMoreUrgent, type Task } from "./task.ts";
 
-const taskPrecedes = (a: Task, b: Task): boolean =>
-  a.priority === b.priority ? isOlder(a, b) : a.priority > b.priority;
 const linePrecedes = (a: KeyLine, b: KeyLine): boolean =>
   a.priority === b.priority ? a.turn < b.turn : a.priority > b.priority;
 
@@ -14,7 +12,7 @@ const linePrecedes = (a: KeyLine, b: KeyLine): boolean =>
  */
 export class ReadyTasks {
   isTurnOfKeys: boolean = false;
-  readonly #keyless = new Heap(taskPrecedes);
+  readonly #keyless = new Heap(isMoreUrgent);
   readonly #lines = new Heap(linePrecedes);
   /** The number of ready tasks for each priority other than 0. */
   readonly #counts = new Map<number, number>();

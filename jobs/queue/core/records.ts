@@ -28,6 +28,12 @@ export type LeaseTerms = readonly [leaseMs?: number, addr?: string];
 /** Who runs a task. `id` numbers the claim requests of a member, or of a client's worker. */
 export type Claim = readonly [session: number, id: number, token: number, ...lease: LeaseTerms];
 
+/**
+ * Set while a task's latest attempts have ended in crashes. After one it is `noted`, and runs as usual.
+ * After more it is a `suspect`, of which a process runs one at a time. Its last attempt runs `alone`.
+ */
+export type Suspicion = "noted" | "suspect" | "alone";
+
 /** What has happened to a task. With neither `claim` nor `error`, it waits. */
 export interface TaskState {
   /** Attempts so far, including a current one. */
@@ -44,6 +50,7 @@ export interface TaskState {
   readonly isStarted?: true | undefined;
   /** An active task has new data, and runs again at `timeMs`. */
   readonly isReplaced?: true | undefined;
+  readonly suspicion?: Suspicion | undefined;
 }
 
 /** Identifies a task within its queue. An id contains no NUL. */

@@ -1,6 +1,6 @@
 import type { TaskCounts } from "./commands.ts";
 import type { KeyLine } from "./key_line.ts";
-import type { Claim } from "./records.ts";
+import type { Claim, Suspicion } from "./records.ts";
 
 /** A task that waits is ready unless the order or a limit of its key blocks it. */
 export type TaskStatus = keyof TaskCounts;
@@ -20,6 +20,7 @@ export class Task {
   isStarted: boolean = false;
   /** Whether it got new data while active, and so runs again at `timeMs`. */
   isReplaced: boolean = false;
+  suspicion: Suspicion | undefined;
   heapIndex: number = -1;
   /** Set while it has a key and has not failed for good. */
   line: KeyLine | undefined;
@@ -35,9 +36,17 @@ export class Task {
     this.priority = priority;
   }
 
+  get isSuspect(): boolean {
+    return this.suspicion !== undefined && this.suspicion !== "noted";
+  }
+
   get hasKey(): boolean {
     return this.name.includes("\0");
   }
+}
+
+export function isMoreUrgent(a: Task, b: Task): boolean {
+  return a.priority === b.priority ? isOlder(a, b) : a.priority > b.priority;
 }
 
 export function isOlder(a: Task, b: Task): boolean {

@@ -7,11 +7,11 @@
 import { assert } from "@std/assert";
 import type { QueuePolicy, QueueRecord } from "../../../coordination/core/state.ts";
 import { Heap } from "../../../kit/pure/heap.ts";
-import type { Backlog, TaskCounts } from "./commands.ts";
+import { type Backlog, type ClaimScope, KEYLESS, type TaskCounts } from "./commands.ts";
 import { KeyLine } from "./key_line.ts";
 import { addGrant, nextGrantMs } from "./rate.ts";
 import { ReadyTasks } from "./ready_tasks.ts";
-import { type Claim, parseTaskName, placementOf, rateKey } from "./records.ts";
+import { type Claim, parseTaskName, placementOf, rateKey, type Suspicion } from "./records.ts";
 import { isOlder, type Task, type TaskStatus } from "./task.ts";
 
 const DEFAULT_POLICY: QueuePolicy = Object.freeze({});
@@ -25,6 +25,8 @@ export class TaskIndex {
   /** The active tasks of each session. */
   readonly active: Map<number, Set<Task>> = new Map();
   readonly ready: ReadyTasks = new ReadyTasks();
+  /** The ready tasks that may have crashed a worker. They are not in `ready`. */
+  readonly suspects: ReadyTasks = new ReadyTasks();
   /** Of the tasks' names and data. */
   bytes: number = 0;
   policy: QueuePolicy = DEFAULT_POLICY;
@@ -55,12 +57,21 @@ export class TaskIndex {
   }
 
   /** The task to claim next. */
-  get next(): Task | undefined {
-    return this.#isPaused ? undefined : this.ready.first;
+  next(scope?: ClaimScope): Task | undefined {
+    if (this.#isPaused) return undefined;
+    if (scope === "ordinary") return this.ready.first;
+    const suspect = this.suspects.first;
+    if (scope === undefined) return suspect ?? this.ready.first;
+    return scope === "alone" || suspect?.suspicion !== "alone" ? suspect : undefined;
   }
 
   get backlog(): Backlog {
-    return this.next === undefined ? [0, 0] : this.ready.backlog;
+    const next = this.next();
+    if (next === undefined) return [0, 0];
+    if (!next.isSuspect) return this.ready.backlog;
+    const areOnly = this.ready.first === undefined;
+    const [count, sinceMs, priority = 0, kinds = KEYLESS] = this.#readyOf(areOnly).backlog;
+    return [count, sinceMs, priority, kinds, areOnly ? "only" : "also"];
   }
 
   /** The wall time at which {@link promote} next has work. */
@@ -87,13 +98,16 @@ export class TaskIndex {
   /** Active tasks beyond a lower concurrency run on. */
   configure(record: QueueRecord | undefined): void {
     const before = this.policy;
-    const { concurrency, rate } = this.policy = record?.policy ?? DEFAULT_POLICY;
+    const { concurrency, ordered, rate } = this.policy = record?.policy ?? DEFAULT_POLICY;
     this.#isPaused = record?.paused === true;
     if (
       concurrency === before.concurrency && rate?.limit === before.rate?.limit &&
-      rate?.windowMs === before.rate?.windowMs
+      rate?.windowMs === before.rate?.windowMs && ordered === before.ordered
     ) return;
-    for (const line of this.#lines.values()) this.#schedule(line);
+    for (const line of this.#lines.values()) {
+      line.setOrdered(ordered ?? true);
+      this.#schedule(line);
+    }
   }
 
   /** The tasks with an id, whatever their keys. */
@@ -133,7 +147,7 @@ export class TaskIndex {
     const { line } = task, { rate } = this.policy;
     assert(task.status === "waiting", "only a waiting task is claimed");
     this.#leave(task);
-    this.ready.isTurnOfKeys = line === undefined;
+    this.#readyOf(task.isSuspect).isTurnOfKeys = line === undefined;
     if (line !== undefined) {
       if (!task.isStarted) line.unlink(task);
       task.isStarted = true;
@@ -145,13 +159,19 @@ export class TaskIndex {
   }
 
   /** A task keeps its place in the line of its key until it fails for good, and then rejoins at the end. */
-  move(task: Task, status: Exclude<TaskStatus, "active">, timeMs: number): void {
+  move(
+    task: Task,
+    status: Exclude<TaskStatus, "active">,
+    timeMs: number,
+    suspicion?: Suspicion,
+  ): void {
     this.#leave(task);
     if (status === "failed") this.#leaveLine(task);
     if (task.status === "failed" && task.hasKey) this.#joinLine(task);
     task.status = status;
     task.timeMs = timeMs;
     task.claim = undefined;
+    task.suspicion = suspicion;
     this.#enter(task);
   }
 
@@ -169,7 +189,7 @@ export class TaskIndex {
     const delayed = this.#delayed, throttled = this.#throttled;
     this.#wallMs = wallMs;
     for (let left = limit; left > 0 && delayed.first && delayed.first.timeMs <= wallMs; left--) {
-      this.move(delayed.first, "waiting", delayed.first.timeMs);
+      this.move(delayed.first, "waiting", delayed.first.timeMs, delayed.first.suspicion);
     }
     while (limit-- > 0 && throttled.first && throttled.first.throttledUntilMs! <= wallMs) {
       this.#schedule(throttled.first);
@@ -186,9 +206,9 @@ export class TaskIndex {
       const session = task.claim![0];
       this.active.set(session, (this.active.get(session) ?? new Set()).add(task));
       this.#activeCount++;
-    } else if (line === undefined) this.ready.add(task);
+    } else if (line === undefined) this.#readyOf(task.isSuspect).add(task);
     if (line === undefined) return;
-    if (task.isStarted) line.enter(task);
+    line.enter(task);
     this.#schedule(line);
   }
 
@@ -203,14 +223,16 @@ export class TaskIndex {
       const tasks = this.active.get(session)!;
       if (tasks.delete(task) && tasks.size === 0) this.active.delete(session);
       this.#activeCount--;
-    } else if (line === undefined) this.ready.delete(task);
-    if (task.isStarted) line!.leave(task);
+    } else if (line === undefined) this.#readyOf(task.isSuspect).delete(task);
+    line?.leave(task);
   }
 
   #joinLine(task: Task): void {
     const key = placementOf(task.name);
     let line = this.#lines.get(key);
-    if (line === undefined) this.#lines.set(key, line = new KeyLine(key));
+    if (line === undefined) {
+      this.#lines.set(key, line = new KeyLine(key, this.policy.ordered ?? true));
+    }
     task.line = line;
     line.size++;
     if (!task.isStarted) line.link(task);
@@ -226,17 +248,28 @@ export class TaskIndex {
     this.#schedule(line);
   }
 
+  #readyOf(isSuspect: boolean): ReadyTasks {
+    return isSuspect ? this.suspects : this.ready;
+  }
+
+  #offer(line: KeyLine, task: Task | undefined): void {
+    const isSuspect = task?.isSuspect === true;
+    if (isSuspect !== line.offersSuspect) this.#readyOf(line.offersSuspect).offer(line, undefined);
+    line.offersSuspect = isSuspect;
+    this.#readyOf(isSuspect).offer(line, task);
+  }
+
   /** Puts a key among the ready ones, the throttled ones, or neither. */
   #schedule(line: KeyLine): void {
     const { concurrency = 1, rate } = this.policy;
     const task = line.candidate(concurrency);
     if (line.throttledUntilMs !== undefined) this.#throttled.delete(line);
     line.throttledUntilMs = undefined;
-    if (task === undefined || rate === undefined) return this.ready.offer(line, task);
+    if (task === undefined || rate === undefined) return this.#offer(line, task);
     line.grants ??= JSON.parse(this.#read(rateKey(this.queue, line.key)) ?? "[]");
     const untilMs = nextGrantMs(line.grants!, rate);
-    if (untilMs <= this.#wallMs) return this.ready.offer(line, task);
-    this.ready.offer(line, undefined);
+    if (untilMs <= this.#wallMs) return this.#offer(line, task);
+    this.#offer(line, undefined);
     line.throttledUntilMs = untilMs;
     this.#throttled.add(line);
   }

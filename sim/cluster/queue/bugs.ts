@@ -71,6 +71,26 @@ export const controlBugs: readonly ClusterBug[] = [
     " && first.priority === add.priority",
     "",
   ]),
+  bug("call-order-unchecked", "A leader appends a pipelined add before its predecessor.", [
+    "store/core/executor.ts",
+    "!this.#order.isNext(stamp)",
+    'type !== "call" && !this.#order.isNext(stamp)',
+  ]),
+  bug("keyed-batch-overtakes", "A batch of one key does not wait for earlier adds.", [
+    "jobs/queue/add_batches.ts",
+    "isOrdered: key !== undefined",
+    "isOrdered: false",
+  ]),
+  bug("unordered-forgotten", "A key is ordered, whatever the policy says.", [
+    INDEX,
+    "this.policy.ordered ?? true",
+    "true",
+  ]),
+  bug("suspicion-forgotten", "A new leader does not know which tasks were in a crash.", [
+    LOAD,
+    "task.suspicion = state.suspicion;",
+    "",
+  ]),
   bug("max-bytes-ignored", "A queue grows beyond its `maxBytes`.", [
     CORE,
     "isAtMaxBytes(index, step) && this.grows(command)",

@@ -1,5 +1,5 @@
 import { policyOf } from "../../../jobs/queue/arguments.ts";
-import type { Claimed, Report } from "../../../jobs/queue/core/commands.ts";
+import type { Claimed, ClaimScope, Report } from "../../../jobs/queue/core/commands.ts";
 import { policiesOf } from "../../../jobs/queue/policies.ts";
 import { sendCommand } from "../../../jobs/queue/send.ts";
 import { SILENT } from "../../../kit/logger.ts";
@@ -72,10 +72,12 @@ export class Trial {
   }
 
   /** Claims all that the leader grants. `data` joins that of the tasks, in order. */
-  async claim(): Promise<{ attempts: Attempt[]; data: string }> {
+  async claim(
+    scope?: ClaimScope,
+    session: number = this.context.local.session,
+  ): Promise<{ attempts: Attempt[]; data: string }> {
     const { context, partition, name } = this;
-    const { session } = context.local;
-    const command = { type: "claim", queue: name, session, id: 0, limit: 100 } as const;
+    const command = { type: "claim", queue: name, session, id: 0, limit: 100, scope } as const;
     const [head, ...lines] = (await sendCommand(context, partition, command))!.split("\n");
     return {
       attempts: (JSON.parse(head!) as Claimed)[0].map((task) =>

@@ -3,12 +3,15 @@
  *
  * @module
  */
+import { UNORDERED_LEVEL } from "../../../coordination/core/reduce_queues.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { addBatchesOf } from "../../../jobs/queue/add_batches.ts";
 import { taskSettingsOf } from "../../../jobs/queue/arguments.ts";
+import { MIN_CLIENT_SESSION } from "../../../jobs/queue/core/claim_expiry.ts";
 import type { TaskOutcome } from "../../../jobs/queue/core/commands.ts";
 import { taskName } from "../../../jobs/queue/core/records.ts";
-import { sendQuery } from "../../../jobs/queue/send.ts";
+import { SUSPECT_LEVEL } from "../../../jobs/queue/levels.ts";
+import { sendCommand, sendQuery } from "../../../jobs/queue/send.ts";
 import { CallStats } from "../../../store/stats.ts";
 import type { Trial } from "./trial.ts";
 
@@ -77,6 +80,42 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     await trial.gap();
     const { data } = await trial.claim();
     trial.expect(data === "2 3 4 0 1", `two batches ran as ${data}`);
+  },
+
+  async keyedAdds(trial) {
+    await trial.configure({ perKey: { concurrency: Infinity } });
+    await Promise.all([..."01234567"].map(async (data, at) => {
+      await trial.gap(20 * (at >> 1));
+      await trial.queue.add(data, { key: trial.key(), id: at % 3 === 2 ? data : undefined });
+    }));
+    const { data } = await trial.claim();
+    trial.expect(data === "0 1 2 3 4 5 6 7", `the adds of one key ran as ${data}`);
+  },
+
+  async unordered(trial) {
+    if (trial.context.data.level < UNORDERED_LEVEL) return;
+    await trial.configure({ perKey: { concurrency: 2, ordered: false } });
+    await trial.queue.add("later", { key: trial.key(), delayMs: 365 * 86_400_000 });
+    for (const priority of [1, 3, 2]) {
+      await trial.queue.add(`${priority}`, { key: trial.key(), priority });
+    }
+    await trial.gap();
+    const { data } = await trial.claim();
+    trial.expect(data === "3 2", `an unordered key ran "${data}"`);
+  },
+
+  async suspects(trial) {
+    const { context, partition, name: queue } = trial, session = MIN_CLIENT_SESSION;
+    if (context.data.level < SUSPECT_LEVEL) return;
+    await trial.queue.add("task", { id: trial.key(), attempts: 2, backoffMs: 0 });
+    // A client's claim without a lease is abandoned from the start.
+    await trial.claim("ordinary", session);
+    await sendCommand(context, partition, { type: "recover", queue, session });
+    await trial.gap();
+    for (const scope of ["ordinary", "suspect", "alone"] as const) {
+      const { data } = await trial.claim(scope);
+      trial.expect((data === "task") === (scope === "alone"), `the scope ${scope} got "${data}"`);
+    }
   },
 
   async duplicates(trial) {

@@ -61,7 +61,7 @@ export const scenario: Scenario = {
     bug(
       "crash-completes-task",
       "The tasks of a session that has ended are deleted.",
-      [CORE, "this.#fail(index, task, CRASHED, step);", "this.#delete(index, task);"],
+      [CORE, "this.#backOff(index, task, backoffMs, step, next);", "this.#delete(index, task);"],
     ),
     bug(
       "live-session-recovered",

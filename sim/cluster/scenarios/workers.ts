@@ -23,8 +23,23 @@ export const scenario: Scenario = {
     bug(
       "blocked-worker-aborts",
       "A member that was blocked aborts its tasks without trying to confirm them.",
-      [LEASES, "this.#resumedMs = nowMs;", "return;"],
+      [LEASES, 'cover > 0 || lease.survives === "nothing"', "cover > 0 || !this.#isClient"],
     ),
+    bug("outage-aborts-tasks", "A member that runs aborts its tasks when its lease expires.", [
+      LEASES,
+      'if (lease.survives === "outages") return',
+      "if (this.#isClient) return",
+    ]),
+    bug("suspects-run-together", "A worker claims suspects like other tasks.", [
+      "jobs/queue/core/task.ts",
+      'this.suspicion !== undefined && this.suspicion !== "noted"',
+      "false",
+    ]),
+    bug("last-attempt-not-alone", "A process claims other tasks around a suspect's last attempt.", [
+      "jobs/queue/core/isolation.ts",
+      "return hold.hasDelayed = true;",
+      "return false;",
+    ]),
     bug("claim-renewal-ignored", "A leader confirms a renewal without extending the lease.", [
       EXPIRY,
       "this.#silentSinceMs.delete(claim);",
@@ -37,8 +52,8 @@ export const scenario: Scenario = {
     ]),
     bug("worker-outlasts-claim", "A worker aborts later than its leader reassigns.", [
       LEASES,
-      "this.leaseMs * USABLE_FRACTION",
-      "this.leaseMs * 1.5",
+      "lease.lengthMs * USABLE_FRACTION",
+      "lease.lengthMs * 1.5",
     ]),
     bug("worker-ignores-suspend", "A worker measures its leases on the monotonic clock only.", [
       "messaging/queue/lease_keeper.ts",

@@ -1,6 +1,7 @@
 import { ClientWorker, type WorkerEnvironment } from "../../../client/data/worker.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { SimProcess } from "../../../coordination/memory/process.ts";
+import { Isolation } from "../../../jobs/queue/core/isolation.ts";
 import { type RelayRequest, WorkerRelay } from "../../../jobs/queue/relay.ts";
 import { SILENT } from "../../../kit/logger.ts";
 import { pause, within } from "../../../kit/pause.ts";
@@ -61,6 +62,7 @@ export class SimClient {
       defer,
       wallMs: () => sim.wallMs(),
       random: world.random,
+      isolation: new Isolation(),
       logger: SILENT,
       request: (request, { timeoutMs, isIdempotent }) =>
         this.#request(request, timeoutMs, isIdempotent),

@@ -4,10 +4,11 @@
  *
  * @module
  */
+import { pause } from "../../../kit/pause.ts";
 import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
 import { keyIn, type Process, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
-import type { SimClient } from "./client.ts";
+import { SimClient } from "./client.ts";
 
 const QUEUE = "drill";
 const STALLED_AFTER_MS = 8_000;
@@ -64,6 +65,39 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
     world.pause(member, TIMES.leaseMs * (1.5 + 2 * world.random()), world.chance(0.3));
     await drill.wait(1.5 * STALLED_AFTER_MS);
     return await drill.succeedsOnce();
+  },
+  async "a member keeps its task through an outage"(drill) {
+    const { world } = drill;
+    await drill.start("member");
+    const addrs = world.slots.map(({ addr }) => addr);
+    const links = addrs.flatMap((from) =>
+      addrs.filter((to) => to !== from).map((to) => [from, to] as const)
+    );
+    for (const link of links) world.cut(...link);
+    await drill.wait(TIMES.leaseMs * (1.2 + world.random()));
+    for (const link of links) world.reconnect(...link);
+    await drill.wait(1.5 * STALLED_AFTER_MS);
+    return await drill.succeedsOnce();
+  },
+  async "only the tasks that kill their process fail"(drill) {
+    const { world, tasks } = drill;
+    const add = (id: string) => tasks.add(0, { id, attempts: 2, backoffMs: 0 });
+    for (const id of ["poison", "x", "y"]) await add(id);
+    let client: SimClient | undefined, late: Promise<unknown> | undefined;
+    for (let round = 0; round < 80; round++, await drill.wait(500)) {
+      const { waiting, delayed, active } = await tasks.stats();
+      if (waiting + delayed + active === 0) break;
+      if (client?.sim.dead === false) continue;
+      const { addr, sim } = client = new SimClient(world, 100 + round);
+      client.work(QUEUE, async ({ id, attempt }) => {
+        const kills = id.endsWith("poison");
+        if (!kills && attempt === 2) late ??= add("late poison");
+        await pause(sim.clock, kills ? 400 : 1_500);
+        if (kills) world.network.kill(addr);
+      }, { concurrency: 3, stalledAfterMs: 2_000 });
+    }
+    const failed = (await Array.fromAsync(tasks.failed())).map(({ id }) => id);
+    return failed.sort().join() === (await late ? "late poison,poison" : "poison");
   },
   async "a crash frees a task with the session"(drill) {
     await drill.start("member");
