@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import fc from "fast-check";
 import { localQueues } from "../../cluster/inventory/queues.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { Isolation } from "../../jobs/queue/core/isolation.ts";
 import { WorkerRelay } from "../../jobs/queue/relay.ts";
 import { SILENT } from "../../kit/logger.ts";
 import { pause, within } from "../../kit/pause.ts";
@@ -26,6 +27,7 @@ function workerAt(member, handler, options = {}) {
       wallMs: () => wallMs() + link.blockedMs,
       random,
       defer,
+      isolation: new Isolation(),
       logger: SILENT,
       async request(request, { timeoutMs }) {
         if (request.kind === "command") link.commands++;

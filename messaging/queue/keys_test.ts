@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { policiesOf } from "../../jobs/queue/policies.ts";
 import { assertRefused, clusterOf } from "../../store/_harness.ts";
@@ -68,6 +68,17 @@ describe("perKey: { ordered: false }", () => {
     await old.leave();
     await world.advance(20_000);
     assertEquals(started.map(({ data }) => data), [3, 2]);
+  });
+
+  it("is restored from a backup, but not at level 3", async () => {
+    const { members: [source] } = await clusterOf("a");
+    await queue(source, "q", { perKey }).add(1);
+    const backup = await new Response(source.backup()).blob();
+    const { members: [old] } = await clusterOf("a", { maxProtocol: 3 });
+    await assertRejects(() => old.restore(backup.stream()), Error, "protocol version 4");
+    const { members: [target] } = await clusterOf("a");
+    await target.restore(backup.stream());
+    assertEquals(runtimeOf(target).state.queues[0].policy, perKey);
   });
 
   it("must be a boolean", async () => {

@@ -4,12 +4,12 @@ import { Partition } from "./_harness.ts";
 import { decodeCommand, KEYED, KEYLESS } from "./commands.ts";
 
 for (const failsOver of [false, true]) {
-  function crashed(ids, attempts, crashes, policy = {}) {
+  const crashed = (ids, attempts, crashes, policy = {}) => {
     const q = new Partition(policy, failsOver);
     q.add(ids, { attempts });
     for (let i = 0; i < crashes; i++) q.crash(q.claim(100, "ordinary"));
     return q;
-  }
+  };
   const claims = (q) => ["ordinary", "suspect", "alone"].map((scope) => q.claim(1, scope));
 
   describe(`a crash, ${failsOver ? "with a failover after each command" : "at one leader"}`, () => {
