@@ -165,6 +165,20 @@ export class Controller {
     );
     if (this.#renewals.length > 0) void this.#flushRenewals();
     void this.#reconcile();
+    if (this.#term !== undefined) this.#measureRoundTrips(this.#term);
+  }
+
+  /** An empty query serves as a ping in every release. */
+  #measureRoundTrips({ transferWindow }: ControllerTerm): void {
+    const { clock, state, queryReplicas } = this.#options;
+    const sentMs = clock.now();
+    for (const name of transferWindow.duePings(sentMs)) {
+      const addr = state().members.find((member) => member.name === name)?.addr;
+      if (addr === undefined) continue;
+      void readLogEnds({ addr, partitions: [] }, queryReplicas).then((reports) => {
+        if (reports !== undefined) transferWindow.pinged(name, clock.now() - sentMs);
+      });
+    }
   }
 
   /** Verifies leadership, then answers the renewals that arrived before the check started. */

@@ -24,7 +24,7 @@ const LOWEST_EPOCH = 1;
 
 /** Reads where a member's logs end. Resolves with `undefined` if it gives no valid response. */
 export async function readLogEnds(
-  { addr, partitions }: ConfirmationQuery,
+  { addr, partitions }: Pick<ConfirmationQuery, "addr" | "partitions">,
   ask: (addr: string, request: ReplicaQuery) => Promise<unknown>,
 ): Promise<readonly LogReport[] | undefined> {
   try {

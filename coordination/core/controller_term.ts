@@ -79,6 +79,11 @@ export class ControllerTerm {
     this.#rebalancer = new Rebalancer(longestMs, nowMs, rebalanceDelayMs);
   }
 
+  /** The limit on concurrent transfers, which needs the round trips to their members. */
+  get transferWindow(): Pick<Rebalancer, "duePings" | "pinged"> {
+    return this.#rebalancer;
+  }
+
   /** The removals of replicas that wait for confirmation. */
   get retention(): Pick<ReplicaRetention, "queries" | "settled"> {
     return this.#rebalancer.retention;

@@ -16,6 +16,7 @@ import {
   samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
+import { levelOf } from "../protocol.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
 import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
 import { TransferWindow } from "./transfer_window.ts";
@@ -52,6 +53,16 @@ export class Rebalancer {
   /** When a command may become due without a state change. */
   get deadline(): number {
     return this.#changedMs + this.#delayMs;
+  }
+
+  /** The names of the members whose round trip the caller should measure now. */
+  duePings(nowMs: number): readonly string[] {
+    return this.#window.duePings(nowMs);
+  }
+
+  /** Takes a round trip, which may allow more transfers. */
+  pinged(name: string, roundTripMs: number): void {
+    if (this.#window.pinged(name, roundTripMs)) this.#idle = undefined;
   }
 
   /** New leaders for the partitions of an ending session. */
@@ -194,10 +205,9 @@ export class Rebalancer {
       }
     }
     const inProgress = running(state);
+    const perMember = this.#window.update(inProgress, nowMs, levelOf(state));
     // Transfers by the application keep the fixed limit, since their cost is unknown.
-    const limits = holders.some(({ copies }) => copies)
-      ? {}
-      : { perMember: this.#window.update(inProgress, nowMs) };
+    const limits = holders.some(({ copies }) => copies) ? {} : { perMember };
     const started = [
       ...withData.filter(({ sources }) => sources.length === 0),
       ...nextMoves(withData.filter(({ sources }) => sources.length > 0), inProgress, limits),

@@ -13,11 +13,49 @@ describe("TransferWindow", () => {
           { length: limit },
           (_, id) => ({ partition: partitionAt(id, 64), from: "a", to: "b", sources: ["a"] }),
         );
-        window.update(moves, round * durationMs);
-        return limit = window.update([], (round + 1) * durationMs);
+        window.update(moves, round * durationMs, 4);
+        return limit = window.update([], (round + 1) * durationMs, 4);
       });
     };
     assertEquals(limits(10), [2, 4, 8, 16, 32, 32]);
     assertEquals(limits(1_000), [2, 2, 2, 2, 2, 2]);
+  });
+
+  /** Moves from different senders to "b". */
+  const movesOf = (length: number) =>
+    Array.from(
+      { length },
+      (_, id) => ({ partition: partitionAt(id, 64), to: "b", sources: [`s${id}`] }),
+    );
+  const measured = (...samplesMs: number[]) => {
+    const window = new TransferWindow();
+    window.update(movesOf(20), 0, 4);
+    window.duePings(0);
+    for (const ms of samplesMs) window.pinged("b", ms);
+    return window;
+  };
+
+  it("starts higher for a member whose pings are all slow, if senders share their windows", () => {
+    const limits = [[40, 40, 40, 90], [900, 900, 900, 900], [80, 80, 80], [80, 1, 80, 80]]
+      .map((samplesMs) => measured(...samplesMs).update(movesOf(20), 0, 4));
+    assertEquals(limits, [8, 16, 2, 2]);
+    assertEquals(measured(80, 80, 80, 80).update(movesOf(20), 0, 3), 2);
+  });
+
+  it("counts what a distant receiver completed in 30 round trips", () => {
+    const window = measured(80, 80, 80, 80);
+    assertEquals([0, 2_399, 2_400].map((nowMs) => window.update([], nowMs, 3)), [20, 20, 2]);
+    assertEquals(measured().update([], 0, 4), 2);
+  });
+
+  it("pings only during transfers, less often once it knows a member, and forgets it afterwards", () => {
+    const window = measured(80, 80, 80, 80);
+    window.update(movesOf(1), 0, 4);
+    assertEquals([99, 100, 1_000].map((nowMs) => window.duePings(nowMs)), [[], ["s0"], [
+      "b",
+      "s0",
+    ]]);
+    window.update([], 1_000, 4);
+    assertEquals([window.duePings(12_000), window.update([], 12_000, 4)], [[], 2]);
   });
 });

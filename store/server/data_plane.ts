@@ -27,7 +27,7 @@ import type { PartitionData } from "../partition_data.ts";
 import { StoreStats } from "../stats.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { Transfer } from "../transfer.ts";
-import { REPORT_PRESSURE, SESSION } from "../wire/methods.ts";
+import { REPORT_PRESSURE, SESSION, WALL_TIME } from "../wire/methods.ts";
 import { type PeerHandlers, type Peers, peersOf } from "../wire/peers.ts";
 import { Assignments, parseReplicaId } from "./assignments.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
@@ -38,6 +38,7 @@ import { Proposals } from "./proposals.ts";
 import type { Replicas } from "./replicas.ts";
 import { Revocations } from "./revocations.ts";
 import { Sweeper } from "./sweeper.ts";
+import { TransferLinks } from "./transfer_links.ts";
 import { TransferShare } from "./transfer_share.ts";
 import { WriteBatches } from "./write_batches.ts";
 import type { PartitionStorage } from "../../coordination/core/partition_storage.ts";
@@ -74,6 +75,7 @@ export class DataPlane implements LeaderHost {
   readonly batches: WriteBatches;
   readonly stats: StoreStats = new StoreStats();
   readonly transfers: Set<Transfer> = new Set();
+  readonly transferLinks: TransferLinks;
   readonly transferShare: TransferShare;
   readonly database: Database | undefined;
   readonly epochOf: LeaderHost["epochOf"];
@@ -106,6 +108,10 @@ export class DataPlane implements LeaderHost {
     this.localReads = new LocalReads(context, replicas, expiryClock);
     this.revocations = new Revocations(context, (partition) => leaders.get(partition)?.reassign());
     this.batches = new WriteBatches(context, leaders);
+    this.transferLinks = new TransferLinks(
+      clock,
+      (addr) => levelOf(context.state) < 2 ? undefined : rpc.request(addr, WALL_TIME, null),
+    );
     this.transferShare = new TransferShare(clock, local.leaseMs);
     this.epochOf = options.epochOf;
     this.#checkHealth = options.checkHealth;

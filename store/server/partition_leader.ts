@@ -27,6 +27,7 @@ import type { Proposals } from "./proposals.ts";
 import type { LocalReplica, Replicas } from "./replicas.ts";
 import type { Revocations } from "./revocations.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
+import type { TransferLinks } from "./transfer_links.ts";
 import type { TransferShare } from "./transfer_share.ts";
 
 /** 16 MiB of bytes fit, in Base64. */
@@ -43,6 +44,7 @@ export interface LeaderHost {
   readonly budget: MemoryBudget;
   readonly expiryClock: ExpiryClock;
   readonly transfers: Set<Transfer>;
+  readonly transferLinks: TransferLinks;
   readonly transferShare: TransferShare;
   readonly peers: Peers;
   readonly revocations: Revocations;
@@ -269,7 +271,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   async #transfer(start: SnapshotStart): Promise<void> {
-    const { context: { clock, logger }, transfers } = this.#host;
+    const { context: { clock, logger }, transfers, transferLinks } = this.#host;
     const [partition, to] = [this.#partition, nameOf(start.to)];
     const transfer = {
       partition,
@@ -304,7 +306,12 @@ export class PartitionLeader implements PartitionData {
     };
     transfers.add(transfer);
     try {
-      await transferSnapshot(this.replica, start, { clock, shouldThrottle, send });
+      const addr = this.#addresses.get(start.to);
+      if (addr === undefined) throw new Error("the assignment has changed");
+      await transferLinks.use(
+        addr,
+        (link) => transferSnapshot(this.replica, start, { clock, link, shouldThrottle, send }),
+      );
     } catch (error) {
       this.step({ type: "transferred", start, outcome: "failed" });
       logger.debug("a snapshot transfer failed and will be retried", { partition, to, error });

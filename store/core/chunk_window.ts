@@ -1,0 +1,88 @@
+import { assert } from "@std/assert";
+
+const MIN_BYTES = 32 * 1024;
+const INITIAL_BYTES = 96 * 1024;
+/** Growth for each round trip. A queue shows two round trips late, so more would overshoot. */
+const GAIN = 1.25;
+const BACKOFF = 0.8;
+/** Chunks may wait for this many round trips in queues that pings bypass: sockets, uploads and the peer's disk. */
+const MAX_CHUNK_STRETCH = 4;
+/** Chunks leave slightly faster than one window for each round trip, so that they can fill it. */
+const PACING_GAIN = 1.25;
+
+/** A chunk in flight. */
+export interface SentChunk {
+  readonly bytes: number;
+  readonly sentMs: number;
+  /** The bytes that were already in flight. */
+  readonly aheadBytes: number;
+}
+
+/**
+ * Limits the snapshot bytes in flight to one peer to about the bandwidth-delay product. It grows
+ * until pings slow down. They use another connection, so they see the delay that writes would.
+ */
+export class ChunkWindow {
+  inFlightBytes: number = 0;
+  /** The shortest round trip of a ping. */
+  pingMs: number | undefined;
+  /** The shortest round trip of a request that waits for the peer's disk. */
+  requestMs: number = Infinity;
+  #limitBytes = INITIAL_BYTES;
+  #chunkWaitMs = 0;
+  #wasFull = false;
+  #wasQueued = false;
+  #hasProgressed = false;
+
+  /** Whether a chunk of any size may be sent. */
+  get hasRoom(): boolean {
+    return this.inFlightBytes < this.#limitBytes;
+  }
+
+  /** The pause after a chunk that spreads the window over a round trip. */
+  pacingMs(bytes: number): number {
+    return (this.pingMs ?? 0) * Math.min(1, bytes / this.#limitBytes) / PACING_GAIN;
+  }
+
+  responded(roundTripMs: number): void {
+    this.requestMs = Math.min(this.requestMs, roundTripMs);
+  }
+
+  /** Resizes the window. @param maxStretch The tolerated round trip, as a multiple of the shortest. */
+  pinged(roundTripMs: number, maxStretch: number): void {
+    this.pingMs = Math.min(this.pingMs ?? Infinity, roundTripMs);
+    if (!this.#hasProgressed) return;
+    const isQueued = roundTripMs > this.pingMs * maxStretch ||
+      this.#chunkWaitMs > this.requestMs * MAX_CHUNK_STRETCH;
+    // One slow ping may have waited for an event loop, or for the previous upload of HTTP/1.1.
+    if (isQueued && this.#wasQueued) this.#shrink();
+    if (!isQueued && this.#wasFull) this.#limitBytes *= GAIN;
+    this.#wasQueued = isQueued;
+    this.#wasFull = this.#hasProgressed = false;
+  }
+
+  sent(bytes: number, nowMs: number): SentChunk {
+    assert(bytes > 0, "a chunk has a size");
+    const aheadBytes = this.inFlightBytes;
+    this.inFlightBytes += bytes;
+    this.#wasFull ||= !this.hasRoom;
+    return { bytes, sentMs: nowMs, aheadBytes };
+  }
+
+  acknowledged({ bytes, sentMs, aheadBytes }: SentChunk, nowMs: number): void {
+    this.inFlightBytes -= bytes;
+    this.#hasProgressed = true;
+    this.responded(nowMs - sentMs);
+    // A large entry is slow by itself, which is no sign of a queue.
+    this.#chunkWaitMs = (nowMs - sentMs) * aheadBytes / (aheadBytes + bytes);
+  }
+
+  failed({ bytes }: SentChunk): void {
+    this.inFlightBytes -= bytes;
+    this.#shrink();
+  }
+
+  #shrink(): void {
+    this.#limitBytes = Math.max(MIN_BYTES, this.#limitBytes * BACKOFF);
+  }
+}
