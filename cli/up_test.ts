@@ -5,7 +5,12 @@ import process from "node:process";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { needs } from "../tests/_needs.ts";
+import { VirtualClock } from "../tests/support/virtual_clock.ts";
 import { exits, startCommand } from "./_harness.ts";
+import { Members } from "./commands/up_processes.ts";
+
+/** After this long, a timer or socket counts as having kept `up` alive. */
+const HANG_MS = 15_000;
 
 describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
   it("starts three processes, which the other commands find with their secret, and ends them", {
@@ -43,7 +48,24 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
     }
   });
 
-  it("runs copies of a program with a PORT each and prefixed logs, and ends them in 2 s", {
+  it("kills a program one second after SIGTERM", async () => {
+    const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
+    const members = new Members(["127.0.0.1:0"], crypto.randomUUID(), { words: [app], ports: [0] });
+    const [{ pid }] = members.start();
+    const [{ kill }, { setTimeout }] = [process, globalThis];
+    const clock = new VirtualClock(0);
+    const signals = [];
+    process.kill = (to, signal) => signals.push([to, signal, clock.now()]);
+    globalThis.setTimeout = (fire, ms) => void clock.setTimer(ms, fire);
+    const ended = members.end();
+    clock.run(60_000);
+    [process.kill, globalThis.setTimeout] = [kill, setTimeout];
+    process.kill(pid, "SIGKILL");
+    await ended;
+    assertEquals(signals, [[pid, "SIGTERM", 0], [pid, "SIGKILL", 1_000]]);
+  });
+
+  it("runs copies of a program with a PORT each and prefixed logs, and ends them", {
     timeout: 150_000,
   }, async () => {
     const place = { cwd: mkdtempSync(`${tmpdir()}/cli-`) };
@@ -58,10 +80,8 @@ describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
         await up.writes("err", `${name} | --greeting on ${port}\n`);
         assertEquals(await (await fetch(`http://127.0.0.1:${port}`)).text(), `${name} ${at + 1}`);
       }
-      const sinceMs = performance.now();
       up.signal("SIGINT");
-      assertEquals((await up.ended).code, 0);
-      assert(performance.now() - sinceMs < 2_000);
+      assertEquals((await up.endWithin(HANG_MS)).code, 0);
       assertStringIncludes(up.err, "c | ignores SIGTERM\n");
       for (const { pid } of members) assertThrows(() => process.kill(pid, 0));
       assertStringIncludes((await exits(2, ["up", "absent.ts"], place)).err, "no file absent.ts");

@@ -64,6 +64,9 @@ export class FrameSocket {
   readonly socket: Socket;
   /** Incoming traffic. */
   onFrame: (frame: Frame) => void = () => {};
+  /** The number of PINGs received. */
+  pings = 0;
+  readonly #awaitedPings: (() => void)[] = [];
   #pending = new Uint8Array();
   #skip: number;
 
@@ -72,6 +75,7 @@ export class FrameSocket {
     this.#skip = skipBytes;
     socket.setNoDelay(true);
     socket.on("error", () => {});
+    socket.on("close", () => this.#awaitedPings.splice(0).forEach((resolve) => resolve()));
     socket.on("data", (bytes) => this.#take(new Uint8Array(bytes)));
   }
 
@@ -81,6 +85,13 @@ export class FrameSocket {
     this.socket.cork();
     for (const each of frames) this.socket.write(each);
     this.socket.uncork();
+  }
+
+  /** Resolves once the peer has acknowledged a PING, and so read all earlier frames, or has disconnected. */
+  roundTrip(): Promise<void> {
+    if (this.socket.destroyed) return Promise.resolve();
+    this.send(frame(FRAME.ping, 0, 0, new Uint8Array(8)));
+    return new Promise((resolve) => this.#awaitedPings.push(resolve));
   }
 
   #take(bytes: Uint8Array): void {
@@ -100,6 +111,8 @@ export class FrameSocket {
       const payload = all.slice(at + 9, at + 9 + length);
       const [type, flags] = [all[at + 3]!, all[at + 4]!];
       at += 9 + length;
+      if (type === FRAME.ping && flags === 0) this.pings++;
+      else if (type === FRAME.ping) this.#awaitedPings.shift()?.();
       this.onFrame({ type, flags, id, payload });
     }
     this.#pending = all.slice(at);

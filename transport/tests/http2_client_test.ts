@@ -7,11 +7,10 @@ import {
   assert,
   assertEquals,
   assertGreater,
-  assertLess,
+  assertMatch,
   assertRejects,
   assertThrows,
 } from "@std/assert";
-import { delay } from "@std/async";
 import { needs } from "../../tests/_needs.ts";
 import { isDeno, rawServer, relay, until } from "./_harness.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
@@ -129,7 +128,8 @@ describe("http2 client", needs("net", "read", "run"), () => {
       { connectTimeoutMs: Infinity, packetTimeoutMs: Infinity, pingTimeoutMs: Infinity },
       async (transport, open) => {
         const server = await open.server((stream) =>
-          setTimeout(() => stream.respond({ ":status": 200 }, { endStream: true }), 50)
+          // A timer that overflows is due after 1 ms, so it would fire before this one.
+          setTimeout(() => stream.respond({ ":status": 200 }, { endStream: true }), 1)
         );
         transport.send(server.addr, packet);
         await until(() => transport.stats.packetsSent + transport.stats.packetsFailed === 1);
@@ -165,7 +165,8 @@ describe("http2 client", needs("net", "read", "run"), () => {
       transport.send(server.addr, packet);
       await until(() => bodies.length === 1);
       for (let i = 0; i < 40; i++) transport.send(server.addr, packet);
-      await delay(30);
+      // An acknowledgement can overtake frames that leave in the same write.
+      for (let i = 0; i < 3; i++) await server.sessions[0]!.roundTrip();
       assertEquals(responders.length, 1);
       responders[0]!();
       await until(() => bodies[1] === 32 * 4);
@@ -243,8 +244,9 @@ describe("http2 client", needs("net", "read", "run"), () => {
       const server = await open.server(accepted);
       transport.send(server.addr, packet);
       await until(() => transport.stats.packetsSent === 1);
-      server.sessions[0]!.destroy();
-      await delay(30);
+      // Without a GOAWAY. The socket closes once the client has closed its end too.
+      server.sessions[0]!.socket.end();
+      await until(() => server.sessions[0]!.destroyed);
       transport.send(server.addr, packet);
       await until(() => transport.stats.packetsSent + transport.stats.packetsFailed === 2);
       assertEquals(transport.stats.packetsSent, 2);
@@ -336,10 +338,14 @@ describe("http2 client", needs("net", "read", "run"), () => {
 
   it("pings an idle connection and resets it if there is no response", () =>
     using({ pingAfterMs: 50, pingTimeoutMs: 500 }, async (transport, open) => {
-      const server = await open.server((stream) => stream.respond({ ":status": 200 }));
+      let requests = 0;
+      const server = await open.server((stream) =>
+        stream.respond({ ":status": 200 }, { endStream: requests++ > 0 })
+      );
       const path = await open.relay(server.addr);
       const conn = await transport.dial(path.addr);
-      await delay(200); // The PING was acknowledged.
+      // Each ping waits for the previous acknowledgement. fetch pings with a request.
+      await until(() => (isDeno ? requests - 1 : server.sessions[0]!.pings) >= 3);
       assertEquals(transport.stats.openConnections, 1);
       path.blackHole = true;
       assertEquals(await conn.read().catch((error: Error) => error.name), "ConnResetError");
@@ -398,7 +404,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
           { maxConcurrentStreams: 1 },
         );
         const first = await transport.dial(server.addr);
-        await delay(30); // The peer's SETTINGS arrive.
+        await server.sessions[0]!.roundTrip(); // The peer's SETTINGS have arrived.
         const second = await transport.dial(server.addr);
         assertEquals(server.sessions.length, 2);
         first.abort();
@@ -431,10 +437,12 @@ describe("http2 client", needs("net", "read", "run"), () => {
       const server = await open.server(() => {});
       const path = await open.relay(server.addr);
       path.blackHole = true;
-      const from = performance.now();
       // The TCP connection creates a session, so the stream's timeout applies.
-      await assertRejects(() => transport.dial(path.addr, { timeoutMs: 100 }), UnreachableError);
-      assertLess(performance.now() - from, 2_000);
+      const error = await assertRejects(
+        () => transport.dial(path.addr, { timeoutMs: 100 }),
+        UnreachableError,
+      );
+      assertMatch(error.message, /within (50|100) ms/);
     }));
 
   it("rejects options out of range", () => {

@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assertEquals, assertLess } from "@std/assert";
-import { deadline, delay } from "@std/async";
+import { deadline } from "@std/async";
 import { needs } from "../../tests/_needs.ts";
 import { isDeno, MESSAGE, RawClient, rawServer, STREAM, until } from "./_harness.ts";
 import {
@@ -92,11 +92,11 @@ for (const [name, listenOn] of Object.entries(servers)) {
               if (i % 2 === 0) client.send(open, reset);
               else {
                 client.send(open);
-                if (i % 10 === 1) await delay(0);
+                if (i % 10 === 1) await client.roundTrip();
                 client.send(reset);
               }
             }
-            await delay(1);
+            await client.roundTrip();
             if (session % 2 === 0) client.close();
           }
           await serves();
@@ -166,9 +166,9 @@ for (const [name, listenOn] of Object.entries(servers)) {
             written++;
           }
         })().catch((error: Error) => error.name);
-        for (let before = -1; before !== written;) {
+        for (let before = -1; before !== written && written < 64;) {
           before = written;
-          await delay(100);
+          for (let i = 0; i < 20; i++) await client.roundTrip();
         }
         // Bounded by the 64 KiB window and local buffers, whatever the peer requests.
         assertLess(written, 64);
@@ -231,7 +231,7 @@ describe("http2 and its handlers", needs("net"), () => {
 });
 
 describe("http2 among peers that fail", needs("net"), () => {
-  it("a peer that restarts is reached again within a second", async () => {
+  it("a peer that restarts is reached again within a second", { timeout: 60_000 }, async () => {
     const client = http2();
     let server = http2();
     const serve = () => server.serve({ packet: () => {}, connection: (conn) => conn.abort() });
@@ -242,24 +242,32 @@ describe("http2 among peers that fail", needs("net"), () => {
     await until(() => client.stats.packetsSent === 1);
     await server.close();
     await listener.close();
-    // Long enough to reach the maximum backoff.
-    for (let i = 0; i < 30; i++) {
+    // The backoff reads this clock, which now advances only between packets.
+    const { now } = performance;
+    let nowMs = Math.ceil(performance.now());
+    performance.now = () => nowMs;
+    const sendAfter = async (ms: number) => {
+      const settled = () => client.stats.packetsSent + client.stats.packetsFailed;
+      const before = settled();
+      nowMs += ms;
       client.send(addr, Uint8Array.of(1));
-      await delay(50);
+      await until(() => settled() > before);
+    };
+    try {
+      // Enough failures to reach the maximum backoff.
+      for (let i = 0; i < 10; i++) await sendAfter(1_000);
+      assertEquals(client.stats.packetsSent, 1);
+      server = http2();
+      serve();
+      listener = await listen({ fetch: server.fetch, port });
+      await sendAfter(1_000);
+      assertEquals(client.stats.packetsSent, 2);
+    } finally {
+      performance.now = now;
+      await client.close();
+      await server.close();
+      await listener.close();
     }
-    assertEquals(client.stats.packetsSent, 1);
-    server = http2();
-    serve();
-    listener = await listen({ fetch: server.fetch, port });
-    const from = performance.now();
-    while (client.stats.packetsSent === 1) {
-      client.send(addr, Uint8Array.of(1));
-      await delay(20);
-      assertLess(performance.now() - from, 1_500);
-    }
-    await client.close();
-    await server.close();
-    await listener.close();
   });
 
   it("a server that resets, refuses, floods or sends garbage causes only packet loss", async () => {

@@ -2,7 +2,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { createAdaptorServer } from "@hono/node-server";
-import { assert, assertEquals, assertLess } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { deadline } from "@std/async";
 import { Hono } from "hono";
 import { needs } from "../../tests/_needs.ts";
@@ -197,12 +197,13 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("the status of a stream arrives before any byte of the request", () =>
       serving(listenOn, async ({ client, conns }) => {
         const stream = client.open(STREAM);
-        const status = Promise.withResolvers<number>();
-        stream.on("response", (headers) => status.resolve(headers[":status"] ?? 0));
+        let status: number | undefined;
+        stream.on("response", (headers) => status = headers[":status"]);
         const pendingResponse = readResponse(stream);
-        const from = performance.now();
-        assertEquals(await deadline(status.promise, 5_000), 200);
-        assertLess(performance.now() - from, 1_000);
+        // It waits for no timer either: later requests on the session do not overtake it.
+        await until(() => conns.length === 1);
+        for (let i = 0; i < 3; i++) await client.exchange(MESSAGE, [FRAME]);
+        assertEquals(status, 200);
         conns[0]!.setReadDeadline(20);
         assertEquals(
           await conns[0]!.read().catch((error: Error) => error.name),
