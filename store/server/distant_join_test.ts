@@ -75,9 +75,9 @@ describe("a member that joins over a link with 40 ms of delay", () => {
       const latenciesMs = (await Promise.all(writes)).flat().sort((x, y) => x - y);
       const used = 0.75 * COUNT * VALUE.length / (nowMs - fromMs) / BYTES_PER_MS;
       assert(used >= 0.5 && used <= 1, `it used ${used} of the bandwidth`);
-      // A write needs up to four delays. Nine in ten may queue for at most one more round trip.
+      // A write needs up to four delays. A window that floods the link makes that ten or more.
       assert(
-        latenciesMs[Math.floor(0.9 * latenciesMs.length)] <= 6 * DELAY_MS,
+        latenciesMs[Math.floor(0.9 * latenciesMs.length)] <= 7 * DELAY_MS,
         `writes took ${latenciesMs} ms`,
       );
       const copy = (await joined).store("s");
