@@ -10,6 +10,9 @@ import type { ClusterWorld } from "../world.ts";
 /** A resumed process needs this long to notice that its lease has expired. */
 const RESUME_MS = 120;
 
+/** The attempts of a task whose handler always fails. */
+export const DOOMED_ATTEMPTS = 2;
+
 /** One run of a handler. */
 export interface Run extends Pick<Task<unknown>, "attempt" | "token" | "signal"> {
   readonly process: Process;
@@ -65,7 +68,9 @@ export class Ledger {
     if (run.token <= (previous?.token ?? 0)) return `the token of ${key ?? id} did not increase`;
     if (own?.outcome === "done" && holdsLease(own)) return `${id} runs again after it succeeded`;
     if (own?.outcome === "failed" && run.attempt <= own.attempt && !entry.isRetried) {
-      return `a failed attempt of ${id} was not counted`;
+      if (!mayRepeatLastAttempt(entry, own, run)) {
+        return `a failed attempt of ${id} was not counted`;
+      }
     }
     if (entry.isRetried) return undefined;
     for (const earlier of entry.predecessors) earlier.overtakenBy ??= entry;
@@ -81,6 +86,13 @@ export class Ledger {
     if (this.#world.time.nowMs < pausedUntilMs + RESUME_MS && !holdsLease(run)) return false;
     return !signal.aborted || (holdsLease(run) && !run.isGivenUp());
   }
+}
+
+/** A failure whose report is lost with its session is a crash to the leader, which returns a last attempt once. */
+function mayRepeatLastAttempt({ isDoomed, runs }: Entry, failed: Run, next: Run): boolean {
+  return isDoomed && next.attempt === DOOMED_ATTEMPTS && !holdsLease(failed) &&
+    runs.filter(({ attempt, outcome }) => attempt === next.attempt && outcome === "failed")
+        .length === 1;
 }
 
 function holdsLease({ process: { sim, strategy, closing }, session }: Run): boolean {

@@ -5,10 +5,9 @@ import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
-import { type Entry, Ledger, type Run } from "./ledger.ts";
+import { DOOMED_ATTEMPTS, type Entry, Ledger, type Run } from "./ledger.ts";
 
 const KEYS = 3;
-const DOOMED_ATTEMPTS = 2;
 const TIMEOUT_MS = 2_500;
 /** Delayed tasks wait for clocks that were set back. */
 const SETTLE_MS = 45_000;

@@ -98,6 +98,15 @@ export const scenario: Scenario = {
       [WORKER, "if (this.#isShuttingDown) return", "if (number === 1 && token % 2 === 0) return"],
     ),
     bug(
+      "failure-taken-for-crash",
+      "A last attempt is repeated although its failure was reported.",
+      [
+        CORE,
+        "this.#fail(index, task, report[3], step, report[4]);",
+        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, report[3], step, report[4]);",
+      ],
+    ),
+    bug(
       "backlog-forgotten",
       "A worker forgets the backlog that remains after a claim.",
       [WORKER, "this.#backlogs.add(partition, remaining);", ""],
