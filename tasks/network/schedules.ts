@@ -31,6 +31,11 @@ export const NAMED: Readonly<Record<string, string>> = {
   "mtu": "--dir large 4000; mtu F 1400; avoid F 20 named; fill L 200 4000; heal; settle 60",
   "slow-join": `${SLOW_JOIN}; add node; settle 30; transferred 0.5`,
   "slow-join-mounted": `${MOUNTED} ${SLOW_JOIN}; add node+; settle 30; transferred 0.5`,
+  "slow-catch-up": "--dir --delay 40 --rate 5 kill F; fill L 2000 16000 128; start; settle 15",
+  // The first restart needs the log, and the second a snapshot.
+  "slow-catch-up-raft":
+    "--kind raft --delay 40 --rate 5 kill F; fill L 2000 16000 128; start; settle 12; " +
+    "kill F; fill L 3000 16000 128; wait 2; start; settle 20",
   "leader-faults": "--members node,bun+,deno,node+,bun stop L; wait 6; cont L; settle; " +
     "off L; wait 4; move L; start; settle; drop * L; wait 8; heal; settle",
   "restart-undialable": "kill F; nodial * F; wait 3; start; wait 12; heal; settle 15",

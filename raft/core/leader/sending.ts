@@ -9,6 +9,8 @@ import type { Progress } from "../group/progress.ts";
 import type { RaftState } from "../state.ts";
 
 const none: readonly Entry[] = Object.freeze([]);
+/** Every heartbeat response repeats a probe, so full batches would pile up on a slow link. */
+const MAX_PROBE_BYTES = 16 * 1024;
 
 /**
  * Sends a follower its next entries.
@@ -23,9 +25,13 @@ export function sendAppend(s: RaftState, p: Progress, allowEmpty: boolean): bool
   if (prevTerm === undefined) return sendSnapshot(s, p);
   const { settings } = s;
   const full = p.state === "replicate" && p.inflights.full;
+  const maxBytes = Math.min(
+    settings.maxAppendBytes,
+    p.state === "probe" ? MAX_PROBE_BYTES : Infinity,
+  );
   const entries = full || p.next > s.log.last
     ? none
-    : s.log.slice(p.next, settings.maxAppendBytes, settings.maxAppendEntries);
+    : s.log.slice(p.next, maxBytes, settings.maxAppendEntries);
   if (entries.length === 0 && !allowEmpty) return false;
   s.outbox.send({
     type: "append",

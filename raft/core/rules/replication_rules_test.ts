@@ -127,6 +127,19 @@ describe("the in-flight window", () => {
     assertEquals(cluster.appliedCommands("b").length, 10);
   });
 
+  it("repeats only a small probe, and sends full batches once it is acknowledged", () => {
+    const solo = new Solo();
+    solo.leadAndCommit();
+    solo.propose(...Array(40).fill("x".repeat(6_000)));
+    const sizes = (message) =>
+      sent(solo.receive({ from: "b", term: 2, ...message }), "append")
+        .filter(({ to }) => to === "b").map(({ entries }) => entries.length);
+    const reply = { type: "appendReply", hintIndex: 2, hintTerm: 0 };
+    assertEquals(sizes({ ...reply, rejected: true, index: 42 }), [2]);
+    assertEquals(sizes({ type: "heartbeatReply", round: 0 }), [2]);
+    assertEquals(sizes({ ...reply, rejected: false, index: 4 }), [38]);
+  });
+
   it("limits each append by bytes and count, with at least one entry", () => {
     const solo = new Solo({ options: { maxAppendBytes: 5, maxAppendEntries: 2 } });
     solo.leadAndCommit();
