@@ -102,10 +102,12 @@ export class Workload {
       if (op === "set" || op === "cas") reads.set(key, "get");
       if (op === "increment" || op === "object") reads.set(key, op);
     }
-    await Promise.all(
+    const done = Promise.all(
       serving.flatMap((machine) => [...reads].map(([key, op]) => this.#call(machine, op, key))),
     );
-    return calls.slice(first).every(({ outcome }) => outcome === "ok");
+    const started = calls.slice(first);
+    await done;
+    return started.every(({ outcome }) => outcome === "ok");
   }
 
   #deliveriesFrom({ name }: Machine): readonly string[] {
