@@ -7,7 +7,8 @@
 import { fileURLToPath } from "node:url";
 
 /** The supported runtimes. */
-export type RuntimeName = "deno" | "bun" | "node";
+export const RUNTIMES = ["deno", "bun", "node"] as const;
+export type RuntimeName = typeof RUNTIMES[number];
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 

@@ -61,3 +61,18 @@ export function integerFlag(action: string, name: string, text: string, min = 0)
     }`,
   );
 }
+
+/** Returns an argument if it is one of `choices`, or reports a usage error. */
+export function choice<T extends string>(
+  action: string,
+  name: string,
+  text: string,
+  choices: readonly T[],
+): T {
+  return choices.find((one) => one === text) ??
+    usage(
+      `Cannot ${action} as '${name}' must be one of ${
+        choices.join(", ")
+      }: current value is ${text}`,
+    );
+}

@@ -1,0 +1,57 @@
+/**
+ * Records and checks the data that releases stored. Each fixture runs in its own process, inside
+ * the build that writes or reads it.
+ *
+ * @module
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { startPostgres } from "../../coordination/postgres/_harness.ts";
+import { type Build, outputOf } from "./builds.ts";
+import { type FixtureName, recordedFile, type Release } from "./releases.ts";
+
+const WITH_DATABASE: readonly FixtureName[] = ["coordination", "persisted"];
+const FIXTURE_TIMEOUT_MS = 240_000;
+
+/** A directory that disposal deletes. */
+export function temporaryDirectory(): Disposable & { readonly path: string } {
+  const path = mkdtempSync(`${tmpdir()}/released-`);
+  return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, maxRetries: 5 }) };
+}
+
+/** Lets a release's build write a fixture, and archives it. */
+export async function recordFixture(release: Release, name: FixtureName, by: Build): Promise<void> {
+  using dir = temporaryDirectory();
+  await using database = WITH_DATABASE.includes(name) ? await startPostgres() : undefined;
+  await runFixture(by, [name, "write", dir.path, database?.url ?? ""]);
+  if (database) await postgresTool("pg_dump", "-f", `${dir.path}/dump.sql`, database.url);
+  await outputOf(["tar", "-czf", recordedFile(release, `${name}.tar.gz`), "-C", dir.path, "."]);
+}
+
+/** @throws {Error} Unless a build finds everything in a copy of the fixture. */
+export async function checkFixture(release: Release, name: FixtureName, by: Build): Promise<void> {
+  using dir = temporaryDirectory();
+  await outputOf(["tar", "-xzf", recordedFile(release, `${name}.tar.gz`), "-C", dir.path]);
+  await using database = WITH_DATABASE.includes(name) ? await startPostgres() : undefined;
+  if (database) {
+    await database.sql("CREATE ROLE postgres"); // it owns the tables in some dumps
+    await postgresTool(
+      "psql",
+      "-Xq",
+      "-vON_ERROR_STOP=1",
+      "-f",
+      `${dir.path}/dump.sql`,
+      database.url,
+    );
+  }
+  await runFixture(by, [name, "read", dir.path, database?.url ?? ""]);
+}
+
+function runFixture({ command, folder }: Build, args: readonly string[]): Promise<string> {
+  const main = `${folder}tests/released/stored/main.ts`;
+  return outputOf([...command, main, ...args], { timeoutMs: FIXTURE_TIMEOUT_MS });
+}
+
+async function postgresTool(name: string, ...args: readonly string[]): Promise<void> {
+  await outputOf([`${(await outputOf(["pg_config", "--bindir"])).trim()}/${name}`, ...args]);
+}

@@ -1,0 +1,42 @@
+import { fileURLToPath } from "node:url";
+
+/** A published version that later ones must stay compatible with. */
+export interface Release {
+  readonly name: string;
+  readonly commit: string;
+  /** The highest cluster protocol, or 0 if the release has no `Cluster`. */
+  readonly protocol: number;
+}
+
+/** Oldest first. After adding one, run `deno task released record --release NAME`. */
+export const RELEASES: readonly Release[] = [
+  { name: "0.1.0-modules", commit: "ead67c42c1485a0366f2fcd7444ec75c28347ec6", protocol: 0 },
+  { name: "0.1.0", commit: "e1b86b38afb942de58c874d1f95b7306b59d437f", protocol: 1 },
+  { name: "0.2.0", commit: "7b41f67c6d4c37c699b2ed0ba976c2b3873bb81d", protocol: 2 },
+  { name: "0.3.0", commit: "faa91c39971514e47f059ac67a6c9065b2b60d81", protocol: 3 },
+];
+
+/** The fixtures in `stored/`, each with the lowest protocol that can write it. */
+const FIXTURES = { raft: 0, cluster: 1, messaging: 2, coordination: 2, persisted: 3 };
+/** The kinds of rolling upgrade, each with the lowest protocol that it can start from. */
+const UPGRADES = { modules: 0, memory: 1, directories: 1, rollback: 1, postgres: 2 };
+
+export type FixtureName = keyof typeof FIXTURES;
+export type UpgradeName = keyof typeof UPGRADES;
+
+export function fixturesOf(release: Release): readonly FixtureName[] {
+  return supported(FIXTURES, release);
+}
+
+export function upgradesOf(release: Release): readonly UpgradeName[] {
+  return supported(UPGRADES, release);
+}
+
+function supported<N extends string>(since: Record<N, number>, { protocol }: Release): N[] {
+  return (Object.keys(since) as N[]).filter((name) => since[name] <= protocol);
+}
+
+/** The path of a file that was recorded from a release. */
+export function recordedFile({ name }: Release, file: string): string {
+  return fileURLToPath(new URL(`./testdata/${name}/${file}`, import.meta.url));
+}

@@ -1,0 +1,52 @@
+import { assertEquals } from "@std/assert";
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { describe, it } from "node:test";
+import { needs } from "../_needs.ts";
+import { readSurface } from "./read_surface.ts";
+import { breakingChanges, type Surface } from "./surface.ts";
+
+const RELEASED = `
+export type Reason = "full" | "late";
+export interface OpenOptions { name?: string; mode: "fast" | "safe" }
+export interface Result { size: number }
+export function open(path: string, retries?: number): void {}
+export class Box { constructor(size = 1) {} close(): void {} private inner(): void {} }
+`;
+
+async function surfaceOf(source: string): Promise<Surface> {
+  const folder = `${realpathSync(mkdtempSync(`${tmpdir()}/surface-`))}/`;
+  try {
+    const exports = { ".": "./mod.ts", "./box": "./box.ts" };
+    writeFileSync(`${folder}deno.json`, JSON.stringify({ exports, tasks: {} }));
+    writeFileSync(`${folder}mod.ts`, source);
+    writeFileSync(`${folder}box.ts`, 'export { Box } from "./mod.ts";');
+    return await readSurface(folder);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+const withDenoDoc = "Deno" in globalThis ? needs("read", "write", "run", "env") : { skip: true };
+
+describe("breakingChanges()", withDenoDoc, () => {
+  const edits = [
+    ["export function", "function", ". open was removed"],
+    [' | "late"', "", '. Reason "late" was removed'],
+    [' | "safe"', "", '. OpenOptions.mode "safe" was removed'],
+    ["name?", "name", ". OpenOptions.name is now required"],
+    ["name?", "zone: string; name?", ". OpenOptions.zone is now required"],
+    ["retries?", "retries", ". open needs 2 arguments instead of 1"],
+    ["close", "private close", ". Box.close was removed", "./box Box.close was removed"],
+    ["name?", "zone?: string; name?"],
+    ["size: number", "size: number; count: number"],
+    ["Result {", "Result extends Base {} export interface Base {"],
+    ["private inner(): void {}", ""],
+  ];
+  for (const [from, to, ...expected] of edits) {
+    it(`${expected.length > 0 ? "reports" : "allows"} replacing '${from}' by '${to}'`, async () => {
+      const current = await surfaceOf(RELEASED.replace(from!, to!));
+      assertEquals(breakingChanges(await surfaceOf(RELEASED), current), expected);
+    });
+  }
+});

@@ -1,0 +1,80 @@
+/** A member under load, on any release. Its argument is {@link MemberSettings} as JSON. */
+import * as ck from "@ck/cluster";
+import { exclusive, objects, once } from "@ck/cluster/objects";
+import process from "node:process";
+import { setTimeout as delay } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { serveCalls } from "../../support/remote.ts";
+import type { Contents } from "./history.ts";
+import { LISTS, type Operations, report, SECRET, startLoad, valueOf } from "./load.ts";
+
+export interface MemberSettings {
+  readonly options: ck.JoinOptions;
+  /** The protocol of the older release, which limits the features in use. */
+  readonly protocol: number;
+  readonly dir: string | undefined;
+  readonly databaseUrl: string | undefined;
+}
+
+const LOCK_HOLD_MS = 20;
+
+const { options, protocol, dir, databaseUrl }: MemberSettings = JSON.parse(process.argv[2]!);
+const coordination = databaseUrl === undefined ? ck.raft(dir ? { dir } : {}) : ck.postgres({
+  pool: new (await import("pg")).default.Pool({ connectionString: databaseUrl }),
+  ...protocol >= 3 && { persist: true },
+});
+const cluster = await ck.Cluster.join({ ...options, coordination, secret: SECRET });
+const store = cluster.store("entries");
+const counts = cluster.store<number>("counts");
+const lists = objects(cluster, "list", ({ storage }) => ({
+  add: (item: string) => storage.append(item),
+  items: () => [...storage.entries()].map(([, item]) => item as string),
+}));
+once(cluster, "tick", "* * * * * *", ({ due }) => report({ type: "job", key: `${+due}` }));
+cluster.addEventListener("partitionLost", () => report({ type: "partitionLost" }));
+
+const operations: Operations = {
+  write: (key) => store.set(key, valueOf(key)),
+  count: () => counts.update("count", (count = 0) => count + 1),
+  call: (key, round) => lists.get(`list ${round % LISTS}`).add(key),
+  lock: () =>
+    exclusive(cluster, "lock", async ({ token, signal }) => {
+      const fromMs = Date.now();
+      await delay(LOCK_HOLD_MS, undefined, { signal });
+      report({ type: "lock", held: { fromMs, toMs: Date.now(), token: String(token) } });
+    }),
+};
+if (protocol >= 2) {
+  const { channel, queue } = await import("@ck/cluster/messaging");
+  const [tasks, news] = [queue<string>(cluster, "tasks"), channel<string>(cluster, "news")];
+  tasks.work(({ data }) => report({ type: "task", key: data }), { concurrency: 4 });
+  await news.subscribe((sender) => report({ type: "received", key: sender }));
+  operations.add = (key) => tasks.add(key);
+  operations.publish = async () => await news.publish(cluster.self.name);
+}
+
+serveCalls({
+  operations: () => Object.keys(operations),
+  stopLoad: startLoad(operations),
+  close: () => cluster.close(),
+  /** Only in the current version, as the level is not public. */
+  async level(): Promise<number> {
+    const { internalsOf } = await import("../../../cluster/internals.ts");
+    const { levelOf } = await import("../../../coordination/protocol.ts");
+    return levelOf(internalsOf(cluster, "read the level").running("read the level").state);
+  },
+  isSettled: (size: number): boolean =>
+    cluster.health.ready && cluster.health.status === "healthy" &&
+    cluster.members.length === size &&
+    cluster.partitions.every(({ replicas }) => replicas.length === size) &&
+    cluster.partitions.some(({ leader }) => leader?.name === cluster.self.name),
+  async contents(keys: readonly string[]): Promise<Contents> {
+    const values = await Promise.all(keys.map((key) => store.get(key)));
+    const items = Array.from({ length: LISTS }, (_, i) => lists.get(`list ${i}`).items());
+    return {
+      lost: keys.filter((key, i) => !isDeepStrictEqual(values[i], valueOf(key))),
+      items: (await Promise.all(items)).flat(),
+      count: await counts.get("count") ?? 0,
+    };
+  },
+});
