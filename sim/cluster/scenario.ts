@@ -51,14 +51,18 @@ export const DEFAULT_SCENARIO = "members";
 
 /** Loads a scenario. @throws {RangeError} When the name is unknown. */
 export async function scenarioNamed(name: string = DEFAULT_SCENARIO): Promise<Scenario> {
-  const { readdir } = await import("node:fs/promises");
-  const folder = new URL("./scenarios/", import.meta.url);
-  const names = (await readdir(folder)).filter((file) => !file.endsWith("_test.ts"))
-    .map((file) => file.replace(/\.ts$/, "")).sort();
+  const names = await scenarioNames();
   if (!names.includes(name)) {
     throw new RangeError(
       `Cannot simulate as 'scenario' must be one of ${names.join(", ")}: current value is ${name}`,
     );
   }
-  return (await import(new URL(`${name}.ts`, folder).href)).scenario;
+  return (await import(new URL(`./scenarios/${name}.ts`, import.meta.url).href)).scenario;
+}
+
+/** The names of all scenarios, sorted. */
+export async function scenarioNames(): Promise<readonly string[]> {
+  const { readdir } = await import("node:fs/promises");
+  return (await readdir(new URL("./scenarios/", import.meta.url)))
+    .filter((file) => !file.endsWith("_test.ts")).map((file) => file.replace(/\.ts$/, "")).sort();
 }

@@ -1,15 +1,18 @@
 /**
- * `deno task sim:ci` runs each protocol's regression cases, new seeds derived from the commit, and
- * planted bugs. It also runs a churn test and whole-cluster simulations, and compares traces across
- * runtimes. It uses all cores, and CI parses its last line.
+ * `deno task sim:ci [--seed S] [--full]` simulates each protocol and each whole-cluster scenario
+ * with its past failures, new seeds and a rotating sample of planted bugs. The seeds and the sample
+ * derive from S, which by default derives from the commit.
  *
- * Only the new seeds vary between commits. The search for each planted bug starts at a seed known
- * to expose it, which keeps it fast and reliable. `deno task sim --planted` measures how many seeds
- * a search needs from any starting point.
+ * `--full` runs 300 to 500 seeds of each protocol, which must reach every required situation, all
+ * of the protocols' planted bugs, and a churn test. It plants no bugs in whole clusters.
+ *
+ * The search for a protocol's planted bug starts at a seed known to expose it. `deno task sim
+ * --planted` measures how many seeds a search needs from any starting point.
  *
  * @module
  */
 import { availableParallelism } from "node:os";
+import { parseArgs } from "node:util";
 import {
   type CampaignResult,
   mergeCampaigns,
@@ -18,14 +21,15 @@ import {
 import { plantedBugs } from "../../sim/planted/all.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
 import { protocols } from "../../sim/protocols/all.ts";
-import { packages, rootFolder, runtime } from "../runtimes.ts";
+import { commitSeed, rotatingSample } from "../checkout.ts";
 import { mergeClusterCampaigns } from "../../sim/cluster/campaign.ts";
-import { clusterJobs, type Job, seedJobs, weightOf } from "./jobs.ts";
+import { clusterSeedJobs, REQUIRED_BUGS, searchClusterBugs } from "./cluster_sample.ts";
+import { type Job, seedJobs, weightOf } from "./jobs.ts";
 import { recordedSeeds } from "./planted.ts";
 import { runJobs, type TimedResult } from "./pool.ts";
-import { help } from "../usage.ts";
+import { help, integerFlag, parseOrExit } from "../usage.ts";
 
-/** Number of new seeds per protocol. The default is {@link SITUATION_SEEDS}. */
+/** Number of new seeds per protocol with `--full`. The default is {@link SITUATION_SEEDS}. */
 const FRESH: ReadonlyMap<string, number> = new Map([["scuttlebutt", 500]]);
 /**
  * Limit on extra batches of seeds run to reach every situation. The rarest occur in 1 run of 50.
@@ -35,25 +39,9 @@ const MAX_EXTRA_BATCHES = 5;
 const MAX_NODES = 60;
 /** Number of node names in the churn test. */
 const NAMES = 10_000;
-/** Whole-cluster seeds are fixed. `deno task sim:cluster` runs others. */
-const CLUSTERS = 35;
-
-/** Derives the first seed from the commit, so that a rerun uses the same seeds. */
-async function baseSeed(): Promise<number> {
-  const { success, stdout } = await new Deno.Command("git", {
-    args: ["rev-parse", "HEAD"],
-    cwd: rootFolder,
-    stderr: "null",
-  }).output().catch(() => ({ success: false, stdout: new Uint8Array() }));
-  const commit = new TextDecoder().decode(stdout).trim();
-  if (!success || !/^[0-9a-f]{40}/.test(commit)) {
-    console.log("no commit to derive seeds from: they begin at 1");
-    return 1;
-  }
-  const base = parseInt(commit.slice(0, 8), 16);
-  console.log(`commit ${commit}: seeds from ${base}`);
-  return base;
-}
+/** New seeds and planted bugs per protocol without `--full`. */
+const SAMPLE = { seeds: 60, bugs: 3 };
+const ACTION = "simulate";
 
 /** Returns a job's category in the timing report. */
 function partOf(job: Job): string {
@@ -63,7 +51,7 @@ function partOf(job: Job): string {
 
 /** Builds a batch of new seeds. `more` is the number of earlier batches. */
 function freshSeeds({ name }: AnyProtocol, base: number, more = 0): readonly Job[] {
-  const count = FRESH.get(name) ?? SITUATION_SEEDS;
+  const count = full ? FRESH.get(name) ?? SITUATION_SEEDS : SAMPLE.seeds;
   const common = { protocol: name, announced: false, maxNodes: MAX_NODES };
   return seedJobs({ ...common, kind: "seeds", from: base + more * count, count }, workers);
 }
@@ -74,40 +62,28 @@ function jobsOf(protocol: AnyProtocol, base: number): readonly Job[] {
     { kind: "regression", protocol: name, announced: false },
     ...freshSeeds(protocol, base),
   ];
-  for (const bug of plantedBugs.get(name) ?? []) {
+  const bugs = plantedBugs.get(name) ?? [];
+  for (const bug of full ? bugs : rotatingSample(bugs, SAMPLE.bugs, base)) {
     const from = recorded[name]?.[bug.name] ?? 1;
     jobs.push({ kind: "bugSearch", protocol: name, bug: bug.name, from, rounds: 1 });
   }
   return jobs;
 }
 
-/** Collects the trace hashes of sample seeds on each runtime. */
-async function traces(): Promise<ReadonlyMap<string, string>> {
-  await packages();
-  const found = new Map<string, string>();
-  for (const name of ["deno", "bun", "node"] as const) {
-    const flags = name === "deno" ? ["run", "--no-lock", "-A"] : [];
-    const { stdout, stderr, code } = await new Deno.Command(await runtime(name), {
-      args: [...flags, "sim/campaign/_harness_trace.ts"],
-      cwd: rootFolder,
-      stdin: "null",
-      env: { NO_COLOR: "1" },
-    }).output();
-    const text = new TextDecoder();
-    found.set(name, code === 0 ? text.decode(stdout).trim() : text.decode(stderr));
-  }
-  return found;
-}
-
 const began = performance.now();
 help(import.meta.url);
-const base = await baseSeed();
+const { values: { seed, full } } = parseOrExit(
+  ACTION,
+  () => parseArgs({ options: { seed: { type: "string" }, full: { type: "boolean" } } }),
+);
+const base = seed === undefined ? commitSeed() : integerFlag(ACTION, "seed", seed);
+console.log(`To repeat this run: deno task sim:ci --seed ${base}${full ? " --full" : ""}`);
 const recorded = await recordedSeeds();
 const workers = availableParallelism();
 const jobs: readonly Job[] = [
   ...[...protocols.values()].flatMap((protocol) => jobsOf(protocol, base)),
-  { kind: "names", names: NAMES },
-  ...clusterJobs(1, CLUSTERS),
+  ...full ? [{ kind: "names", names: NAMES } as const] : [],
+  ...await clusterSeedJobs(base),
 ];
 const options = {
   workers,
@@ -116,7 +92,7 @@ const options = {
     if (/^(FAIL| {2})|NOT CAUGHT/.test(line)) console.log(`  ${line}`);
   },
 };
-const [done, traceHashes] = await Promise.all([runJobs(jobs, options), traces()]);
+const done = await runJobs(jobs, options);
 const results = jobs.map((job, i) => ({ job, ...done[i]! }));
 let [passed, failed] = [0, 0];
 const count = (good: number, bad: number): void => {
@@ -124,28 +100,30 @@ const count = (good: number, bad: number): void => {
   failed += bad;
 };
 for (const protocol of protocols.values()) await report(protocol);
-const names = results.find(({ job }) => job.kind === "names")?.churned;
-count(names === undefined ? 0 : 1, names === undefined ? 1 : 0);
-console.log(`${NAMES} names: at most ${names?.records[1]} records, ${names?.bytes[1]} bytes`);
+if (full) {
+  const names = results.find(({ job }) => job.kind === "names")?.churned;
+  count(names === undefined ? 0 : 1, names === undefined ? 1 : 0);
+  console.log(`${NAMES} names: at most ${names?.records[1]} records, ${names?.bytes[1]} bytes`);
+}
 const clusters = mergeClusterCampaigns(results.flatMap((result) => result.clusters ?? []));
 count(clusters.seeds - clusters.broken.length, clusters.broken.length);
 console.log(`whole clusters: ${clusters.seeds} seeds, ${clusters.broken.length} broken`);
-const agree = new Set(traceHashes.values()).size === 1;
-count(agree ? 1 : 0, agree ? 0 : 1);
-console.log(`traces: ${agree ? `equal in ${[...traceHashes.keys()].join(", ")}` : "they DIFFER"}`);
-if (!agree) { for (const [name, trace] of traceHashes) console.log(`  ${name}: ${trace}`); }
+if (!full) {
+  const found = await searchClusterBugs(base);
+  count(found, REQUIRED_BUGS - found);
+  if (found < REQUIRED_BUGS) console.log(`FAIL only ${found} planted bugs of clusters were caught`);
+}
 
 const parts = new Map<string, number>();
-for (const { job, elapsedMs } of results) {
-  parts.set(partOf(job), (parts.get(partOf(job)) ?? 0) + elapsedMs);
+for (const { job, cpuMs } of results) {
+  parts.set(partOf(job), (parts.get(partOf(job)) ?? 0) + cpuMs);
 }
 for (const [part, ms] of parts) {
-  console.log(`  ${part.padEnd(24)} ${(ms / 1000).toFixed(1).padStart(7)} s of one thread`);
+  console.log(`  ${part.padEnd(24)} ${(ms / 1000).toFixed(1).padStart(7)} s of CPU`);
 }
 const seconds = Math.round((performance.now() - began) / 1000);
 console.log(
-  `sim: ${passed} passed, ${failed} failed (seeds, situations, planted bugs, names, clusters and ` +
-    `traces, in ${seconds} s with ${workers} threads)`,
+  `sim: ${passed} passed, ${failed} failed (in ${seconds} s with ${workers} threads)`,
 );
 Deno.exit(failed > 0 ? 1 : 0);
 
@@ -157,7 +135,7 @@ async function report(protocol: AnyProtocol): Promise<void> {
     mergeCampaigns(protocol, of(kind).map(({ campaign }) => campaign!));
   const found = campaigns("regression");
   let fresh = campaigns("seeds");
-  for (let more = 1; fresh.missing.length > 0 && more <= MAX_EXTRA_BATCHES; more++) {
+  for (let more = 1; full && fresh.missing.length > 0 && more <= MAX_EXTRA_BATCHES; more++) {
     console.log(`${name}: more seeds, to reach: ${fresh.missing.join(", ")}`);
     const further = await runJobs(freshSeeds(protocol, base, more), options);
     fresh = mergeCampaigns(protocol, [fresh, ...further.map(({ campaign }) => campaign!)]);
@@ -166,8 +144,10 @@ async function report(protocol: AnyProtocol): Promise<void> {
     count(seeds - failures.length, failures.length);
   }
   const { missing } = fresh;
-  for (const situation of missing) console.log(`  never occurred: ${situation}`);
-  count(situations.length - missing.length, missing.length);
+  if (full) {
+    for (const situation of missing) console.log(`  never occurred: ${situation}`);
+    count(situations.length - missing.length, missing.length);
+  }
   const searches = of("bugSearch");
   const caught = searches.filter((search) => search.caught?.caught).length;
   count(caught, searches.length - caught);

@@ -1,0 +1,24 @@
+/**
+ * Notable seeds of the whole-cluster scenarios. A seed keeps its settings when the code changes,
+ * but not its exact interleaving, so a fix also needs a test of its own.
+ *
+ * @module
+ */
+
+/** Seeds that once failed, by scenario. CI runs them all, beside those in the scenarios' tests. */
+export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  lasting: [5013, 5029],
+  members: [1276, 2611],
+  postgres: [424416, 424621],
+  rollback: [413767],
+};
+
+/** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
+export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  postgres: {
+    "entries-skip-load": 44088,
+    "singleton-survives-load": 424416,
+    "ticket-trusted-after-load": 424621,
+  },
+  rollback: { "restored-leader-truncates": 413767 },
+};
