@@ -2,16 +2,23 @@
  * `deno task ok` runs all checks. It continues after a failure, and exits non-zero if any failed.
  *
  * Pass `--tested` after `deno task test deno` has passed, to skip all tests except the doc
- * examples.
+ * examples. `--only static|examples|tests|go` runs one group of checks.
  *
  * @module
  */
+import { parseArgs } from "node:util";
 import { goTool } from "../tests/interop/kinds.ts";
 import { manifest, publish } from "./publish.ts";
 import { exitCode, rootFolder } from "./runtimes.ts";
-import { help } from "./usage.ts";
+import { choice, help, parseOrExit } from "./usage.ts";
+
+const ACTION = "run the checks";
 
 help(import.meta.url);
+const { values: flags } = parseOrExit(
+  ACTION,
+  () => parseArgs({ options: { tested: { type: "boolean" }, only: { type: "string" } } }),
+);
 const { exports, version } = await manifest();
 
 /** A step that is a Deno command. */
@@ -29,7 +36,14 @@ async function goPrograms(): Promise<boolean> {
     return true;
   }
   let passed = true;
-  for (const folder of ["bench/go", "tests/interop/go", "tests/interop/grpc"]) {
+  for (
+    const folder of [
+      "bench/go",
+      "tests/interop/go",
+      "tests/interop/grpc",
+      "tasks/network/porcupine",
+    ]
+  ) {
     for (const verb of ["vet", "test"]) {
       const code = await exitCode(go, [verb, "./..."], `${rootFolder}${folder}`);
       passed = code === 0 && passed;
@@ -70,19 +84,24 @@ function sourceFiles(folder = ""): string[] {
   });
 }
 
-const steps: readonly (readonly [string, () => Promise<boolean>])[] = [
-  ["deno.json, package.json and jsconfig.json agree", manifestsAgree],
-  ["fmt", command("fmt", "--check")],
-  ["lint, purity of the cores included", command("lint")],
-  ["check", command("check", ...sourceFiles())],
-  ["doc lint", command("doc", "--lint", ...Object.values(exports))],
-  ["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`)],
-  ...Deno.args.includes("--tested")
-    ? []
-    : [["tests", command("test", "-A", "--no-check")] as const],
-  ["go vet and go test, if Go is installed", goPrograms],
-  ["publish --dry-run", () => publish({ dryRun: true })],
-];
+type Step = readonly [name: string, passes: () => Promise<boolean>];
+
+const groups: Readonly<Record<string, readonly Step[]>> = {
+  static: [
+    ["deno.json, package.json and jsconfig.json agree", manifestsAgree],
+    ["fmt", command("fmt", "--check")],
+    ["lint, purity of the cores included", command("lint")],
+    ["check", command("check", ...sourceFiles())],
+    ["doc lint", command("doc", "--lint", ...Object.values(exports))],
+    ["publish --dry-run", () => publish({ dryRun: true })],
+  ],
+  examples: [["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`)]],
+  tests: flags.tested ? [] : [["tests", command("test", "-A", "--no-check")]],
+  go: [["go vet and go test, if Go is installed", goPrograms]],
+};
+const steps = flags.only === undefined
+  ? Object.values(groups).flat()
+  : groups[choice(ACTION, "only", flags.only, Object.keys(groups))]!;
 
 const lines: string[] = [];
 let failed = 0;

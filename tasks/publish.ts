@@ -4,12 +4,14 @@
  * the repository's stand-ins, so that only an npm registry is needed. The copy is necessary because
  * an unpublished linked module inside the package root fails the dry run.
  *
+ * It publishes only sources that have passed `deno task release:check`, unless given `--unchecked`.
+ *
  * @module
  */
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { rootFolder } from "./runtimes.ts";
-import { help } from "./usage.ts";
+import { help, usage } from "./usage.ts";
 
 const root = pathToFileURL(rootFolder);
 
@@ -100,5 +102,14 @@ async function reached(exports: Manifest["exports"]): Promise<readonly string[]>
 
 if (import.meta.main) {
   help(import.meta.url);
-  if (!await publish({ dryRun: Deno.args.includes("--dry-run") })) Deno.exit(1);
+  const dryRun = Deno.args.includes("--dry-run");
+  if (!dryRun && !Deno.args.includes("--unchecked")) {
+    const { length } = await (await import("./checks/release.ts")).outstandingJobs();
+    if (length > 0) {
+      usage(
+        `Cannot publish as ${length} checks have not passed on these sources: run deno task release:check`,
+      );
+    }
+  }
+  if (!await publish({ dryRun })) Deno.exit(1);
 }

@@ -7,27 +7,10 @@
  *
  * @module
  */
-import { packages, rootFolder, runtime, type RuntimeName } from "./runtimes.ts";
-import { isQuick, needsQuietMachine } from "./test_tiers.ts";
+import { packages, rootFolder, runtime, type RuntimeName, RUNTIMES } from "./runtimes.ts";
+import { type Counts, TEST_ENV, TEST_RUNNERS } from "./test_runners.ts";
+import { isQuick, needsQuietMachine, testFiles } from "./test_tiers.ts";
 import { help } from "./usage.ts";
-
-interface Counts {
-  readonly passed: number;
-  readonly failed: number;
-  readonly skipped: number;
-}
-
-const skippedFolders = new Set(["node_modules", ".runtimes", ".git", "links", "testdata", "dist"]);
-
-async function testFiles(folder: string = rootFolder, prefix = "./"): Promise<string[]> {
-  const files: string[] = [];
-  for await (const entry of Deno.readDir(folder)) {
-    if (entry.isDirectory && !skippedFolders.has(entry.name)) {
-      files.push(...await testFiles(`${folder}${entry.name}/`, `${prefix}${entry.name}/`));
-    } else if (entry.name.endsWith("_test.ts")) files.push(prefix + entry.name);
-  }
-  return files.sort();
-}
 
 /** Streams a command's output to the terminal and returns it with its exit code. */
 async function runAndCapture(
@@ -40,8 +23,7 @@ async function runAndCapture(
     stdin: "null",
     stdout: "piped",
     stderr: "piped",
-    // Without the cache, Node strips the types of every module again for each test file.
-    env: { NO_COLOR: "1", NODE_COMPILE_CACHE: `${rootFolder}.runtimes/compile-cache` },
+    env: TEST_ENV,
   }).spawn();
   let text = "";
   const copy = async (from: ReadableStream<Uint8Array>, to: typeof Deno.stdout) => {
@@ -55,101 +37,56 @@ async function runAndCapture(
   return { code: (await child.status).code, text };
 }
 
-function count(text: string, pattern: RegExp): number {
-  const found = [...text.matchAll(pattern)].at(-1);
-  return found ? Number(found[1]) : 0;
-}
-
-/** Counts only leaf tests, because Deno alone also reports each `describe` as a test. */
-function denoCounts(junit: string): Counts {
-  const cases = [...junit.matchAll(/<testcase name="([^"]*)"[^>]*>([\s\S]*?)<\/testcase>/g)]
-    .map(([, name, body]) => ({ name: name!, body: body! }));
-  const groups = new Set(cases.flatMap(({ name }) => {
-    const parts = name.split(" &gt; ");
-    return parts.slice(1).map((_, i) => parts.slice(0, i + 1).join(" &gt; "));
-  }));
-  const leaves = cases.filter(({ name }) => !groups.has(name));
-  const failed = leaves.filter(({ body }) => /<(failure|error)/.test(body)).length;
-  const skipped = leaves.filter(({ body }) => body.includes("<skipped")).length;
-  return { passed: leaves.length - failed - skipped, failed, skipped };
-}
-
-const suites: Readonly<
-  Record<RuntimeName, (files: string[]) => Promise<Counts & { code: number }>>
-> = {
-  async deno(files) {
-    const junit = await Deno.makeTempFile({ suffix: ".xml" });
-    try {
-      const { code } = await runAndCapture(Deno.execPath(), [
-        "test",
-        "-A",
-        "--no-check",
-        ...quick ? ["--parallel"] : [],
-        `--junit-path=${junit}`,
-        ...files,
-      ]);
-      return { code, ...denoCounts(await Deno.readTextFile(junit)) };
-    } finally {
-      await Deno.remove(junit);
+async function runSuite(
+  name: RuntimeName,
+  files: readonly string[],
+): Promise<Counts & { code: number }> {
+  if (name !== "deno") await packages();
+  const { args, counts } = TEST_RUNNERS[name];
+  const report = await Deno.makeTempFile({ suffix: ".xml" });
+  try {
+    const { code, text } = await runAndCapture(await runtime(name), [
+      ...args(report),
+      ...quick ? ["--parallel"] : [],
+      ...files.map((file) => `./${file}`),
+    ]);
+    if (code !== 0 && name === "deno") {
+      for (const file of failedFiles(await Deno.readTextFile(report))) {
+        console.log(`FAILED deno task test deno ${file}`);
+      }
     }
-  },
-  async bun(files) {
-    await packages();
-    const { code, text } = await runAndCapture(await runtime("bun"), [
-      "test",
-      "--timeout",
-      "60000",
-      ...files,
-    ]);
-    return {
-      code,
-      passed: count(text, /^\s*(\d+) pass$/gm),
-      failed: count(text, /^\s*(\d+) fail$/gm),
-      skipped: count(text, /^\s*(\d+) skip$/gm),
-    };
-  },
-  async node(files) {
-    await packages();
-    const { code, text } = await runAndCapture(await runtime("node"), [
-      "--test",
-      "--test-timeout=120000",
-      "--test-reporter=spec",
-      ...files,
-    ]);
-    return {
-      code,
-      passed: count(text, /^ℹ pass (\d+)$/gm),
-      failed: count(text, /^ℹ fail (\d+)$/gm) + count(text, /^ℹ cancelled (\d+)$/gm),
-      skipped: count(text, /^ℹ skipped (\d+)$/gm),
-    };
-  },
-};
+    return { code, ...counts(text, report) };
+  } finally {
+    await Deno.remove(report);
+  }
+}
+
+function failedFiles(junit: string): string[] {
+  return junit.split("<testsuite ").filter((suite) => /<(failure|error)/.test(suite))
+    .flatMap((suite) => /^name="\.\/([^"]+)"/.exec(suite)?.[1] ?? []);
+}
 
 const FLAGS: readonly string[] = ["--all", "--slow", "--busy"];
 
 help(import.meta.url);
 const quick = Deno.args.length === 0;
 for (const arg of Deno.args) {
-  if (arg in suites || FLAGS.includes(arg) || arg.endsWith("_test.ts")) continue;
+  if (arg in TEST_RUNNERS || FLAGS.includes(arg) || arg.endsWith("_test.ts")) continue;
   // A misspelt name must not run everything instead.
   console.error(
-    `Cannot test as each argument must be ${Object.keys(suites).join(", ")}, ${
+    `Cannot test as each argument must be ${RUNTIMES.join(", ")}, ${
       FLAGS.join(", ")
     } or a *_test.ts: ` +
       `current value is ${arg}`,
   );
   Deno.exit(2);
 }
-const selected = Deno.args.filter((arg): arg is RuntimeName => arg in suites);
+const selected = Deno.args.filter((arg): arg is RuntimeName => arg in TEST_RUNNERS);
 const only = Deno.args.filter((arg) => arg.endsWith(".ts"));
-const names: readonly RuntimeName[] = quick
-  ? ["deno"]
-  : selected.length > 0
-  ? selected
-  : ["deno", "bun", "node"];
+const names: readonly RuntimeName[] = quick ? ["deno"] : selected.length > 0 ? selected : RUNTIMES;
 const candidates = only.length > 0
-  ? only.map((file) => `./${file.replace(/^\.\//, "")}`)
-  : (await testFiles()).filter((file) => !Deno.args.includes("--busy") || !needsQuietMachine(file));
+  ? only.map((file) => file.replace(/^\.\//, ""))
+  : testFiles().filter((file) => !Deno.args.includes("--busy") || !needsQuietMachine(file));
 
 let isOk = true;
 const lines: string[] = [];
@@ -158,7 +95,7 @@ for (const name of names) {
   const files = candidates.filter((file) => isQuick(file) ? !slowOnly : !quick);
   if (files.length === 0) continue; // without files, a runtime would run all that it finds
   console.log(`\n=== ${name}: ${files.length} files ===`);
-  const { code, passed, failed, skipped } = await suites[name](files);
+  const { code, passed, failed, skipped } = await runSuite(name, files);
   // A suite that ran nothing, or died without a count, has not passed.
   if (code !== 0 || failed > 0 || passed === 0) isOk = false;
   const failures = code !== 0 && failed === 0 ? 1 : failed;

@@ -1,8 +1,12 @@
 /**
- * Selects the quick tier by exclusion, so that a new test file is part of it.
+ * Finds and classifies the test files. A new file needs no entry here: it joins the quick tier, and
+ * its source decides whether CI also runs it on Bun and Node.
  *
  * @module
  */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { posix } from "node:path";
+import { rootFolder } from "./runtimes.ts";
 
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
@@ -45,4 +49,56 @@ export function needsQuietMachine(file: string): boolean {
 /** Whether a test file, given relative to the root, belongs to the quick tier. */
 export function isQuick(file: string): boolean {
   return !SLOW.some((pattern) => pattern.test(file.replace(/^\.\//, "")));
+}
+
+const SKIPPED_FOLDERS = /^(node_modules|\.runtimes|\.git|links|testdata|dist)$/;
+
+/** All test files, relative to the root and sorted. */
+export function testFiles(folder = ""): string[] {
+  return readdirSync(rootFolder + folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = folder + entry.name;
+    if (entry.isDirectory()) return SKIPPED_FOLDERS.test(entry.name) ? [] : testFiles(`${path}/`);
+    return path.endsWith("_test.ts") ? [path] : [];
+  }).sort();
+}
+
+/** Tasks run only on Deno, and `determinism_test.ts` compares the simulator's traces itself. */
+const TOOLING = /^(sim|tasks|bench|tests\/released)\//;
+/** Tests that do I/O declare it with `needs()`, `needsEtcd()` or the like. */
+const IO =
+  /\bneeds([A-Z]\w*)?\((?!"env"\))|"node:(fs|net|tls|dns|dgram|http|child_process|worker_threads)/;
+const REAL_TIMERS =
+  /\b(setTimeout|setInterval|setImmediate|systemClock)\b|AbortSignal\.timeout|"node:timers/;
+const CODEC_PATH = /hash|codec|http|wire|format|encod|frame|vectors|crc|checksum|fuzz/;
+const PLATFORM_API =
+  /"node:(?!test")|\b(Bun|Deno|globalThis|crypto|Intl|WebAssembly|Buffer|DataView|TextDecoder|structuredClone|WeakRef|(Compression|Decompression)Stream)\b/;
+
+/**
+ * The most that a test needs of its runtime: `"io"` for sockets, processes, disk or real timers,
+ * `"platform"` for codecs, hashes and other APIs that each runtime implements itself, else `"pure"`.
+ */
+export type TestKind = "io" | "platform" | "pure";
+
+/** Classifies a test by its source, its harnesses and the module that it is named after. */
+export function kindOf(file: string, read: (path: string) => string = readSource): TestKind {
+  const codeOf = (path: string): string => read(path).replace(/^\s*(\/?\*|\/\/).*$/gm, "");
+  const own = codeOf(file);
+  if (file.startsWith("sim/")) return "pure";
+  if (IO.test(own) || REAL_TIMERS.test(own)) return "io";
+  const harnesses = [...own.matchAll(/from "(\.[^"]*\/(?:_harness|_conformance|support\/)[^"]*)"/g)]
+    .map(([, path]) => codeOf(posix.join(posix.dirname(file), path!)));
+  if (harnesses.some((code) => IO.test(code))) return "io";
+  const code = own + codeOf(file.replace(/_test\.ts$/, ".ts"));
+  return CODEC_PATH.test(file) || PLATFORM_API.test(code) || REAL_TIMERS.test(code)
+    ? "platform"
+    : "pure";
+}
+
+/** Whether CI runs a test file on Bun and Node too. */
+export function canDifferByRuntime(file: string): boolean {
+  return !TOOLING.test(file) && kindOf(file) !== "pure";
+}
+
+function readSource(path: string): string {
+  return existsSync(rootFolder + path) ? readFileSync(rootFolder + path, "utf8") : "";
 }

@@ -1,0 +1,18 @@
+/**
+ * `deno task ci [PART]…` runs the checks of every commit, and records the time of each. The parts
+ * are `failures`, `released`, `static`, `simulation`, `node`, `bun`, `deno` and `quick`.
+ *
+ *     --list         prints the jobs that would run
+ *     --only REGEX   selects jobs by their command
+ *     --skip PART    leaves a part out
+ *     --jobs N       limits the real-time jobs that overlap (default: three per core)
+ *     --resume       leaves out the jobs that have passed on these sources
+ *
+ * @module
+ */
+import { help } from "../usage.ts";
+import { ciPlan } from "./plans.ts";
+import { runPlan } from "./run.ts";
+
+help(import.meta.url);
+Deno.exit(await runPlan("ci", ciPlan(), { resumes: false }));

@@ -1,0 +1,51 @@
+import { createHash } from "node:crypto";
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { rootFolder } from "../runtimes.ts";
+import type { JobResult } from "./job.ts";
+
+/** The results and logs of the runs of one plan on one version of the sources. */
+export class Journal {
+  readonly folder: string;
+  readonly #file: string;
+  readonly #results: Map<string, JobResult> = new Map();
+
+  /** Opens the journal in `.runtimes/checks/`. */
+  static of(plan: string, version: string): Journal {
+    return new Journal(`${rootFolder}.runtimes/checks/${plan}-${version}`);
+  }
+
+  constructor(folder: string) {
+    this.folder = folder;
+    this.#file = `${folder}/results.jsonl`;
+    mkdirSync(folder, { recursive: true });
+    for (const line of existsSync(this.#file) ? readFileSync(this.#file, "utf8").split("\n") : []) {
+      try {
+        const result: JobResult = JSON.parse(line);
+        this.#results.set(result.name, result);
+      } catch {
+        // An interrupted write left a partial line, so that job runs again.
+      }
+    }
+  }
+
+  /** The job's latest result. */
+  resultOf(name: string): JobResult | undefined {
+    return this.#results.get(name);
+  }
+
+  hasPassed(name: string): boolean {
+    return this.resultOf(name)?.failed === 0;
+  }
+
+  append(result: JobResult): void {
+    this.#results.set(result.name, result);
+    appendFileSync(this.#file, `\n${JSON.stringify(result)}`);
+  }
+
+  logFileOf(name: string): string {
+    const words = name.replace(/^deno task /, "").replace(/\W+/g, "-").slice(0, 100);
+    return `${this.folder}/${words}-${
+      createHash("sha256").update(name).digest("hex").slice(0, 6)
+    }.log`;
+  }
+}

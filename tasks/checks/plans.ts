@@ -1,0 +1,148 @@
+/**
+ * The jobs of CI and of the release check. Within a lane, jobs start in the order given here, so
+ * those that wait longest come first.
+ *
+ * @module
+ */
+import { scenarioNamed, scenarioNames } from "../../sim/cluster/scenario.ts";
+import { RELEASES, upgradesOf } from "../../tests/released/releases.ts";
+import { NAMED } from "../network/schedules.ts";
+import { type RuntimeName, RUNTIMES } from "../runtimes.ts";
+import { RARE_BUG_SEEDS } from "../sim/cluster_seeds.ts";
+import {
+  canDifferByRuntime,
+  isQuick,
+  kindOf,
+  needsQuietMachine,
+  testFiles,
+} from "../test_tiers.ts";
+import type { Job, Lane } from "./job.ts";
+
+/** Jobs by the name of their part. */
+export type Plan = Readonly<Record<string, readonly Job[]>>;
+
+const MINUTE_MS = 60_000;
+const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
+  exclusive: 6 * MINUTE_MS,
+  realtime: 6 * MINUTE_MS,
+  compute: 10 * MINUTE_MS,
+  background: 40 * MINUTE_MS, // it may get no processor time until the others have ended
+};
+const ONLINE = { online: true };
+const RELEASE_TIMEOUT_FACTOR = 4;
+const RELEASE_CLUSTER_SEEDS = 100;
+const RELEASE_BUG_SEEDS = 1_000;
+const RELEASE_NETWORK_SEEDS = 10;
+
+function task(lane: Lane, args: string, options: Partial<Job> = {}): Job {
+  return { name: `deno task ${args}`, lane, timeoutMs: TIMEOUTS_MS[lane], ...options };
+}
+
+function tests(runtime: RuntimeName, files: readonly string[]): Job[] {
+  return files.toSorted((a, b) => Number(isQuick(a)) - Number(isQuick(b))).map((file) => {
+    const lane = needsQuietMachine(file)
+      ? "exclusive"
+      : kindOf(file) === "io"
+      ? "realtime"
+      : "compute";
+    return task(lane, `test ${runtime} ${file}`, { test: { runtime, file } });
+  });
+}
+
+/** The checks of every commit. `quick` holds the files that `deno task test` runs. */
+export function ciPlan(): Plan {
+  const files = testFiles();
+  const last = `--release ${RELEASES.at(-1)!.name} --allow-shallow`;
+  const build = task("background", `released build ${last}`, ONLINE);
+  return {
+    failures: [
+      task("realtime", "etcd:failures"),
+      task("realtime", "network --sample", ONLINE),
+      task("realtime", "postgres:failures"),
+      task("realtime", "soak:data"),
+    ],
+    released: [
+      build,
+      task("realtime", "released stored"),
+      task("realtime", `released upgrade ${last} --only directories`, { after: build.name }),
+      task("background", "released surface", ONLINE),
+    ],
+    static: [
+      task("realtime", "ok --only examples", ONLINE),
+      task("background", "ok --only static", ONLINE),
+    ],
+    simulation: [task("background", "sim:ci")],
+    node: tests("node", files.filter(canDifferByRuntime)),
+    bun: tests("bun", files.filter(canDifferByRuntime)),
+    deno: tests("deno", files.filter((file) => !isQuick(file))),
+    quick: tests("deno", files.filter(isQuick)),
+  };
+}
+
+/** The checks before a release, which include those of CI. */
+export async function releasePlan(seed: number): Promise<Plan> {
+  const plan: Plan = {
+    released: releasedJobs(),
+    static: [...ciPlan()["static"]!, task("exclusive", "ok --only go", ONLINE)],
+    install: ["install:check", "tools:check"].map((args) => task("exclusive", args, ONLINE)),
+    demos: [
+      ...["demo", "demo:registry", "demo:raft", "demo:page"].map((name) => `${name} --once`),
+      "demo:data --small",
+      "demo:cluster",
+    ].map((args) => task("exclusive", args)),
+    interop: ["interop --seconds 30 --nodes 50", "interop:grpc"].map((args) =>
+      task("exclusive", args, ONLINE)
+    ),
+    failures: ["etcd:failures", "postgres:failures", "soak:data", "trials:objects --short"]
+      .map((args) => task("exclusive", args, ONLINE)),
+    // `--all` and `--random N`, one schedule at a time so that a run can resume.
+    network: [
+      ...Object.keys(NAMED),
+      ...Array.from({ length: RELEASE_NETWORK_SEEDS }, (_, i) => `--random 1 --seed ${seed + i}`),
+    ].map((args) => task("exclusive", `network ${args}`, ONLINE)),
+    ...Object.fromEntries(RUNTIMES.map((name) => [name, tests(name, testFiles())])),
+    ...await simulationParts(seed),
+  };
+  return Object.fromEntries(
+    Object.entries(plan).map(([part, jobs]) => [
+      part,
+      jobs.map((job) => ({ ...job, timeoutMs: RELEASE_TIMEOUT_FACTOR * job.timeoutMs })),
+    ]),
+  );
+}
+
+function releasedJobs(): Job[] {
+  const upgrades = RELEASES.flatMap((release) => {
+    const build = task("background", `released build --release ${release.name}`, ONLINE);
+    return [
+      build,
+      ...upgradesOf(release).map((kind) =>
+        task("realtime", `released upgrade --release ${release.name} --only ${kind}`, {
+          after: build.name,
+        })
+      ),
+    ];
+  });
+  return [
+    ...RUNTIMES.map((name) => task("realtime", `released stored --runtime ${name}`)),
+    ...upgrades,
+    task("background", "released surface", ONLINE),
+  ];
+}
+
+async function simulationParts(seed: number): Promise<Plan> {
+  const simulation = [task("background", `sim:ci --full --seed ${seed}`)];
+  const planted: Job[] = [];
+  for (const [i, scenario] of (await scenarioNames()).entries()) {
+    const simulate = (flags: string): Job =>
+      task("background", `sim:cluster --scenario ${scenario} ${flags}`);
+    simulation.push(
+      simulate(`--from ${seed + i * RELEASE_CLUSTER_SEEDS} --seeds ${RELEASE_CLUSTER_SEEDS}`),
+    );
+    for (const { name } of (await scenarioNamed(scenario)).bugs ?? []) {
+      const from = RARE_BUG_SEEDS[scenario]?.[name] ?? 1;
+      planted.push(simulate(`--planted --bug ${name} --from ${from} --seeds ${RELEASE_BUG_SEEDS}`));
+    }
+  }
+  return { simulation, planted };
+}
