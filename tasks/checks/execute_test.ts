@@ -1,0 +1,70 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { spawnSync } from "node:child_process";
+import { appendFileSync, readFileSync } from "node:fs";
+import { describe, it } from "node:test";
+import { needs } from "../../tests/_needs.ts";
+import { temporaryDirectory } from "../../tests/released/fixtures.ts";
+import { eventually } from "../../tests/support/program.ts";
+import { execute, probeMachine } from "./execute.ts";
+import { Journal } from "./journal.ts";
+
+async function run(name: string, timeoutMs = 60_000) {
+  using dir = temporaryDirectory();
+  const logFile = `${dir.path}/log`;
+  const result = await execute({ name, lane: "realtime", timeoutMs }, {
+    machine: probeMachine(),
+    logFile,
+  });
+  return { ...result, log: readFileSync(logFile, "utf8") };
+}
+
+describe("execute()", needs("run", "read", "write", "env", "sys"), () => {
+  it("reports a task's counts and notices", async () => {
+    const { passed, failed, skipped, notices } = await run(
+      "echo SKIPPED a; echo a:b: 3 passed, 2 failed, 1 skipped",
+    );
+    assertEquals([passed, failed, skipped, notices], [3, 2, 1, ["SKIPPED a"]]);
+  });
+
+  it("fails a job that exits with an error, whatever it printed", async () => {
+    assertEquals((await run("echo a: 3 passed, 0 failed; exit 1")).failed, 1);
+  });
+
+  it("fails a job at its timeout, even if it then exits with 0", async () => {
+    const { failed, log } = await run("trap 'exit 0' TERM; sleep 600 & wait", 200);
+    assertEquals(failed, 1);
+    assertStringIncludes(log, "timed out after 0.2 s");
+  });
+
+  it("ends the processes that a job leaves behind", async () => {
+    const { failed, log } = await run("sleep 600 & echo $!");
+    assertEquals(failed, 0);
+    await eventually(
+      "it has ended",
+      () => /^(Z|$)/.test(`${spawnSync("ps", ["-ostat=", log.trim()]).stdout}`),
+    );
+  });
+});
+
+describe("Journal", needs("read", "write", "env"), () => {
+  it("keeps the latest result of each job, also after an interrupted write", () => {
+    using dir = temporaryDirectory();
+    const append = (name: string, failed: number) =>
+      new Journal(dir.path).append({
+        name,
+        failed,
+        passed: 1,
+        skipped: 0,
+        wallMs: 0,
+        cpuMs: 0,
+        notices: [],
+      });
+    append("broke", 0);
+    append("fixed", 1);
+    appendFileSync(`${dir.path}/results.jsonl`, '\n{"name":"torn","failed":0');
+    append("fixed", 0);
+    append("broke", 1);
+    const journal = new Journal(dir.path);
+    assert(journal.hasPassed("fixed") && !journal.hasPassed("broke") && !journal.hasPassed("torn"));
+  });
+});

@@ -1,0 +1,73 @@
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { readFileSync, writeFileSync } from "node:fs";
+import { describe, it } from "node:test";
+import { needs } from "../../tests/_needs.ts";
+import { temporaryDirectory } from "../../tests/released/fixtures.ts";
+import { rotatingSample, sourceDigest } from "../checkout.ts";
+import { rootFolder, RUNTIMES } from "../runtimes.ts";
+import { kindOf, testFiles } from "../test_tiers.ts";
+import { ciPlan, type Plan, releasePlan } from "./plans.ts";
+
+const filesOn = (plan: Plan, runtime: string) =>
+  Object.values(plan).flat().flatMap(({ test }) => test?.runtime === runtime ? test.file : [])
+    .sort();
+
+describe("the plans", needs("read", "env"), () => {
+  it("run every test on Deno in CI, and on every runtime before a release", async () => {
+    const [ci, release] = [ciPlan(), await releasePlan(1)];
+    assertEquals(filesOn(ci, "deno"), testFiles());
+    for (const runtime of RUNTIMES) {
+      assertEquals(filesOn(release, runtime), testFiles());
+      assert(filesOn(ci, runtime).includes("cli/up_test.ts"));
+    }
+    const { tasks } = JSON.parse(readFileSync(`${rootFolder}deno.json`, "utf8"));
+    for (const plan of [ci, release]) {
+      const names = Object.values(plan).flat().map(({ name }) => name);
+      assertEquals(new Set(names).size, names.length);
+      assertEquals(names.filter((name) => !(name.split(" ")[2]! in tasks)), []);
+    }
+  });
+});
+
+describe("kindOf()", () => {
+  const cases = [
+    ["pure", { "a/b_test.ts": 'import { it } from "node:test";\n// no setTimeout' }],
+    ["pure", { "a/b_test.ts": 'needs("env")' }],
+    ["io", { "a/b_test.ts": 'needs("env", "net")' }],
+    ["io", { "a/b_test.ts": "needsEtcd()" }],
+    ["io", { "a/b_test.ts": "setTimeout(done)" }],
+    ["io", { "a/b_test.ts": 'import { a } from "./_harness.ts"', "a/_harness.ts": '"node:net"' }],
+    ["platform", { "a/b_test.ts": "", "a/b.ts": "new DataView(bytes)" }],
+    ["platform", { "a/wire/b_test.ts": "" }],
+  ] as const;
+  for (const [kind, files] of cases) {
+    it(`is ${kind} for ${JSON.stringify(files)}`, () => {
+      assertEquals(kindOf(Object.keys(files)[0]!, (path) => files[path] ?? ""), kind);
+    });
+  }
+});
+
+describe("sourceDigest()", needs("read", "write", "env"), () => {
+  it("changes with the sources, but not with generated files", () => {
+    using dir = temporaryDirectory();
+    const after = (file: string, text: string) => {
+      writeFileSync(`${dir.path}/${file}`, text);
+      return sourceDigest(`${dir.path}/`);
+    };
+    assertNotEquals(after("a.ts", "1"), after("a.ts", "2"));
+    assertEquals(after("a.ts", "1"), after(".npmignore", "2"));
+  });
+});
+
+describe("rotatingSample()", () => {
+  it("moves with the seed, and repeats no item", () => {
+    const sample = (count: number, seed: number) =>
+      rotatingSample([..."abcde"], count, seed).join("");
+    assertEquals([sample(2, 0), sample(2, 1), sample(2, 9), sample(9, 1)], [
+      "ac",
+      "bd",
+      "eb",
+      "bcdea",
+    ]);
+  });
+});
