@@ -116,7 +116,7 @@ describe("planted bugs", needs("read", "write"), () => {
     assert(swimBugs.length >= 15);
   });
 
-  // `deno task sim:ci` covers all planted bugs.
+  // `deno task sim:ci --full` covers all planted bugs.
   for (const bug of swimBugs.filter(({ name }) => QUICK.includes(name))) {
     it(`${bug.name} is caught, shrunk and replayed`, { timeout: 300_000 }, async () => {
       const buggy = await plant(swim, bug);

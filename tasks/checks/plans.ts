@@ -69,6 +69,7 @@ export function ciPlan(): Plan {
     ],
     static: [
       task("realtime", "ok --only examples", ONLINE),
+      task("background", "build"),
       task("background", "ok --only static", ONLINE),
     ],
     simulation: [task("background", "sim:ci")],
