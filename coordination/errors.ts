@@ -7,6 +7,7 @@ export type ClusterFailure =
   | "nameTaken"
   | "otherSettings"
   | "otherSecret"
+  | "otherDatabase"
   | "notReplica"
   | "alive"
   | "gone"

@@ -32,6 +32,9 @@ export interface StrategyOptions extends Environment {
   readonly clusterName: string;
   /** Carries all traffic between members. The strategy closes it. */
   readonly transport: Transport;
+  /** The secrets with which the transport authenticates. */
+  readonly secret?: string | undefined;
+  readonly acceptedSecrets?: readonly string[];
   readonly profile: () => Profile;
   readonly seeds: readonly string[];
   readonly discovery?: Discovery | undefined;
@@ -68,6 +71,9 @@ export interface ControllerInfo {
   readonly commitIndex: number;
   readonly appliedIndex: number;
 }
+
+/** Whether etcd or PostgreSQL has what a member has. `lost` lasts until the repair is complete. */
+export type Durability = "stored" | "lost" | "unknown";
 
 /** One member's part of the control plane. */
 export interface Strategy {
@@ -132,6 +138,8 @@ export interface Strategy {
   readonly operations?: ReadonlyMap<string, Durations>;
   /** The database that persists partitions, if this member has one. */
   readonly storage?: PartitionStorage | undefined;
+  /** Reads whether the external service still has this member's state. Never rejects. */
+  checkState?(timeoutMs: number, signal: AbortSignal): Promise<Durability>;
   /** Drops the current session's lease permanently, before its end is announced. */
   forfeit?(): void;
   /** Has the controller end a session that its member has forfeited. */

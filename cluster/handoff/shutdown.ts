@@ -1,6 +1,7 @@
 import { abortable } from "@std/async";
 import { backendOf } from "../../coordination/coordination.ts";
 import { levelOf } from "../../coordination/protocol.ts";
+import type { Durability } from "../../coordination/strategy.ts";
 import { pause } from "../../kit/pause.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { handOffPartitions, type Wait } from "./partitions.ts";
@@ -12,6 +13,7 @@ import {
   type ShutdownCause,
   stayingMembers,
 } from "./successors.ts";
+import { awaitWriteBack } from "./write_back.ts";
 
 const POLL_MS = 20;
 const DISCOVERY_TIMEOUT_MS = 1_000;
@@ -69,8 +71,13 @@ export class Shutdown {
     return this.#withDeadline(signal, async (wait, limit) => {
       const waitWithQuorum: Wait = (holds) => wait(() => strategy.hasQuorum && holds());
       if (strategy.session !== 0) {
+        const durability = strategy.checkState &&
+          await awaitWriteBack(runtime, clock.now() + drainTimeoutMs / 2, limit);
         await this.#handOff(permanent, wait);
         await this.#finishWork(wait, workDeadlineMs);
+        if (durability !== undefined) {
+          await this.#finishWriteBack(durability, workDeadlineMs, limit);
+        }
       }
       this.servesCalls = false;
       if (strategy.session !== 0 && strategy.hasQuorum) {
@@ -112,6 +119,21 @@ export class Shutdown {
 
   #handOff(permanent: boolean, wait: Wait): Promise<void> {
     return handOffPartitions(this.#runtime, permanent, wait, () => this.#awaitsSuccessor());
+  }
+
+  /** Checks again, since the handoff and the application's work may have taken long. */
+  async #finishWriteBack(
+    before: Durability,
+    deadlineMs: number,
+    limit: AbortSignal,
+  ): Promise<void> {
+    const runtime = this.#runtime;
+    if (before === "unknown" && runtime.strategy.stalled) return;
+    const after = await awaitWriteBack(runtime, deadlineMs, limit);
+    if ((after === "unknown" ? before : after) !== "lost") return;
+    runtime.logger.error(
+      "closing before all that the database has lost is written back: keep other members running, or raise 'drainTimeoutMs'",
+    );
   }
 
   #awaitsSuccessor(): boolean {

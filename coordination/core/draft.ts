@@ -28,6 +28,7 @@ type Changes =
         | "doubt"
         | "chosen"
         | "persisted"
+        | "unwritten"
         | "loading"
     ]?: PartitionRecord[K] | undefined;
   };
@@ -148,6 +149,7 @@ export class StateDraft {
       ...(doubt === true && { doubt }),
       ...(chosen !== undefined && { chosen }),
       ...(merged.persisted !== undefined && { persisted: merged.persisted }),
+      ...(merged.unwritten === true && { unwritten: true }),
       ...(merged.loading === true && { loading: true }),
     });
   }

@@ -61,6 +61,8 @@ export interface PartitionStorage {
   readonly transactionBytes: number;
   /** Creates the table, and checks its format and this member's permissions. */
   open(): Promise<void>;
+  /** Whether there are heads of another cluster with the same name. */
+  hasOtherLineage?(lineage: string): Promise<boolean>;
   /** Raises each head to its fence, unless it has a higher one, and returns the heads. */
   fence(lineage: string, fences: readonly Fence[]): Promise<readonly Head[]>;
   /** The fences of those heads that exist. */

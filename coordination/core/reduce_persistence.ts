@@ -31,6 +31,7 @@ export function markPersisted(draft: StateDraft, { tokens }: MarkPersisted): Out
     any = true;
     draft.setPartition(partition, {
       persisted: record.persisted ?? record.stored,
+      unwritten: undefined,
       loading: undefined,
       floor: Math.min(record.floor ?? 1, minReplicas),
     });

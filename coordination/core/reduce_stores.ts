@@ -16,6 +16,8 @@ import { changePersistencePolicy } from "./reduce_persistence.ts";
 import { isPersistedStore, type State, type StoreRecord } from "./state.ts";
 
 const MAX_STORE_RECORDS = 1_024;
+/** The protocol level from which leaders report their first copy in the database. */
+const UNWRITTEN_LEVEL = 4;
 
 /** Marks partitions as having store data. Skips stale tokens, and fails only if all are stale. */
 export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): Outcome | undefined {
@@ -29,7 +31,10 @@ export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): O
     draft.setPartition(partition, {
       data: true,
       stored: draft.number,
-      ...(draft.before.persistence !== undefined && { persisted: draft.number }),
+      ...(draft.before.persistence !== undefined && {
+        persisted: draft.number,
+        ...(levelOf(draft.before) >= UNWRITTEN_LEVEL && { unwritten: true }),
+      }),
       floor: Math.min(minReplicas, record.synced.length),
     });
   }

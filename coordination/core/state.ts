@@ -121,6 +121,8 @@ export interface PartitionRecord {
   readonly lost?: number;
   /** Set once it can be loaded from the database: its `stored` at that time, which loads do not change. */
   readonly persisted?: number;
+  /** The database may have no copy yet, so a load that finds none has lost nothing. Needs level 4. */
+  readonly unwritten?: true;
   /** Its only replica is being loaded from the database. */
   readonly loading?: true;
 }

@@ -50,6 +50,14 @@ export interface EtcdOptions {
    * @default {5000}
    */
   readonly leaseMs?: number;
+  /**
+   * Whether the cluster refuses a process with another secret even while all members are stopped. A
+   * running cluster always does. The start fails with the reason `otherSecret`. To change a pinned
+   * secret, list the old one in `acceptedSecrets`.
+   *
+   * @default {false}
+   */
+  readonly pinSecret?: boolean;
 }
 
 const ACTION = "coordinate by etcd";
@@ -76,7 +84,7 @@ const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
  * @throws {RangeError} When a time is out of range.
  */
 export function etcd(options: EtcdOptions = {}): Coordination {
-  assertKnown(ACTION, options, ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs"]);
+  assertKnown(ACTION, options, ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs", "pinSecret"]);
   const {
     prefix = "/clusterkit",
     username,
@@ -84,7 +92,9 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     tls,
     dir = memberVariable("CK_DIR"),
     leaseMs = 5_000,
+    pinSecret = false,
   } = options;
+  if (typeof pinSecret !== "boolean") fail("'pinSecret' must be true or false", pinSecret);
   for (const name of STRING_OPTIONS) {
     const value = options[name];
     if (value === undefined || (typeof value === "string" && value !== "")) continue;
@@ -117,6 +127,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
         return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,
+          pinSecret,
           keyValue: etcdKeyValue(
             new EtcdGateway({ ...gateway, notice: (message) => logger.info(message) }),
           ),

@@ -15,17 +15,14 @@ import {
 } from "./key_value.ts";
 import { pause } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
+import type { Heartbeat } from "./core/admission.ts";
 
 /** The value of the key. */
-export interface Holder {
+export interface Holder extends Heartbeat {
   readonly name: string;
   readonly addr: string;
-  /** Random id of this acquisition. */
-  readonly id: string;
   /** Counts acquisitions. */
   readonly term: number;
-  /** Counts the writes of a term. */
-  readonly beat: number;
   /** The holder has released the key. */
   readonly resigned?: true;
 }
@@ -34,8 +31,8 @@ export interface Holder {
 export function holderOf(value: Uint8Array | undefined): Holder | undefined {
   try {
     const holder: Holder = JSON.parse(new TextDecoder().decode(value));
-    const { name, addr, id, term, beat } = holder;
-    const fits = [name, addr, id].every((text) => typeof text === "string");
+    const { name, addr, id, term, beat, verifier = "" } = holder;
+    const fits = [name, addr, id, verifier].every((text) => typeof text === "string");
     return fits && [term, beat].every(Number.isSafeInteger) ? holder : undefined;
   } catch {
     return undefined;
@@ -50,7 +47,7 @@ export interface ControllerKeyOptions {
   readonly key: string;
   /** The value that the first write replaces. */
   readonly before: Uint8Array | undefined;
-  readonly holder: Pick<Holder, "name" | "addr" | "id">;
+  readonly holder: Pick<Holder, "name" | "addr" | "id" | "verifier" | "pinned">;
 }
 
 /** The key during one term. Writes are sequential, and the first acquires it. */

@@ -98,11 +98,26 @@ export class DocumentReader {
         if (!this.#settings.has(value)) this.#settings.set(value, JSON.parse(unpacked(value)));
         return this.#settings.get(value);
       });
-      return isState(document.state) && document.gaps.every(Array.isArray) ? document : "damaged";
+      return isDocument(document) ? document : "damaged";
     } catch {
       return "damaged";
     }
   }
+}
+
+/** The document in the value of the `state` key, without its settings. `undefined` if it is unusable. */
+export function withoutSettings(bytes: Uint8Array | undefined): Document | undefined {
+  try {
+    const document = JSON.parse(unpacked(bytes!));
+    document.state.settings = [];
+    return isDocument(document) ? document : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isDocument({ state, gaps }: Document): boolean {
+  return isState(state) && gaps.every(Array.isArray);
 }
 
 /** Whether a parsed value has the shape of a state. */

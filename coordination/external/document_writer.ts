@@ -56,6 +56,7 @@ export class DocumentWriter {
   #wake: () => void = () => {};
   #stopped = false;
   #warned = false;
+  #isBeatDue = false;
 
   constructor(options: DocumentWriterOptions) {
     this.#options = options;
@@ -73,6 +74,12 @@ export class DocumentWriter {
       this.#waiting.push({ command, resolve, reject });
       this.#wake();
     });
+  }
+
+  /** Writes the next heartbeat early. */
+  beat(): void {
+    this.#isBeatDue = true;
+    this.#wake();
   }
 
   /** Ends `run()` after the pending write. */
@@ -93,6 +100,7 @@ export class DocumentWriter {
         await pause(clock, lastMs + MIN_INTERVAL_MS - clock.now(), key.signal);
         await this.#idle(lastMs + leaseMs / 8);
         lastMs = clock.now();
+        this.#isBeatDue = false;
         const batch = this.#batch(document, this.#waiting.length);
         await key.write(batch.changes);
         if (batch.document !== document) written(document = batch.document);
@@ -106,7 +114,7 @@ export class DocumentWriter {
   }
 
   async #idle(untilMs: number): Promise<void> {
-    if (this.#waiting.length > 0 || this.#stopped) return;
+    if (this.#waiting.length > 0 || this.#isBeatDue || this.#stopped) return;
     const { clock } = this.#options;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;

@@ -5,13 +5,20 @@
  */
 import type { KeyValueError, Mirror } from "./key_value.ts";
 import { memberNamed, memberOf, type State } from "../core/state.ts";
+import type { ClusterError } from "../errors.ts";
 import { type Holder, holderOf } from "./controller_key.ts";
 import { compareHistory, type Document, givesWay } from "./core/history.ts";
 import { Succession } from "./core/succession.ts";
 import { DocumentReader, textOf } from "./document.ts";
+import { EntryChecks } from "./entry_checks.ts";
 import type { LocalState } from "./local_state.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
-import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
+import {
+  BEAT_REQUEST_LEVEL,
+  isUnreachableForMajority,
+  newestLost,
+  type SurveyRequest,
+} from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
 import { incompatibility, levelOf, supports } from "../core/levels.ts";
 
@@ -42,6 +49,11 @@ export class Election {
   readonly #mirror: Mirror;
   readonly #reader: DocumentReader;
   readonly #succession: Succession;
+  readonly #checks: EntryChecks;
+  /** The controller key, even if its holder has resigned. */
+  #key: Holder | undefined;
+  /** The holder that was last asked for a heartbeat. */
+  #askedHolder: string | undefined;
   #stored: Document | undefined;
   #holder: Holder | undefined;
   #obstacle: Obstacle | undefined;
@@ -55,6 +67,7 @@ export class Election {
     const { keys, leaseMs, logger, onUpdate } = options;
     this.#reader = new DocumentReader(keys);
     this.#succession = new Succession(leaseMs);
+    this.#checks = new EntryChecks(options, onUpdate);
     this.#mirror = options.keyValue.mirror({
       clock: options.clock,
       prefix: keys.prefix,
@@ -64,7 +77,10 @@ export class Election {
         this.#read();
         onUpdate();
       },
-      failed: onUpdate,
+      failed: () => {
+        this.#checks.admission.interrupt();
+        onUpdate();
+      },
       notice: (message) => logger.info(message),
     });
   }
@@ -76,17 +92,27 @@ export class Election {
 
   /**
    * The controller. `undefined` while this member misses state updates: its session must expire, or
-   * it would get assignments that it never sees.
+   * it would get assignments that it never sees. A new process also waits for its proof.
    */
   get holder(): Holder | undefined {
     const { clock, leaseMs } = this.#options;
     if (this.#term?.begun) return this.#term.key.holder;
+    if (!this.#trustsHolder || this.refusal !== undefined) return undefined;
     const follows = this.#isRead && this.#stored !== undefined && this.#obstacle === undefined;
     return follows && clock.now() - this.#mirror.lastContactMs < leaseMs ? this.#holder : undefined;
   }
 
   get obstacle(): Obstacle | undefined {
     return this.#obstacle;
+  }
+
+  /** Why this process may never enter the cluster. */
+  get refusal(): ClusterError | undefined {
+    return this.#checks.refusal;
+  }
+
+  get #trustsHolder(): boolean {
+    return this.#checks.admission.isProven || this.#isMemberIn(this.#stored?.state);
   }
 
   /** Why calls to the service fail. */
@@ -109,20 +135,30 @@ export class Election {
     const { problem, lastContactMs } = this.#mirror;
     if (this.#closed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
     if (!this.#isRead && problem === undefined) return;
+    const mayTake = this.#checks.checkSecret(
+      this.#key,
+      this.#stored?.state,
+      this.#isMemberIn(state),
+    );
+    this.#askForHeartbeat();
     const own = memberOf(state, member);
     const controller = this.#holder && memberNamed(state, this.#holder.name);
     // A version 1 member ignores the level, and admits itself if it finds the key free.
     const isOutdated = controller !== undefined && !supports(controller, levelOf(state));
+    // A new process that has continued a stale state will not write back, and loads stale data within a lease.
+    const isStale = this.#obstacle !== undefined && controller === undefined &&
+      this.#checks.admission.isProven;
     const step = this.#succession.tick({
       available: problem === undefined,
       slow: clock.now() - lastContactMs > 0.3 * leaseMs,
-      holder: this.#holder?.id,
+      holder: isStale ? undefined : this.#holder?.id,
       beat: this.#holder?.beat ?? 0,
       lost: this.#obstacle !== undefined || isOutdated,
       role: own === undefined ? "new" : own.leaving === undefined ? "member" : "leaving",
       others: state.members.some((one) => one !== own && one.session !== undefined),
       reachedMs,
     }, clock.now());
+    if (!mayTake) return;
     if (step === "take") this.#take();
     else if (step === "poll") void this.#poll(this.#holder!);
   }
@@ -133,8 +169,25 @@ export class Election {
     await this.#term?.resign();
   }
 
+  #isMemberIn(state: State | undefined): boolean {
+    const { hasJoined, member } = this.#options.localState;
+    return hasJoined && state !== undefined && memberOf(state, member) !== undefined;
+  }
+
+  /** Without it, a join would wait for up to an eighth of the controller's lease. */
+  #askForHeartbeat(): void {
+    const { survey, leaseMs } = this.#options;
+    const [holder, state] = [this.#holder, this.#stored?.state];
+    if (holder === undefined || holder.id === this.#askedHolder || this.#trustsHolder) return;
+    if (state === undefined || levelOf(state) < BEAT_REQUEST_LEVEL) return;
+    this.#askedHolder = holder.id;
+    void survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then(() =>
+      this.expectChange()
+    );
+  }
+
   #read(): void {
-    const { keys, keyValue, localState } = this.#options;
+    const { clock, keys, keyValue, localState } = this.#options;
     const { entries } = this.#mirror;
     const value = entries.get(keys.controller);
     const term = this.#term;
@@ -146,14 +199,17 @@ export class Election {
       return;
     }
     const stored = this.#reader.read(entries);
-    const holder = holderOf(value);
+    const holder = this.#key = holderOf(value);
+    this.#checks.admission.observe(holder, clock.now());
     this.#isRead = true;
     this.#holder = holder?.resigned ? undefined : holder;
     this.#stored = typeof stored === "string" ? undefined : stored;
     this.#obstacle = stored === "later" || (stored === "damaged" && localState.state.cluster === "")
       ? { text: textOf(stored, keys, keyValue.service), recoverable: false }
       : this.#obstacleIn(this.#stored);
-    if (this.#stored && this.#obstacle === undefined) localState.adopt(this.#stored.state);
+    if (this.#stored === undefined || this.#obstacle !== undefined) return;
+    // A running member routes calls by its state, which may be a dump of another environment.
+    if (!localState.hasJoined || this.#trustsHolder) localState.adopt(this.#stored.state);
   }
 
   #obstacleIn(stored: Document | undefined): Obstacle | undefined {
@@ -196,7 +252,8 @@ export class Election {
     const stored = this.#stored;
     // Leases are expiring, so an up-to-date member uses a short timeout and skips the old
     // controller.
-    const isUsual = localState.group !== undefined && this.#obstacle === undefined;
+    const isUsual = localState.group !== undefined && this.#obstacle === undefined &&
+      this.#trustsHolder;
     const addrs = this.#othersOf(localState.state, stored?.state)
       .filter((addr) => !isUsual || addr !== this.#holder?.addr);
     const ask = (addr: string, request: SurveyRequest) =>
@@ -205,7 +262,19 @@ export class Election {
       ...this.#options,
       entries: new Map(this.#mirror.entries),
       stored,
-      findLost: () => newestLost({ known: localState.state, stored, addrs }, ask),
+      verifier: this.#checks.verifier!,
+      findLost: (key) =>
+        newestLost({
+          known: localState.state,
+          stored,
+          addrs,
+          holder: key.holder.id,
+          isMember: this.#isMemberIn(localState.state),
+          onOtherDatabase: async (addr) => {
+            // The peer may instead have read the id of a later candidate.
+            if (await key.verify()) throw this.#checks.otherDatabase(addr, !localState.hasJoined);
+          },
+        }, ask),
       written: (state) => {
         this.#obstacle = undefined;
         localState.adopt(state);

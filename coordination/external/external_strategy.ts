@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { abortable } from "@std/async";
 import { pause, within } from "../../kit/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
@@ -13,14 +14,17 @@ import type { Instant } from "../core/lease.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import { MemberSession } from "../controller/session.ts";
-import type { ControllerInfo, Strategy } from "../strategy.ts";
+import type { ControllerInfo, Durability, Strategy } from "../strategy.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
+import { holderOf } from "./controller_key.ts";
+import { compareHistory } from "./core/history.ts";
+import { withoutSettings } from "./document.ts";
 import { Election } from "./election.ts";
 import { LocalState } from "./local_state.ts";
 import { ExternalControllerClient, type TermRequest } from "./controller_client.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
-import type { SurveyRequest } from "./survey.ts";
+import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
 
 type PeerRequest =
@@ -102,7 +106,7 @@ export class ExternalStrategy implements Strategy {
   }
 
   get refusal(): string | undefined {
-    return this.#session.refusal;
+    return this.#election.refusal?.message ?? this.#session.refusal;
   }
 
   get hasQuorum(): boolean {
@@ -142,6 +146,22 @@ export class ExternalStrategy implements Strategy {
       this.#election.start();
       this.#scheduleTicks();
     }, signal);
+  }
+
+  async checkState(timeoutMs: number, signal: AbortSignal): Promise<Durability> {
+    const { state } = this.#localState;
+    const { obstacle, refusal, problem } = this.#election;
+    if (obstacle?.recoverable === false || refusal !== undefined) return "unknown";
+    const found = await this.#read(
+      this.#options.keys.state,
+      Math.min(timeoutMs, this.leaseMs / 2),
+      signal,
+    );
+    if (found === undefined) return "unknown";
+    const stored = withoutSettings(found.value);
+    if (compareHistory(state, stored) !== "follows" || obstacle !== undefined) return "lost";
+    // Without a session it could not hand off, and the others would wait for its eviction.
+    return problem === undefined && (stored?.state.anew || state.anew) ? "lost" : "stored";
   }
 
   forfeit(): void {
@@ -199,8 +219,9 @@ export class ExternalStrategy implements Strategy {
     const session = this.#session;
     this.#election.tick(this.#controller.reachedMs);
     if (this.#closing !== undefined) return;
-    const { holder, problem, obstacle } = this.#election;
+    const { holder, problem, obstacle, refusal } = this.#election;
     const { error } = this.#controller;
+    if (refusal !== undefined) session.refuse(refusal);
     if (problem?.reason === "refused") {
       const reason = `${keyValue.service.strategy}Refused`;
       session.refuse(new ClusterError(reason, `Cannot join as ${problem.message}`));
@@ -227,7 +248,10 @@ export class ExternalStrategy implements Strategy {
   }
 
   #problems(): readonly Problem[] {
-    const { problem, obstacle, holder } = this.#election;
+    const { problem, obstacle, holder, refusal } = this.#election;
+    if (refusal !== undefined) {
+      return [{ kind: refusal.reason, text: refusal.message, isTransient: true }];
+    }
     if (problem !== undefined) {
       return [{
         kind: problem.reason,
@@ -246,6 +270,31 @@ export class ExternalStrategy implements Strategy {
     return [{ kind: "controller", text, isTransient: true }];
   }
 
+  /** Returns `undefined` if the service does not respond in time. */
+  async #read(
+    key: string,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<{ readonly value: Uint8Array | undefined } | undefined> {
+    const { keyValue, clock } = this.#options;
+    const done = new AbortController();
+    const reading = abortable(keyValue.get(key, done.signal), signal ?? done.signal);
+    const found = await within(
+      clock,
+      timeoutMs,
+      reading.then((value) => ({ value }), () => undefined),
+    );
+    done.abort();
+    return found;
+  }
+
+  async #position({ peer, prove }: PositionRequest): Promise<PositionResponse> {
+    const { state: { cluster, version }, hasJoined, member } = this.#localState;
+    if (!prove || (hasJoined && peer === member)) return { cluster, version };
+    const found = await this.#read(this.#options.keys.controller, this.leaseMs / 8);
+    return { cluster, version, hasJoined, proof: found ? holderOf(found.value)?.id ?? "" : null };
+  }
+
   async #handle(request: PeerRequest): Promise<unknown> {
     const { state } = this.#localState;
     switch (request.type) {
@@ -254,7 +303,11 @@ export class ExternalStrategy implements Strategy {
       case "controller":
         return await this.#controller.handle(request);
       case "position":
-        return { cluster: state.cluster, version: state.version };
+        return await this.#position(request);
+      case "beat": {
+        const { term } = this.#election;
+        return term?.key.holder.id === request.holder ? term.beat() : undefined;
+      }
       case "state":
         return state;
       case "misses":

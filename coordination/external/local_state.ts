@@ -25,6 +25,7 @@ export class LocalState implements Membership {
   #state: State = NO_STATE;
   #group: Membership["group"];
   #seen = false;
+  #hasJoined = false;
   #saving: Promise<unknown> = Promise.resolve();
   #cancelSave: (() => void) | undefined;
 
@@ -50,6 +51,11 @@ export class LocalState implements Membership {
   /** Whether the state came from the service, and not just from the directory. */
   get seen(): boolean {
     return this.#seen;
+  }
+
+  /** Whether a controller has ever admitted this process. */
+  get hasJoined(): boolean {
+    return this.#hasJoined;
   }
 
   /** Loads what the previous process saved. @throws {Error} When the directory cannot be used. */
@@ -94,6 +100,7 @@ export class LocalState implements Membership {
     await this.#save();
     if (cluster !== this.#state.cluster) return; // the join is retried
     this.#group = { cluster };
+    this.#hasJoined = true;
     this.#options.logger.info("joined a cluster", { cluster });
   }
 

@@ -9,6 +9,8 @@ export interface ExternalStrategyOptions extends StrategyOptions {
   readonly leaseMs: number;
   readonly keyValue: KeyValue;
   readonly keys: Keys;
+  /** Whether the cluster refuses other secrets even while it is stopped. */
+  readonly pinSecret?: boolean;
   readonly storage?: PartitionStorage | undefined;
   /** The member's directory, if it has one. */
   readonly stores: Pick<MemberStorage, "open" | "save" | "requireLevel" | "close"> | undefined;

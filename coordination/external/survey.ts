@@ -4,17 +4,53 @@
  * @module
  */
 import type { Prng } from "../../kit/pure/prng.ts";
-import type { State } from "../core/state.ts";
+import type { MemberId, State } from "../core/state.ts";
 import { compareHistory, type Document, type Position, rootOf } from "./core/history.ts";
 import { isState } from "./document.ts";
 
 /**
  * `position`: the peer's latest version. `state`: that state. `misses`: whether the peer also
- * cannot reach this controller.
+ * cannot reach this controller. `beat`: asks the controller for an early heartbeat.
  */
 export type SurveyRequest =
-  | { readonly type: "position" | "state" }
-  | { readonly type: "misses"; readonly holder: string };
+  | PositionRequest
+  | { readonly type: "state" }
+  | { readonly type: "misses" | "beat"; readonly holder: string };
+
+/** The protocol level from which controllers know `beat`. */
+export const BEAT_REQUEST_LEVEL = 4;
+
+/** Releases before 0.4.0 send neither field, and ignore both. */
+export interface PositionRequest {
+  readonly type: "position";
+  /** The established member at this address, which needs no proof. */
+  readonly peer?: MemberId | undefined;
+  /** Asks any other process for the `proof`. */
+  readonly prove?: true;
+}
+
+/** The response to a {@link PositionRequest}. */
+export interface PositionResponse extends Position {
+  /**
+   * The id in the controller key as the peer reads it now, or `null` if its read failed. The candidate
+   * has just drawn that id, so no copy of the database has it.
+   */
+  readonly proof?: string | null;
+  readonly hasJoined?: boolean;
+}
+
+/** Input of {@link newestLost}. */
+export interface LostStateSurvey {
+  readonly known: State;
+  readonly stored: Document | undefined;
+  readonly addrs: readonly string[];
+  /** The id with which the candidate has just acquired the controller key. */
+  readonly holder: string;
+  /** Whether the candidate is a member in `known`, and has not just read it. */
+  readonly isMember: boolean;
+  /** Called for a stored member that runs on another database. It ends the candidacy by throwing. */
+  readonly onOtherDatabase: (addr: string) => Promise<void>;
+}
 
 /** Resolves with `undefined` when there is no answer. */
 export type Ask = (addr: string, request: SurveyRequest) => Promise<unknown>;
@@ -23,27 +59,44 @@ export type Ask = (addr: string, request: SurveyRequest) => Promise<unknown>;
 const SAMPLE = 8;
 
 /**
- * The newest state that a reachable member has and the service has lost.
+ * The newest state that a reachable member has and the service has lost. Peers on another database do not count.
  *
- * @throws {Error} When a member has it and does not send it.
+ * @throws {Error} When a member has it, and does not send it or cannot prove its database yet.
  */
 export async function newestLost(
-  { known, stored, addrs }: {
-    readonly known: State;
-    readonly stored: Document | undefined;
-    readonly addrs: readonly string[];
-  },
+  { known, stored, addrs, holder, isMember, onOtherDatabase }: LostStateSurvey,
   ask: Ask,
 ): Promise<State | undefined> {
-  const isLost = (one: Position) =>
-    rootOf(String(one.cluster)) === rootOf(known.cluster) &&
-    compareHistory(one, stored) !== "follows";
+  const isRelated = (one: Position): boolean =>
+    rootOf(String(one.cluster)) === rootOf(known.cluster);
+  const isLost = (one: Position): boolean =>
+    isRelated(one) && compareHistory(one, stored) !== "follows";
   const own = isLost(known) ? known : undefined;
-  const positions = await Promise.all(
-    addrs.map(async (addr) => ({ ...await ask(addr, { type: "position" }) as Position, addr })),
+  const positions = await Promise.all(addrs.map(async (addr) => {
+    const peer = isMember ? known.members.find((one) => one.addr === addr)?.id : undefined;
+    return {
+      ...await ask(addr, { type: "position", peer, prove: true }) as PositionResponse,
+      addr,
+    };
+  }));
+  const foreign = positions.filter(({ proof }) => typeof proof === "string" && proof !== holder);
+  // The candidate would route its calls to that address, as to a leader.
+  const original = foreign.find((one) =>
+    one.hasJoined && isRelated(one) &&
+    (own === undefined || (stored?.state.version ?? 0) > own.version) &&
+    stored?.state.members.some(({ addr, session }) => session && addr === one.addr) &&
+    !(isMember && known.members.some(({ addr }) => addr === one.addr))
   );
-  const [newest] = positions.filter(isLost).sort((a, b) => b.version - a.version);
+  if (original !== undefined) await onOtherDatabase(original.addr);
+  const [newest] = positions
+    .filter((one) => isLost(one) && !foreign.includes(one) && !(isMember && one.proof === null))
+    .sort((a, b) => b.version - a.version || +(a.proof === null) - +(b.proof === null));
   if (newest === undefined || newest.version <= (own?.version ?? 0)) return own;
+  if (newest.proof === null) {
+    throw new Error(
+      `${newest.addr} knows a newer state than the stored one, and cannot reach its database`,
+    );
+  }
   const state = await ask(newest.addr, { type: "state" });
   if (isState(state)) return state;
   throw new Error(`${newest.addr} knows a newer state than the stored one, and did not send it`);

@@ -9,7 +9,7 @@ import { NO_STATE, type State } from "../core/state.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import { ControllerKey } from "./controller_key.ts";
-import { type Document, firstDocument } from "./core/history.ts";
+import { type Document, firstDocument, rootOf } from "./core/history.ts";
 import { changesOf, shareUnchanged } from "./document.ts";
 import { DocumentWriter, MIN_INTERVAL_MS } from "./document_writer.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
@@ -20,8 +20,10 @@ export interface TermOptions
   /** The keys as last read. Acquiring the controller key proves that they are current. */
   readonly entries: ReadonlyMap<string, Uint8Array>;
   readonly stored: Document | undefined;
+  /** The verifier of this member's secret. */
+  readonly verifier: string;
   /** Asks the members for the newest state that the service has lost. */
-  readonly findLost: () => Promise<State | undefined>;
+  readonly findLost: (key: ControllerKey) => Promise<State | undefined>;
   /** Called with each committed state. */
   readonly written: (state: State) => void;
 }
@@ -40,12 +42,18 @@ export class Term {
 
   constructor(options: TermOptions) {
     this.#options = options;
-    const { clock, random, name, profile, keys, entries } = options;
+    const { clock, random, name, profile, keys, entries, verifier, pinSecret } = options;
     const key = this.key = new ControllerKey({
       ...options,
       key: keys.controller,
       before: entries.get(keys.controller),
-      holder: { name, addr: profile().addr, id: Math.floor(random() * 2 ** 52).toString(36) },
+      holder: {
+        name,
+        addr: profile().addr,
+        id: Math.floor(random() * 2 ** 52).toString(36),
+        verifier,
+        ...pinSecret && { pinned: true },
+      },
     });
     this.#writer = new DocumentWriter({ ...options, key, written: (one) => this.#written(one) });
     this.#controller = new Controller({
@@ -81,6 +89,11 @@ export class Term {
     return isBehind ? { type: "notController" } : await this.#controller.handle(request);
   }
 
+  /** Writes a heartbeat now, for a new process that waits to see one. */
+  beat(): void {
+    this.#writer.beat();
+  }
+
   /** Releases the key, if the service responds promptly. */
   async resign(): Promise<void> {
     const { clock, leaseMs } = this.#options;
@@ -111,7 +124,7 @@ export class Term {
   async #begin(): Promise<Document> {
     const { stored, findLost, wallMs, random, keys, entries, logger, keyValue } = this.#options;
     const { partitions = 64, hash = "xxh64" } = this.#options;
-    const lost = await findLost();
+    const lost = await findLost(this.key);
     const first = firstDocument({
       stored,
       lost,
@@ -133,10 +146,19 @@ export class Term {
         cluster,
       });
     } else logger.info(stored ? "is the controller now" : "bootstrapped a cluster", { cluster });
+    if (stored === undefined && lost === undefined) void this.#reportOrphans(cluster);
     const document = { ...first, state: shareUnchanged(first.state) };
     this.#written(document);
     this.#controller.begin();
     return document;
+  }
+
+  async #reportOrphans(cluster: string): Promise<void> {
+    const { storage, keyValue, keys, logger } = this.#options;
+    if (!await storage?.hasOtherLineage?.(rootOf(cluster)).catch(() => false)) return;
+    logger.error(
+      `${keyValue.service.name} has data of an earlier cluster of this name, but has lost its state below ${keys.prefix}, so this cluster starts empty: stop all members and restore both tables, or delete the old data`,
+    );
   }
 
   #written({ state }: Document): void {

@@ -91,6 +91,17 @@ export class DataStatements {
     ]];
   }
 
+  /** Returns the `key` of one head of each cluster, which is its name and lineage. It skips through the index. */
+  labels(): readonly Statement[] {
+    const first = (from: string): string =>
+      `(SELECT id, key FROM ${this.#table} WHERE id >= ${from} ORDER BY id LIMIT 1)`;
+    return [USE_INDEX, [`WITH RECURSIVE head AS (${first("''")} UNION ALL
+        SELECT later.* FROM head, LATERAL ${
+      first(`left(head.id, ${CLUSTER_LENGTH}) || '0'`)
+    } AS later)
+      SELECT key FROM head LIMIT ${PAGE_ROWS}`]];
+  }
+
   /** Returns the `id` of each head that had its fence. An update that waited for a row lock compares again. */
   write(writes: readonly PartitionWrite[], revision: number): readonly Statement[] {
     const heads = writes.map(({ partition }) => this.#head(partition));

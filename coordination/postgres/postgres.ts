@@ -57,6 +57,14 @@ export interface PostgresOptions {
    * @default {2500}
    */
   readonly leaseMs?: number;
+  /**
+   * Whether the cluster refuses a process with another secret even while all members are stopped. A
+   * running cluster always does. The start fails with the reason `otherSecret`. To change a pinned
+   * secret, list the old one in `acceptedSecrets`.
+   *
+   * @default {true} with `connectionString`, and `false` with `pool`
+   */
+  readonly pinSecret?: boolean;
 }
 
 const ACTION = "coordinate by PostgreSQL";
@@ -89,7 +97,15 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
   const source = sourceOf(options ?? {});
   const isUrl = typeof source === "string";
   const isShared = !isUrl && !isPgPool(source);
-  assertKnown(ACTION, options, ["connectionString", "pool", "table", "persist", "dir", "leaseMs"]);
+  assertKnown(ACTION, options, [
+    "connectionString",
+    "pool",
+    "table",
+    "persist",
+    "dir",
+    "leaseMs",
+    "pinSecret",
+  ]);
   const { table = "ck_cluster", dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (typeof table !== "string" || !TABLE.test(table)) {
     const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";
@@ -99,9 +115,10 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
     throw new TypeError(misuse(ACTION, "'dir' must be a path", dir));
   }
   assertRange(ACTION, "leaseMs", leaseMs, { type: "number", min: 500, max: 60_000 });
-  const { persist = false } = options;
-  if (typeof persist !== "boolean") {
-    throw new TypeError(misuse(ACTION, "'persist' must be true or false", persist));
+  const { persist = false, pinSecret = isUrl } = options;
+  for (const [name, value] of Object.entries({ persist, pinSecret })) {
+    if (typeof value === "boolean") continue;
+    throw new TypeError(misuse(ACTION, `'${name}' must be true or false`, value));
   }
   if (persist && dir !== undefined) {
     throw new TypeError(misuse(ACTION, "'dir' and CK_DIR must be unset with 'persist'", dir));
@@ -135,6 +152,7 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
         return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,
+          pinSecret,
           keyValue,
           storage: persist ? new PostgresStorage(keyValue, clusterName) : undefined,
           keys,

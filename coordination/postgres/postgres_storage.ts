@@ -57,6 +57,13 @@ export class PostgresStorage implements PartitionStorage {
     if (found.may_write !== "true") throw postgresError({ code: "42501" }, database.dataTable);
   }
 
+  async hasOtherLineage(lineage: string): Promise<boolean> {
+    return (await this.#query("data_open", lineage, (sql) => sql.labels())).some(({ key }) => {
+      const [, name, other] = /^(.*) (\w+)$/s.exec(fromAscii(key ?? "")) ?? [];
+      return name === this.#clusterName && other !== lineage;
+    });
+  }
+
   async fence(lineage: string, fences: readonly Fence[]): Promise<readonly Head[]> {
     await this.open();
     const rows = await this.#query("data_fence", lineage, (sql) => sql.fence(fences));

@@ -62,7 +62,7 @@ export class Losses {
 
 /** Whether a partition was loaded from a database that had gone back in time and was not yet repaired. */
 export function isLossyLoad(
-  living: ReadonlyMap<string, Process>,
+  living: { values(): IteratorObject<Process> },
   partition: number,
   stored: number | undefined,
 ): boolean {

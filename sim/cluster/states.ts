@@ -1,5 +1,6 @@
 import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
 import { replicaId } from "../../store/server/assignments.ts";
+import { isLossyLoad } from "./losses.ts";
 import { type Process, replicaOf } from "./process.ts";
 
 /** Ten times the number of states in a busy run. */
@@ -121,7 +122,10 @@ export class StateChecker {
     const holders = before.synced.map(({ member }) => member).filter((member) =>
       !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
     );
-    if (after.lost !== before.lost && holders.length > 0) {
+    // The replica of a load is empty, so the database decides whether the partition is lost.
+    const isLostInDatabase = before.loading &&
+      isLossyLoad(this.#living(), partition, before.stored);
+    if (after.lost !== before.lost && holders.length > 0 && !isLostInDatabase) {
       return `it is declared lost${
         before.doubt ? " after a re-bootstrap" : ""
       } despite in-sync replicas on ${holders}`;

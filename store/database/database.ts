@@ -12,6 +12,7 @@ import { DATABASE_PROBLEM } from "../../coordination/peer_monitor.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { KeyValueError } from "../../coordination/external/key_value.ts";
 import { ProblemWarnings } from "../../coordination/external/warnings.ts";
+import type { Durability } from "../../coordination/strategy.ts";
 import { pause, pauseAtMost } from "../../kit/pause.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { PersistencePolicy } from "../core/database/policy.ts";
@@ -120,6 +121,25 @@ export class Database implements DatabaseAccess {
     }
   }
 
+  /** Whether the database has the partitions that this member leads, or may lead after a recovery. */
+  durability(verification: number): Durability {
+    const { assignments: { state }, replicas, context: { local } } = this.host;
+    // A recovery waits for every member, which takes longer than a shutdown if one is down.
+    const canRecover = state.members.every(({ session }) => session !== undefined);
+    let isKnown = this.writer.verified >= verification;
+    for (const [partition, { isInSync }] of replicas.all) {
+      const { persisted, unwritten, doubt, loading, leader } = state.partitions[partition] ?? {};
+      if (persisted === undefined || loading) continue;
+      if (doubt && canRecover) return "lost";
+      if (leader === undefined) isKnown &&= !doubt && !isInSync;
+      if (leader?.member !== local.member) continue;
+      const one = this.writer.replicas.get(partition);
+      if (one?.epoch === leader.token && one.needsRepair) return "lost";
+      isKnown &&= one?.epoch === leader.token && one.status === "appending" && !unwritten;
+    }
+    return isKnown ? "stored" : "unknown";
+  }
+
   /** Whether an operation must wait until its store's policy is committed. */
   awaitsPolicy({ type, key }: Operation): boolean {
     return this.pendingPolicies.size > 0 && this.policy.version > 0 && !isRead(type) &&
@@ -154,9 +174,10 @@ export class Database implements DatabaseAccess {
     this.host.context.defer(async () => {
       const { partitions } = this.host.assignments.state;
       const tokens = [...this.writer.replicas.values()].filter(
-        ({ partition, epoch, isRequired }) => {
-          const { persisted, loading, leader } = partitions[partition] ?? {};
-          return isRequired && leader?.token === epoch && (persisted === undefined || loading);
+        ({ partition, epoch, isRequired, hasCopy }) => {
+          const { persisted, unwritten, loading, leader } = partitions[partition] ?? {};
+          return isRequired && leader?.token === epoch &&
+            (persisted === undefined || loading || (unwritten && hasCopy));
         },
       ).map(({ partition, epoch }) => [partition, epoch] as const);
       const isDone = tokens.length > 0 && await this.#propose({ type: "persisted", tokens });

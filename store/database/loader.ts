@@ -47,7 +47,10 @@ export class DatabaseLoader {
     }
     const loads: Load[] = [];
     const maxRows = this.loadedRows + GROUP_ROWS;
-    for (const head of await storage.fence(lineage, fences)) {
+    const heads = await storage.fence(lineage, fences);
+    await this.#reportLosses(heads);
+    for (const head of heads) {
+      if (this.#isUnreportedLoss(head)) continue;
       const load = await this.#read(head);
       if (load !== undefined) loads.push(load);
       if (this.loadedRows >= maxRows) break;
@@ -59,6 +62,28 @@ export class DatabaseLoader {
     }
     this.#access.announce();
     this.loop.wake();
+  }
+
+  /** Commits the loss before the load writes an empty copy, which would hide it from a successor. */
+  async #reportLosses(heads: readonly Head[]): Promise<void> {
+    const { assignments, context } = this.#access.host;
+    const changes = heads.filter((head) => this.#isUnreportedLoss(head)).map(({ partition }) => (
+      { partition, on: assignments.state.partitions[partition]!.number, lost: true as const }
+    ));
+    if (changes.length === 0) return;
+    if (!(await context.propose({ type: "assign", changes, atMs: 0 })).done) return;
+    context.logger.error(
+      "PostgreSQL has lost the data of persisted partitions, so they start empty: stop all members and restore both tables, and exclude them from tools that drop unknown tables",
+      { partitions: changes.map(({ partition }) => partition) },
+    );
+  }
+
+  #isUnreportedLoss({ partition, epoch, header }: Head): boolean {
+    if (epoch !== this.epochOf(partition)) return false;
+    const { persisted, unwritten, stored, lost = 0 } = this.#access.host.assignments.state
+      .partitions[partition]!;
+    const origin = decodeHeader(header)?.origin;
+    return origin !== undefined && origin !== persisted && !unwritten && lost < stored!;
   }
 
   #nextGroup(): number[] {

@@ -232,6 +232,49 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     }
   });
 
+  for (
+    const [dropped, names] of [["DATA", "a"], ["STATE", "a"], ["STATE, DATA", "a"], [
+      "STATE, DATA",
+      "ab",
+    ]]
+  ) {
+    it(`close() of ${[...names]} writes back after DROP TABLE ${dropped}`, async ({ join, sql, table, members }) => {
+      const all = await Promise.all([...names].map((name) => join(name)));
+      await fill(all[0].store("s"), 20);
+      await settled(all);
+      await eventually(() => sql(`DROP TABLE ${dropped.replace("STATE", table)}`));
+      await Promise.all(all.map((one) => one.close()));
+      assertEquals(await size((await join("next")).store("s")), 20);
+      assertEquals(members.log.filter((line) => /starts? empty|closing before/.test(line)), []);
+    });
+  }
+
+  for (const statement of ["DROP TABLE DATA", "TRUNCATE DATA"]) {
+    it(`a load after ${statement} reports each lost partition once`, async ({ join, sql, members }) => {
+      const a = await join("a");
+      await a.store("s").set("k", 1);
+      await a.close();
+      await sql(statement);
+      const [b, lost] = [await join("b"), []];
+      b.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
+      assertEquals([await b.store("s").get("k"), lost], [undefined, [b.partition("k")]]);
+      await members.logged(/b: PostgreSQL has lost the data/);
+      await b.close();
+      await (await join("c")).store("s").get("k");
+      assertEquals(members.log.filter((line) => /^c: .*lost/.test(line)), []);
+    });
+  }
+
+  it("a cluster that starts without its state reports its old data", async ({ join, sql, table, members }) => {
+    for (const clusterName of ["x", "y", members.clusterName, "z"]) {
+      await using one = await join("a", { clusterName });
+      await one.store("s").set("k", 1);
+    }
+    await sql(`DROP TABLE ${table}`);
+    await join("b");
+    assertMatch(await members.logged(/has data of an earlier cluster/), /^b/);
+  });
+
   it("a full database holds writes back, and health names it", async ({ join, sql, rows }) => {
     const a = await join("a");
     await a.store("s").set("k", 1);

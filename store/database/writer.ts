@@ -15,6 +15,9 @@ export class DatabaseWriter {
   /** A moving average of the recent commits' durations. */
   commitMs: number | undefined;
   writtenRows: number = 0;
+  /** The number of the latest complete verification of the heads. */
+  verified: number = 0;
+  #requested = 0;
   readonly #access: DatabaseAccess;
   /** In order of arrival, so that no partition starves. */
   readonly #due = new Set<DatabaseReplica>();
@@ -51,6 +54,12 @@ export class DatabaseWriter {
     });
     this.replicas.set(partition, replica.database = one);
     this.#schedule(one);
+  }
+
+  /** Has the heads read again. That is done when {@link verified} reaches the result. */
+  requestVerification(): number {
+    this.loop.wake();
+    return ++this.#requested;
   }
 
   /** Forgets ended epochs, and schedules the work that no commit asks for. */
@@ -92,6 +101,7 @@ export class DatabaseWriter {
     while (unfenced.length > 0) await this.#fence(unfenced.splice(0, MAX_PARTITIONS));
     await this.#write();
     if (
+      this.verified < this.#requested ||
       storage.connections !== this.#connections ||
       clock.now() - this.#verifiedMs > 0.8 * local.leaseMs
     ) {
@@ -181,11 +191,13 @@ export class DatabaseWriter {
   async #verify(): Promise<void> {
     const { storage, lineage, host: { context: { clock } } } = this.#access;
     const all = [...this.replicas.values()].filter(({ status }) => status === "appending");
+    const requested = this.#requested;
     const heads = all.length === 0
       ? []
       : await storage.verify(lineage, all.map((one) => one.partition));
     const byPartition = new Map(heads.map((head) => [head.partition, head]));
     this.#verifiedMs = clock.now();
+    this.verified = requested;
     this.#connections = storage.connections;
     for (const one of all) {
       const head = byPartition.get(one.partition);

@@ -9,7 +9,7 @@
  */
 import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
 import { reduce } from "../../core/reduce.ts";
-import { NO_STATE, type State } from "../../core/state.ts";
+import { memberOf, NO_STATE, type State } from "../../core/state.ts";
 import { levelOf } from "../../core/levels.ts";
 import { versionAt } from "../../core/versions.ts";
 
@@ -96,13 +96,28 @@ export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStar
   if (stored !== undefined && rootOf(before.cluster) !== rootOf(lost.cluster)) {
     return { ...bootstrapped(lost, nextId(lost.cluster)), replaced: rootOf(before.cluster) };
   }
-  const newer = before.version > lost.version ? before : lost;
+  const newer = before.version > lost.version && !missedDeploy(stored!, lost, wallMs)
+    ? before
+    : lost;
   const level = Math.max(levelOf(before), levelOf(lost));
   const later = isAfter(before.cluster, lost.cluster) ? before : lost;
   return {
     ...stored,
     ...bootstrapped(level > 1 ? { ...newer, level } : newer, nextId(later.cluster)),
   };
+}
+
+/**
+ * Whether a new process has just continued a state from before all running members joined. Its version
+ * is higher, but it waits for members that the lost state knows to be gone.
+ */
+function missedDeploy({ state, gaps }: Document, lost: State, wallMs: number): boolean {
+  const [, forkVersion = 0] = gaps.find(([, next]) => next > lost.version) ?? [];
+  if (forkVersion < versionAt(wallMs - YOUNG_MS) || isAfter(state.cluster, lost.cluster)) {
+    return false;
+  }
+  return state.members.every(({ id }) => memberOf(lost, id)?.session === undefined) &&
+    state.members.some(({ session, isNew }) => session ? session.number < forkVersion : !isNew);
 }
 
 /** Continues a document with the next state, and records the versions that it skips. */

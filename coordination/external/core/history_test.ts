@@ -58,6 +58,26 @@ describe("the history of a cluster in etcd", () => {
     );
   });
 
+  it("prefers the members' state to a recent continuation of one that missed their deploy", () => {
+    const backup = begin({});
+    const { version, cluster } = backup.state;
+    const live = (id, number) => ({ id, session: { number, start: id } });
+    const lost = { ...backup.state, version: version + 5, members: [live("running", version + 1)] };
+    const fork = begin({ stored: backup, wallMs: NOW_MS + 100_000 });
+    const [old, fresh] = [live("old", version), live("new", fork.state.version + 1)];
+    const prefersLost = (members, afterMs = 60_000, more = {}) =>
+      begin({
+        stored: { ...fork, state: { ...fork.state, members: [fresh, ...members], ...more } },
+        lost,
+        wallMs: NOW_MS + 100_000 + afterMs,
+      }).state.members[0].id === "running";
+    assert(prefersLost([old]) && prefersLost([{ id: "old" }]));
+    assert(!prefersLost([{ id: "joining", isNew: true }]), "it has evicted the old members");
+    assert(!prefersLost([old, ...lost.members]), "it knows a running member");
+    assert(!prefersLost([old], 61_000), "it has run for a minute");
+    assert(!prefersLost([old], 0, { cluster: cluster.replace(".1", ".2") }), "it was written back");
+  });
+
   it("lets only a younger cluster give way, and only in its first minute", () => {
     const [old, young] = [begin({}), begin({ wallMs: NOW_MS + 5_000 })];
     const [a, b] = [old.state.cluster, young.state.cluster];

@@ -103,6 +103,23 @@ export const databaseBugs: readonly ClusterBug[] = [
     ]),
     trips: "were not purged",
   },
+  {
+    ...bug(
+      "unwritten-called-lost",
+      "A load reports the loss of a partition that was never written.",
+      [
+        "store/database/loader.ts",
+        " && !unwritten",
+        "",
+      ],
+    ),
+    trips: "declared lost",
+  },
+  bug("close-without-repair", "A shutdown does not write back what the database has just lost.", [
+    "cluster/handoff/write_back.ts",
+    "while (!signal.aborted &&",
+    "while (signal.aborted &&",
+  ]),
   // Switching on, and policies
   bug("copy-without-entries", "A full copy omits what was committed before it.", [
     "store/core/database/staged_copy.ts",

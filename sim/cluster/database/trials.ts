@@ -79,7 +79,7 @@ export class DatabaseTrials implements Workload {
     for (const key of keys) this.#expected.push([store, key, key]);
   }
 
-  /** Restores only the data tables. A leader may crash before it detects that. */
+  /** Restores only the data tables. A leader may crash, or all may close, before they detect that. */
   async #rewind(): Promise<void> {
     const { world, model } = this.#faults;
     const backup = world.chance(0.3) ? new Map() : model.tables.contents;
@@ -91,7 +91,7 @@ export class DatabaseTrials implements Workload {
     ) {
       world.kill(this.#living.at(-1)!);
       world.startAll();
-    }
+    } else if (world.chance(0.5)) return await this.#closeAll();
     await this.#settled();
   }
 
@@ -198,6 +198,11 @@ export class DatabaseTrials implements Workload {
     await this.#write("before");
     model.untilMs.readOnly = world.time.nowMs + 1.5 * leaseMs;
     await this.#write("flushed", KEYS, { confirm: "leader" });
+    await this.#closeAll();
+  }
+
+  async #closeAll(): Promise<void> {
+    const { world } = this.#faults;
     for (const process of this.#living) world.end(process, "close");
     while (world.living.size > 0) await this.#faults.wait(250);
   }

@@ -94,6 +94,11 @@ export class DatabaseReplica implements CommitGate {
         .some((namespace) => entries.tables.has(namespace));
   }
 
+  /** Whether the head, as last seen, marks a complete copy of this partition. */
+  get hasCopy(): boolean {
+    return this.#header.origin === this.#options.origin;
+  }
+
   get isCopying(): boolean {
     return this.#staged !== undefined;
   }

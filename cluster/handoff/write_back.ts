@@ -1,0 +1,39 @@
+/**
+ * Delays a shutdown while etcd or PostgreSQL lacks state or data that only the members have, as after a
+ * dropped table or a failover.
+ *
+ * @module
+ */
+import type { Durability } from "../../coordination/strategy.ts";
+import { pauseAtMost } from "../../kit/pause.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+
+const POLL_MS = 50;
+
+/**
+ * Waits until `deadlineMs` for the repair of a loss, but for at most a lease without a sign of one.
+ *
+ * @returns `lost` if a loss was seen and its repair was not.
+ */
+export async function awaitWriteBack(
+  { strategy, clock, data: { database } }: MemberRuntime,
+  deadlineMs: number,
+  signal: AbortSignal,
+): Promise<Durability> {
+  let hasLoss = false;
+  let untilMs = clock.now() + strategy.leaseMs;
+  let verification: number | undefined;
+  while (!signal.aborted && clock.now() < Math.min(untilMs, deadlineMs)) {
+    verification ??= database?.writer.requestVerification();
+    const state = await strategy.checkState!(deadlineMs - clock.now(), signal);
+    if (state === "unknown" && !hasLoss) break;
+    const found = state === "stored" ? database?.durability(verification!) ?? state : state;
+    if (found === "stored") return found;
+    if (found === "lost") {
+      hasLoss = true;
+      untilMs = clock.now() + 2 * strategy.leaseMs;
+    }
+    await pauseAtMost(clock, hasLoss ? POLL_MS : POLL_MS / 5, signal);
+  }
+  return hasLoss ? "lost" : "unknown";
+}
