@@ -40,7 +40,7 @@ export class Relay {
 
   #forward(near: Socket, port: number): void {
     this.accepted++;
-    if (this.isPartitioned) this.#silent.add(near);
+    if (this.isPartitioned) return void this.#sockets.add(near.on("error", () => {}).resume());
     const far = connect({ host: "127.0.0.1", port, noDelay: true });
     for (const [from, to] of [[near, far], [far, near]] as const) {
       const end = (): unknown => this.#silent.has(near) || to.end();

@@ -10,9 +10,10 @@ import { serve } from "./app.ts";
 
 // With a database, sessions and tasks also survive the loss of all copies.
 const connectionString = process.env.DATABASE_URL;
-const pool = connectionString && new (await import("pg")).default.Pool({ connectionString });
 const cluster = await Cluster.join(
-  pool ? { clusterName: "without-redis", coordination: postgres({ pool, persist: true }) } : {},
+  connectionString
+    ? { clusterName: "without-redis", coordination: postgres({ connectionString, persist: true }) }
+    : {},
 );
 // As on a Redis with asynchronous replicas, a crash may forget the last few requests.
 const confirm = process.env.EXACT_LIMITS ? "all" : "leader";

@@ -255,8 +255,9 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
       await a.store("s").set("k", 1);
       await a.close();
       await sql(statement);
-      const [b, lost] = [await join("b"), []];
-      b.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
+      const lost = [];
+      const partitionLost = ({ detail }) => lost.push(detail.partition);
+      const b = await join("b", { listeners: { partitionLost } });
       assertEquals([await b.store("s").get("k"), lost], [undefined, [b.partition("k")]]);
       await members.logged(/b: PostgreSQL has lost the data/);
       await b.close();

@@ -4,7 +4,6 @@
  * @module
  */
 import process from "node:process";
-import pg from "pg";
 import { Cluster, postgres } from "../../mod.ts";
 
 const [connectionString, clusterName] = process.argv.slice(2) as [string, string];
@@ -13,7 +12,7 @@ await Cluster.join({
   name: "victim",
   clusterName,
   listen: "127.0.0.1:0",
-  coordination: postgres({ pool: new pg.Pool({ connectionString }) }),
+  coordination: postgres({ connectionString }),
   minReplicas: 1,
   logger: false,
 });
