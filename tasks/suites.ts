@@ -1,15 +1,16 @@
 /**
- * `deno task test [deno|bun|node]… [FILE]… [--all|--slow] [--busy]`: without arguments, runs the quick tier on Deno.
+ * `deno task test [deno|bun|node]… [FILE]… [--all|--slow] [--busy] [--together]`: without arguments, runs the quick tier on Deno.
  *
  * With arguments, runs the named files (default: all) on the named runtimes (default: all three). A missing runtime is a failure.
  * `--all` runs everything; `--slow` leaves out what the quick tier has run.
  * `--busy` leaves out the files that need a quiet machine.
+ * `--together` loads the files into one process, as CI does with a batch.
  *
  * @module
  */
 import { packages, rootFolder, runtime, type RuntimeName, RUNTIMES } from "./runtimes.ts";
-import { type Counts, TEST_ENV, TEST_RUNNERS } from "./test_runners.ts";
-import { isQuick, needsQuietMachine, testFiles } from "./test_tiers.ts";
+import { type Counts, TEST_ENV, TEST_RUNNERS, testTask, together } from "./test_runners.ts";
+import { batchesOf, isQuick, needsQuietMachine, testFiles } from "./test_tiers.ts";
 import { help } from "./usage.ts";
 
 /** Streams a command's output to the terminal and returns it with its exit code. */
@@ -43,30 +44,34 @@ async function runSuite(
 ): Promise<Counts & { code: number }> {
   if (name !== "deno") await packages();
   const { args, counts } = TEST_RUNNERS[name];
-  const report = await Deno.makeTempFile({ suffix: ".xml" });
+  const batches = quick
+    ? batchesOf(files)
+    : Deno.args.includes("--together")
+    ? [files]
+    : files.map((file) => [file]);
+  const folder = await Deno.makeTempDir();
+  const report = `${folder}/report.xml`;
   try {
+    const paths = batches.map((batch, i) => together(name, batch, `${folder}/batch_${i}.mjs`));
     const { code, text } = await runAndCapture(await runtime(name), [
       ...args(report),
       ...quick ? ["--parallel"] : [],
-      ...files.map((file) => `./${file}`),
+      ...paths.flat(),
     ]);
-    if (code !== 0 && name === "deno") {
-      for (const file of failedFiles(await Deno.readTextFile(report))) {
-        console.log(`FAILED deno task test deno ${file}`);
+    const failures = code === 0 ? [] : text.split("\n").filter((line) => line.includes(" FAILED"));
+    for (const i of batches.keys()) {
+      const path = paths[i]![0]!.replace(folder, "");
+      if (failures.some((line) => line.includes(path))) {
+        console.log(`FAILED deno task ${testTask(name, batches[i]!)}`);
       }
     }
     return { code, ...counts(text, report) };
   } finally {
-    await Deno.remove(report);
+    await Deno.remove(folder, { recursive: true });
   }
 }
 
-function failedFiles(junit: string): string[] {
-  return junit.split("<testsuite ").filter((suite) => /<(failure|error)/.test(suite))
-    .flatMap((suite) => /^name="\.\/([^"]+)"/.exec(suite)?.[1] ?? []);
-}
-
-const FLAGS: readonly string[] = ["--all", "--slow", "--busy"];
+const FLAGS: readonly string[] = ["--all", "--slow", "--busy", "--together"];
 
 help(import.meta.url);
 const quick = Deno.args.length === 0;

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { pathToFileURL } from "node:url";
 import { rootFolder, type RuntimeName } from "./runtimes.ts";
 
 export interface Counts {
@@ -26,7 +27,7 @@ export const TEST_ENV = {
 
 export const TEST_RUNNERS: Readonly<Record<RuntimeName, TestRunner>> = {
   deno: {
-    args: (file) => ["test", "-A", "--no-check", `--junit-path=${file}`],
+    args: (file) => ["test", "-A", "--no-check", "--config=deno.json", `--junit-path=${file}`],
     counts: (_, file) => denoCounts(existsSync(file) ? readFileSync(file, "utf8") : ""),
   },
   bun: {
@@ -46,6 +47,28 @@ export const TEST_RUNNERS: Readonly<Record<RuntimeName, TestRunner>> = {
     }),
   },
 };
+
+/**
+ * The arguments that run files in one JavaScript realm, as Bun always does. The library is then
+ * loaded and compiled once. For the other runtimes, this writes a module to `batchFile`.
+ */
+export function together(
+  runtime: RuntimeName,
+  files: readonly string[],
+  batchFile: string,
+): string[] {
+  if (runtime === "bun" || files.length === 1) return files.map((file) => `./${file}`);
+  writeFileSync(
+    batchFile,
+    files.map((file) => `import "${pathToFileURL(rootFolder + file)}";\n`).join(""),
+  );
+  return [batchFile];
+}
+
+/** The arguments of `deno task` that repeat a batch. */
+export function testTask(runtime: RuntimeName, files: readonly string[]): string {
+  return ["test", runtime, ...files.length > 1 ? ["--together"] : [], ...files].join(" ");
+}
 
 function count(text: string, pattern: RegExp): number {
   const found = [...text.matchAll(pattern)].at(-1);

@@ -99,6 +99,29 @@ export function canDifferByRuntime(file: string): boolean {
   return !TOOLING.test(file) && kindOf(file) !== "pure";
 }
 
+/** Top-level hooks and mocks would also apply to the other files of a batch. */
+const GLOBAL_SETUP = /^((before|after)(Each)?\(|mock\.|fc\.configureGlobal|globalThis|process\.)/m;
+const MAX_BATCH_FILES = { slowIo: 4, other: 20 };
+
+/** Groups files of the same module and tier that can share a process. Slow batches come first. */
+export function batchesOf(files: readonly string[]): string[][] {
+  const groups = Map.groupBy(
+    files.toSorted((a, b) => Number(isQuick(a)) - Number(isQuick(b))),
+    (file) =>
+      needsQuietMachine(file) || GLOBAL_SETUP.test(readSource(file))
+        ? file
+        : [file.split("/")[0], isQuick(file), kindOf(file) === "io"].join(),
+  );
+  return [...groups.values()].flatMap((group) => {
+    const size =
+      MAX_BATCH_FILES[!isQuick(group[0]!) && kindOf(group[0]!) === "io" ? "slowIo" : "other"];
+    return Array.from(
+      { length: Math.ceil(group.length / size) },
+      (_, i) => group.slice(i * size, (i + 1) * size),
+    );
+  });
+}
+
 function readSource(path: string): string {
   return existsSync(rootFolder + path) ? readFileSync(rootFolder + path, "utf8") : "";
 }

@@ -6,6 +6,7 @@
  *     --only REGEX   selects jobs by their command
  *     --skip PART    leaves a part out
  *     --jobs N       limits the real-time jobs that overlap (default: three per core)
+ *     --each         runs and times each test file in its own process, which is slower
  *     --resume       leaves out the jobs that have passed on these sources
  *
  * @module
@@ -15,4 +16,4 @@ import { ciPlan } from "./plans.ts";
 import { runPlan } from "./run.ts";
 
 help(import.meta.url);
-Deno.exit(await runPlan("ci", ciPlan(), { resumes: false }));
+Deno.exit(await runPlan("ci", ciPlan({ each: Deno.args.includes("--each") }), { resumes: false }));

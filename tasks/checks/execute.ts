@@ -8,7 +8,7 @@ import { appendFileSync, chmodSync, mkdtempSync, readFileSync, rmSync } from "no
 import { tmpdir } from "node:os";
 import { Program } from "../../tests/support/program.ts";
 import { rootFolder } from "../runtimes.ts";
-import { type Counts, TEST_ENV, TEST_RUNNERS } from "../test_runners.ts";
+import { type Counts, TEST_ENV, TEST_RUNNERS, together } from "../test_runners.ts";
 import type { Job, JobResult, Lane } from "./job.ts";
 
 type Prefix = readonly string[];
@@ -63,7 +63,11 @@ export async function execute(job: Job, options: ExecuteOptions): Promise<JobRes
     ...machine.priority[job.lane] ?? [],
     ...job.online ? [] : machine.isolate,
     ...test
-      ? [test.runtime, ...TEST_RUNNERS[test.runtime].args(report), `./${test.file}`]
+      ? [
+        test.runtime,
+        ...TEST_RUNNERS[test.runtime].args(report),
+        ...together(test.runtime, test.files, `${temporary}/batch.mjs`),
+      ]
       : ["bash", "-c", name],
   ];
   const startMs = performance.now();

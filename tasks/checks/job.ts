@@ -17,8 +17,8 @@ export interface Job {
   readonly name: string;
   readonly lane: Lane;
   readonly timeoutMs: number;
-  /** Runs this file directly instead of the command, which saves two processes. */
-  readonly test?: { readonly runtime: RuntimeName; readonly file: string };
+  /** Runs these files directly instead of the command, which saves two processes. */
+  readonly test?: { readonly runtime: RuntimeName; readonly files: readonly string[] };
   /** Needs a package registry, so it runs outside the network namespaces. */
   readonly online?: boolean;
   /** The name of a job that must end first, if it is part of the run. */

@@ -9,7 +9,9 @@ import { RELEASES, upgradesOf } from "../../tests/released/releases.ts";
 import { NAMED } from "../network/schedules.ts";
 import { type RuntimeName, RUNTIMES } from "../runtimes.ts";
 import { RARE_BUG_SEEDS } from "../sim/cluster_seeds.ts";
+import { testTask } from "../test_runners.ts";
 import {
+  batchesOf,
   canDifferByRuntime,
   isQuick,
   kindOf,
@@ -24,7 +26,7 @@ export type Plan = Readonly<Record<string, readonly Job[]>>;
 const MINUTE_MS = 60_000;
 const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
   exclusive: 6 * MINUTE_MS,
-  realtime: 6 * MINUTE_MS,
+  realtime: 10 * MINUTE_MS,
   compute: 10 * MINUTE_MS,
   background: 40 * MINUTE_MS, // it may get no processor time until the others have ended
 };
@@ -38,19 +40,18 @@ function task(lane: Lane, args: string, options: Partial<Job> = {}): Job {
   return { name: `deno task ${args}`, lane, timeoutMs: TIMEOUTS_MS[lane], ...options };
 }
 
-function tests(runtime: RuntimeName, files: readonly string[]): Job[] {
-  return files.toSorted((a, b) => Number(isQuick(a)) - Number(isQuick(b))).map((file) => {
-    const lane = needsQuietMachine(file)
-      ? "exclusive"
-      : kindOf(file) === "io"
-      ? "realtime"
-      : "compute";
-    return task(lane, `test ${runtime} ${file}`, { test: { runtime, file } });
+/** With `each`, every file has its own process and its own recorded time. */
+function tests(runtime: RuntimeName, all: readonly string[], { each }: { each: boolean }): Job[] {
+  const batches = batchesOf(all);
+  return (each ? batches.flat().map((file) => [file]) : batches).map((files) => {
+    const shared = kindOf(files[0]!) === "io" ? "realtime" : "compute";
+    const lane = files.some(needsQuietMachine) ? "exclusive" : shared;
+    return task(lane, testTask(runtime, files), { test: { runtime, files } });
   });
 }
 
 /** The checks of every commit. `quick` holds the files that `deno task test` runs. */
-export function ciPlan(): Plan {
+export function ciPlan(options: { each: boolean } = { each: false }): Plan {
   const files = testFiles();
   const last = `--release ${RELEASES.at(-1)!.name} --allow-shallow`;
   const build = task("background", `released build ${last}`, ONLINE);
@@ -73,10 +74,10 @@ export function ciPlan(): Plan {
       task("background", "ok --only static", ONLINE),
     ],
     simulation: [task("background", "sim:ci")],
-    node: tests("node", files.filter(canDifferByRuntime)),
-    bun: tests("bun", files.filter(canDifferByRuntime)),
-    deno: tests("deno", files.filter((file) => !isQuick(file))),
-    quick: tests("deno", files.filter(isQuick)),
+    node: tests("node", files.filter(canDifferByRuntime), options),
+    bun: tests("bun", files.filter(canDifferByRuntime), options),
+    deno: tests("deno", files.filter((file) => !isQuick(file)), options),
+    quick: tests("deno", files.filter(isQuick), options),
   };
 }
 
@@ -101,7 +102,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
       ...Object.keys(NAMED),
       ...Array.from({ length: RELEASE_NETWORK_SEEDS }, (_, i) => `--random 1 --seed ${seed + i}`),
     ].map((args) => task("exclusive", `network ${args}`, ONLINE)),
-    ...Object.fromEntries(RUNTIMES.map((name) => [name, tests(name, testFiles())])),
+    ...Object.fromEntries(RUNTIMES.map((name) => [name, tests(name, testFiles(), { each: true })])),
     ...await simulationParts(seed),
   };
   return Object.fromEntries(

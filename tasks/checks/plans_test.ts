@@ -9,7 +9,7 @@ import { kindOf, testFiles } from "../test_tiers.ts";
 import { ciPlan, type Plan, releasePlan } from "./plans.ts";
 
 const filesOn = (plan: Plan, runtime: string) =>
-  Object.values(plan).flat().flatMap(({ test }) => test?.runtime === runtime ? test.file : [])
+  Object.values(plan).flat().flatMap(({ test }) => test?.runtime === runtime ? test.files : [])
     .sort();
 
 describe("the plans", needs("read", "env"), () => {

@@ -35,6 +35,7 @@ export async function runPlan(
         skip: { type: "string", multiple: true, default: [] },
         jobs: { type: "string", default: `${SLOTS_PER_CORE * availableParallelism()}` },
         resume: { type: "boolean", default: resumes },
+        each: { type: "boolean" },
         again: { type: "boolean" },
         list: { type: "boolean" },
       },

@@ -40,7 +40,7 @@ const MAX_NODES = 60;
 /** Number of node names in the churn test. */
 const NAMES = 10_000;
 /** New seeds and planted bugs per protocol without `--full`. */
-const SAMPLE = { seeds: 60, bugs: 3 };
+const SAMPLE = { seeds: 40, bugs: 8 };
 const ACTION = "simulate";
 
 /** Returns a job's category in the timing report. */
