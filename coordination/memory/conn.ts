@@ -13,6 +13,9 @@ export class SimConn implements Conn {
   readonly remoteAddr: string;
   readonly #inbox = new Inbox();
   #other!: SimConn;
+  /** The end that dialled. */
+  dialler!: SimConn;
+  #isSilenced = false;
   #over = false;
   /** Deliveries in flight to the other end, in order. */
   #sent: ((to: SimConn) => void)[] = [];
@@ -31,8 +34,23 @@ export class SimConn implements Conn {
     return this.place.addr;
   }
 
-  join(other: SimConn): void {
-    this.#other = other;
+  get isOpen(): boolean {
+    return !this.#over;
+  }
+
+  /** Connects this end, which has dialled, to the accepted one. */
+  join(accepted: SimConn): void {
+    this.#other = accepted;
+    accepted.#other = accepted.dialler = this.dialler = this;
+  }
+
+  /** From now on nothing arrives at either end, not even a reset, and neither times out. */
+  silence(): void {
+    for (const end of [this, this.#other]) {
+      end.#isSilenced = true;
+      end.#stalledMs = undefined;
+      end.#sent = [];
+    }
   }
 
   read(): Promise<Uint8Array | undefined> {
@@ -41,6 +59,7 @@ export class SimConn implements Conn {
 
   write(bytes: Uint8Array): Promise<void> {
     if (this.#over) return Promise.reject(new ConnResetError("The stream is closed"));
+    this.#network.onWrite?.(this, bytes);
     const copy = copyOf(bytes);
     this.#send((to) => to.#inbox.push(copy));
     return Promise.resolve();
@@ -91,6 +110,7 @@ export class SimConn implements Conn {
   }
 
   #send(act: (to: SimConn) => void): void {
+    if (this.#isSilenced) return;
     this.#sent.push(act);
     if (!this.#arriving) this.#travel();
   }
@@ -102,6 +122,7 @@ export class SimConn implements Conn {
   }
 
   #arrive(): void {
+    if (this.#isSilenced) return;
     const { time } = this.#network;
     const other = this.#other;
     if (!this.#network.reaches(this.from, other.from)) {

@@ -34,6 +34,8 @@ export class SimNetwork {
   readonly conns: Set<SimConn> = new Set();
   /** Whether bytes reach an address from another one. */
   reaches: (from: string, to: string) => boolean = () => true;
+  /** Called before each write. */
+  onWrite: ((conn: SimConn, bytes: Uint8Array) => void) | undefined;
   /** One-way latency. */
   latencyMs: () => number;
 
@@ -139,7 +141,6 @@ export class SimTransport implements Transport {
         const own = new SimConn(this.#network, this, to);
         const other = new SimConn(this.#network, place, this.addr);
         own.join(other);
-        other.join(own);
         // The kernel accepts connections even for a paused process.
         place.process.run(() => {
           if (place.handlers === undefined) other.abort();

@@ -5,28 +5,24 @@
  * @module
  */
 import type { ClusterOptions } from "../../cluster/options.ts";
-import { keyIn, PARTITIONS, type Process, runtimeOf, TIMES } from "./process.ts";
+import { type Process, TIMES } from "./process.ts";
+import { EVICT_AFTER_MS, KEYS, ProgressChecks, STORE, Violation } from "./progress_checks.ts";
 import type { Workload } from "./scenario.ts";
 import type { ClusterWorld } from "./world.ts";
 
 const { leaseMs } = TIMES;
-const KEYS = Array.from({ length: PARTITIONS }, (_, partition) => keyIn(partition));
-const STORE = "progress";
-/** Longer than any fault here lasts, so that no eviction ends one. */
-const EVICT_AFTER_MS = 20 * leaseMs;
-
-/** A failed check, as opposed to a bug in this file. */
-class Violation extends Error {}
 
 /** Injects one persistent partial failure, and checks progress and health while it lasts. */
 export class LastingFaults implements Workload {
   readonly #world: ClusterWorld;
+  readonly #checks: ProgressChecks;
   readonly #fault: "link" | "crashLoop" | "blocking" | "minReplicas";
   readonly #replicas: number;
   readonly #minReplicas: number;
 
   constructor(world: ClusterWorld) {
     this.#world = world;
+    this.#checks = new ProgressChecks(world);
     const faults = ["link", "link", "link", "crashLoop", "blocking", "minReplicas"] as const;
     this.#fault = faults[world.int(faults.length)]!;
     const isLink = this.#fault === "link";
@@ -46,7 +42,7 @@ export class LastingFaults implements Workload {
 
   async finish(): Promise<string | undefined> {
     const world = this.#world;
-    await this.#prepare();
+    await this.#checks.prepare();
     world.report(
       `${this.#fault} begins: ${this.#replicas} replicas, minReplicas ${this.#minReplicas}`,
     );
@@ -57,28 +53,11 @@ export class LastingFaults implements Workload {
       else await this.#fallBelowMinReplicas();
       world.heal();
       world.startAll();
-      await this.#settle(`after the ${this.#fault} fault`);
+      await this.#checks.settle(`after the ${this.#fault} fault`);
     } catch (error) {
       if (error instanceof Violation) return error.message;
       throw error;
     }
-  }
-
-  get #all(): readonly Process[] {
-    return [...this.#world.living.values()];
-  }
-
-  /** Undoes the drains of the random faults, and gives each partition data. */
-  async #prepare(): Promise<void> {
-    for (const process of this.#all) {
-      process.drained = undefined;
-      await process.cluster.updateSelf({ weight: process.weight });
-    }
-    await Promise.all(KEYS.map((key) => this.#all[0]!.cluster.store(STORE).set(key, key)));
-    // A link that has just healed is reported as broken until its next probe, and may still cause a quarantine.
-    const reportsLink = (one: Process) => runtimeOf(one)!.monitor.unreachable.length > 0;
-    await this.#until(() => !this.#all.some(reportsLink), "a healed link still counts as broken");
-    await this.#settle("from the random faults");
   }
 
   /**
@@ -89,7 +68,9 @@ export class LastingFaults implements Workload {
     const world = this.#world;
     // A member that loses the controller is down, which needs as many replicas as a crash does.
     const mayBeController = this.#replicas === 3 && world.chance(0.2);
-    const ends = this.#all.filter(({ strategy }) => mayBeController || !strategy!.controller!.self);
+    const ends = this.#checks.all.filter(({ strategy }) =>
+      mayBeController || !strategy!.controller!.self
+    );
     const [a, b] = [0, 1].map(() => ends.splice(world.int(ends.length), 1)[0]!) as [
       Process,
       Process,
@@ -97,24 +78,24 @@ export class LastingFaults implements Workload {
     const hitsController = [a, b].some(({ strategy }) => strategy!.controller!.self);
     // If only these two hold data, each may have the only in-sync replica of some partitions.
     const hasDetour = a.weight * b.weight === 0 ||
-      this.#all.some((one) => one !== a && one !== b && one.weight > 0);
+      this.#checks.all.some((one) => one !== a && one !== b && one.weight > 0);
     world.report(`cuts ${a.name} ${b.name}`);
     world.cut(a.addr, b.addr);
     if (world.chance(0.7)) world.cut(b.addr, a.addr);
-    await this.#sleep(4 * leaseMs);
+    await this.#checks.sleep(4 * leaseMs);
     // Hosts that are far apart need many round trips to move partitions that have no other replica.
-    if (this.#replicas < 3) await this.#sleep(100 * world.network.latencyMs());
+    if (this.#replicas < 3) await this.#checks.sleep(100 * world.network.latencyMs());
     for (let round = 0; round < 4; round++) {
-      const ready = this.#all.filter(({ cluster }) => cluster.health.ready);
-      const unready = this.#all.filter((one) => !ready.includes(one));
+      const ready = this.#checks.all.filter(({ cluster }) => cluster.health.ready);
+      const unready = this.#checks.all.filter((one) => !ready.includes(one));
       if (unready.length > 1 || unready.some((one) => one !== a && one !== b)) {
         throw new Violation(`a broken link makes ${unready.map(({ name }) => name)} unready`);
       }
-      if (hasDetour) await this.#write(ready, 2 * leaseMs, "over a broken link");
+      if (hasDetour) await this.#checks.write(ready, 2 * leaseMs, "over a broken link");
       if (hitsController) continue;
       const [x, y] = [a.name, b.name];
       const pair = `${x} is quarantined, .* ${y} is broken|${y} is quarantined, .* ${x} is broken`;
-      this.#assertReported(this.#all, new RegExp(pair));
+      this.#checks.assertReported(this.#checks.all, new RegExp(pair));
     }
   }
 
@@ -130,38 +111,48 @@ export class LastingFaults implements Workload {
       world.report(`kills ${slot.name}`);
       world.kill(world.living.get(slot.addr)!);
       if (crashes >= 5) {
-        await this.#write(this.#all, 0.7 * leaseMs, "during a crash loop");
-        this.#assertReported(this.#all, new RegExp(`${slot.name} is quarantined until`));
+        await this.#checks.write(this.#checks.all, 0.7 * leaseMs, "during a crash loop");
+        this.#checks.assertReported(
+          this.#checks.all,
+          new RegExp(`${slot.name} is quarantined until`),
+        );
         return;
       }
       world.start(slot);
-      const { strategy } = await this.#until(() => {
+      const { strategy } = await this.#checks.until(() => {
         const process = world.living.get(slot.addr)!;
         return process.strategy?.holdsLease ? process : undefined;
       }, `${slot.name} is not readmitted`);
-      await this.#sleep(3 * leaseMs);
+      await this.#checks.sleep(3 * leaseMs);
       if (strategy!.controller?.self) return; // its crash would be a failover, and the count restarts
     }
   }
 
   /** Each stall is too short to end the session, and makes a 125 ms timer 400 ms late at any phase, even on the slowest clock. */
   async #blockRepeatedly(): Promise<void> {
-    const process = this.#all[this.#world.int(this.#all.length)]!;
+    const process = this.#checks.all[this.#world.int(this.#checks.all.length)]!;
     for (let stalls = 0; stalls < 5; stalls++) {
       this.#world.pause(process, 0.58 * leaseMs, false);
-      await this.#write(this.#all.filter((one) => one !== process), 3 * leaseMs, "during stalls");
+      await this.#checks.write(
+        this.#checks.all.filter((one) => one !== process),
+        3 * leaseMs,
+        "during stalls",
+      );
     }
-    this.#assertReported(this.#all, new RegExp(`event loop of ${process.name} keeps blocking`));
+    this.#checks.assertReported(
+      this.#checks.all,
+      new RegExp(`event loop of ${process.name} keeps blocking`),
+    );
   }
 
   /** Crashes one of two data members. Keys without an uncommitted change must stay readable. */
   async #fallBelowMinReplicas(): Promise<void> {
     const world = this.#world;
-    const holders = this.#all.filter(({ cluster }) => cluster.self.weight > 0);
+    const holders = this.#checks.all.filter(({ cluster }) => cluster.self.weight > 0);
     const [victim, survivor] = [0, 1].map(() => holders.splice(world.int(holders.length), 1)[0]!);
     await Promise.all(holders.map(({ cluster }) => cluster.updateSelf({ weight: 0 })));
-    await this.#settle("with two members that hold data");
-    await this.#sleep(leaseMs);
+    await this.#checks.settle("with two members that hold data");
+    await this.#checks.sleep(leaseMs);
     world.report(`kills ${victim!.name}`);
     world.kill(victim!);
     let acknowledged = 0;
@@ -169,75 +160,24 @@ export class LastingFaults implements Workload {
     for (const key of KEYS) {
       pending.set(key, 1).then(() => acknowledged++, () => {});
     }
-    await this.#sleep(4 * leaseMs);
+    await this.#checks.sleep(4 * leaseMs);
     // On every member, since the survivor's own reads wait behind its writes.
-    const reads = this.#all.flatMap(({ cluster }) =>
+    const reads = this.#checks.all.flatMap(({ cluster }) =>
       KEYS.map((key) => cluster.store("pending").get(key))
     );
     for (const read of reads) {
       read.then((value) => acknowledged += Number(value !== undefined), () => {});
     }
-    await this.#call(this.#all, 2 * leaseMs, "read below minReplicas", async ({ cluster }, key) => {
-      const value = await cluster.store(STORE).get(key);
-      if (value !== key) world.fail(`${key} reads as ${value} below minReplicas`);
-    });
-    if (acknowledged > 0) throw new Violation("a write takes effect below minReplicas");
-    this.#assertReported(this.#all, /minReplicas is 2/, "critical");
-  }
-
-  #write(members: readonly Process[], withinMs: number, when: string): Promise<void> {
-    return this.#call(
-      members,
-      withinMs,
-      `write ${when}`,
-      ({ cluster }, key) => cluster.store(STORE).set(key, key),
+    await this.#checks.call(
+      this.#checks.all,
+      2 * leaseMs,
+      "read below minReplicas",
+      async ({ cluster }, key) => {
+        const value = await cluster.store(STORE).get(key);
+        if (value !== key) world.fail(`${key} reads as ${value} below minReplicas`);
+      },
     );
-  }
-
-  /** Calls each partition from each member, and checks the results when the time limit expires. */
-  async #call(
-    members: readonly Process[],
-    withinMs: number,
-    what: string,
-    call: (process: Process, key: string) => Promise<unknown>,
-  ): Promise<void> {
-    const open = new Set<string>();
-    for (const process of members) {
-      KEYS.forEach((key, partition) => {
-        const name = `${process.name} to ${partition}`;
-        open.add(name);
-        call(process, key).then(() => open.delete(name), () => {});
-      });
-    }
-    await this.#sleep(withinMs);
-    if (open.size > 0) throw new Violation(`no progress: cannot ${what}: ${[...open].join(", ")}`);
-    this.#world.count("progress", members.length * KEYS.length);
-  }
-
-  #assertReported(members: readonly Process[], reason: RegExp, status?: string): void {
-    for (const { name, cluster: { health } } of members) {
-      const isRight = status === undefined ? health.status !== "healthy" : health.status === status;
-      if (isRight && health.reasons.some((line) => reason.test(line))) continue;
-      throw new Violation(`health of ${name} lacks ${reason}: ${JSON.stringify(health)}`);
-    }
-  }
-
-  async #settle(when: string): Promise<void> {
-    const world = this.#world;
-    await this.#until(() => world.unsettled() === undefined, `no recovery ${when}`);
-  }
-
-  async #until<T>(find: () => T | undefined | false, what: string): Promise<T> {
-    for (let waitedMs = 0; waitedMs < 35 * leaseMs; waitedMs += 100) {
-      const found = find();
-      if (found) return found;
-      await this.#sleep(100);
-    }
-    throw new Violation(`${what}: ${this.#world.unsettled()}`);
-  }
-
-  #sleep(ms: number): Promise<void> {
-    const { time } = this.#world;
-    return new Promise((resolve) => void time.at(time.nowMs + ms, () => resolve()));
+    if (acknowledged > 0) throw new Violation("a write takes effect below minReplicas");
+    this.#checks.assertReported(this.#checks.all, /minReplicas is 2/, "critical");
   }
 }

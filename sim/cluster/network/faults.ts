@@ -1,0 +1,147 @@
+import { Buffer } from "node:buffer";
+import type { ClusterOptions } from "../../../cluster/options.ts";
+import type { SimConn } from "../../../coordination/memory/conn.ts";
+import { named } from "../../../transport/protocols/negotiation.ts";
+import type { Process } from "../process.ts";
+import { ProgressChecks, Violation } from "../progress_checks.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld } from "../world.ts";
+import { DeadConnections } from "./dead_connections.ts";
+
+const RECOVERY_MS = 10_000;
+const RECOVERY_AFTER_HEAL_MS = 5_000;
+/** The part of a deadline in which the calls that check it must complete. */
+const CALL_MS = 1_500;
+const MTU_BYTES = 1_400;
+const RAFT_PREFIX = Buffer.from(named("raft"));
+
+/** Injects one fault that leaves connections dead, and checks the time to recovery. */
+export class NetworkFaults implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #checks: ProgressChecks;
+  readonly #dead: DeadConnections;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#checks = new ProgressChecks(world);
+    this.#dead = new DeadConnections(world);
+  }
+
+  options(): Partial<ClusterOptions> {
+    const holders = this.#world.slots.filter(({ weight }) => weight > 0).length;
+    return { minReplicas: holders > 2 ? 2 : 1, evictAfterMs: 30_000 };
+  }
+
+  async finish(): Promise<string | undefined> {
+    const faults = Object.entries({
+      forgets: () => this.#forget(),
+      partitions: () => this.#partition(),
+      reboots: () => this.#reboot(),
+      withholds: () => this.#withholdState(),
+      truncates: () => this.#loseLargePackets(),
+    });
+    const [name, inject] = this.#pick(faults);
+    try {
+      await this.#checks.prepare();
+      this.#world.report(name);
+      this.#excuseLostSessions();
+      await inject();
+      this.#dead.diesAt = () => false;
+      await this.#checks.settle(`after the network ${name}`);
+    } catch (error) {
+      if (error instanceof Violation) return error.message;
+      throw error;
+    }
+  }
+
+  /** A firewall loses its state, for all connections or those of one member. */
+  async #forget(): Promise<void> {
+    const addr = this.#world.chance(0.5) ? this.#pick(this.#checks.all).addr : undefined;
+    this.#dead.silence(({ from }) => addr === undefined || from === addr);
+    await this.#expectCalls(this.#checks.all, RECOVERY_MS, "after connections went silent");
+  }
+
+  async #partition(): Promise<void> {
+    const world = this.#world;
+    const { all } = this.#checks;
+    for (const process of world.chance(0.5) ? all : [this.#pick(all)]) world.isolate(process);
+    this.#dead.silence(({ from, remoteAddr }) => !world.reaches(from, remoteAddr));
+    await this.#checks.sleep(5_000 + world.int(15_000));
+    world.heal();
+    this.#excuseLostSessions();
+    await this.#expectCalls(all, RECOVERY_AFTER_HEAL_MS, "after a partition");
+  }
+
+  async #reboot(): Promise<void> {
+    const world = this.#world;
+    const slot = this.#pick(world.slots);
+    const before = world.living.get(slot.addr)!;
+    world.isolate(before);
+    this.#dead.silence(({ from }) => from === slot.addr);
+    world.kill(before);
+    await this.#checks.sleep(world.int(8_000));
+    world.heal();
+    world.start(slot);
+    this.#excuseLostSessions();
+    await this.#expectCalls(this.#checks.all, RECOVERY_MS, "after a reboot");
+    const { ready, reasons } = world.living.get(slot.addr)!.cluster.health;
+    if (!ready) throw new Violation(`no progress: ${slot.name} is not ready: ${reasons}`);
+  }
+
+  /** Raft's heartbeats reach a member, and its entries and snapshots do not. */
+  async #withholdState(): Promise<void> {
+    const [victim, others] = this.#pickFollower();
+    const raftStreams = new WeakSet<SimConn>();
+    this.#dead.diesAt = (conn, bytes) => {
+      if (conn.remoteAddr === victim.addr && RAFT_PREFIX.equals(bytes)) raftStreams.add(conn);
+      return raftStreams.has(conn) && Buffer.from(bytes).includes('{"');
+    };
+    // A stream names its protocol only when it opens.
+    for (const conn of [...this.#world.network.conns]) if (conn.from === victim.addr) conn.abort();
+    await others[0]!.cluster.updateSelf({ metadata: { changed: "yes" } });
+    await this.#expectCalls(others, RECOVERY_MS, "while a member gets no state");
+    const leads = others[0]!.cluster.partitions.some(({ leader }) => leader?.name === victim.name);
+    if (leads || victim.cluster.health.ready) {
+      throw new Violation(`${victim.name} still serves with a stale state`);
+    }
+  }
+
+  async #loseLargePackets(): Promise<void> {
+    const [victim, others] = this.#pickFollower();
+    this.#dead.diesAt = ({ from, remoteAddr }, { length }) =>
+      length > MTU_BYTES && [from, remoteAddr].includes(victim.addr);
+    await this.#checks.call(
+      others,
+      2 * RECOVERY_MS,
+      "write while large packets are lost",
+      ({ cluster }, key) => cluster.store("large").set(key, "x".repeat(2 * MTU_BYTES)),
+    );
+    const { name } = victim;
+    this.#checks.assertReported(others, new RegExp(`^${name} is quarantined|unreachable: ${name}`));
+  }
+
+  /** Calls that begin during the fault must end by the deadline too. */
+  async #expectCalls(members: readonly Process[], withinMs: number, when: string): Promise<void> {
+    const checks = this.#checks;
+    await Promise.all([
+      checks.write(members, withinMs, when),
+      checks.sleep(withinMs - CALL_MS).then(() => checks.write(members, CALL_MS, when)),
+    ]);
+  }
+
+  #excuseLostSessions(): void {
+    for (const process of this.#checks.all) process.healthySinceMs = Infinity;
+  }
+
+  #pickFollower(): readonly [Process, readonly Process[]] {
+    const { all } = this.#checks;
+    const victim = this.#pick(
+      all.filter((one) => one.weight > 0 && !one.strategy!.controller!.self),
+    );
+    return [victim, all.filter((one) => one !== victim)];
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.#world.int(items.length)]!;
+  }
+}

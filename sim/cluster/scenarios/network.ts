@@ -1,0 +1,37 @@
+import { bug, type ClusterBug } from "../../planted/cluster.ts";
+import { NetworkFaults } from "../network/faults.ts";
+import type { Scenario } from "../scenario.ts";
+import { StoreClients } from "../store/clients.ts";
+
+const bugs: readonly ClusterBug[] = [
+  {
+    ...bug("dead-connection-kept", "A connection that makes no progress is kept for a minute.", [
+      "transport/liveness/core/stall_detector.ts",
+      "const MIN_GRACE_MS = 1_000;",
+      "const MIN_GRACE_MS = 60_000;",
+    ]),
+    trips: "no progress",
+  },
+  {
+    ...bug("stale-member-renews", "A member that gets no state keeps its session.", [
+      "coordination/core/controller_term.ts",
+      "(requester.staleVersion ?? Infinity) < state.version",
+      "false",
+    ]),
+    trips: "stale state",
+  },
+  {
+    ...bug("probes-stay-small", "Probes pass a link that loses large packets.", [
+      "coordination/peer_monitor.ts",
+      '" ".repeat(9_100)',
+      '" "',
+    ]),
+    trips: "large packets",
+  },
+];
+
+/** Clients of a store under random faults, and then a fault that leaves connections dead. */
+export const scenario: Scenario = {
+  workloads: (world) => [new NetworkFaults(world), new StoreClients(world)],
+  bugs,
+};
