@@ -14,10 +14,10 @@ const levels = ({ all }: Machines) => all.map(({ cluster }) => level(cluster));
 const configure = { type: "configureStore", name: "pages", evict: true } as const;
 
 describe("the protocol level", () => {
-  it("is 3 when a new cluster's join resolves, and older members are refused", async () => {
+  it("is 4 when a new cluster's join resolves, and older members are refused", async () => {
     const coordination = memory();
     await using cluster = await Cluster.join({ coordination });
-    assertEquals(level(cluster), 3);
+    assertEquals(level(cluster), 4);
     await assertRejects(
       () => Cluster.join({ coordination, maxProtocol: 1 }),
       ClusterError,
@@ -88,7 +88,7 @@ describe("the protocol level", () => {
     machines.kill("ab");
     const { started } = machines.start("a", { maxProtocol: 1 });
     await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 4");
-    assertEquals(level(machines.of("c").cluster), 3);
+    assertEquals(level(machines.of("c").cluster), 4);
   });
 
   it("halts a member that finds an unknown command in the log", async () => {
@@ -115,7 +115,7 @@ describe("the protocol level", () => {
     assertEquals(level(cluster), 1);
     await old.close();
     await coordination.advance(3_000);
-    assertEquals(level(cluster), 3);
+    assertEquals(level(cluster), 4);
   });
 });
 

@@ -1,0 +1,30 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { StateWatchdog } from "./state_watchdog.ts";
+
+/** The first time at which a member is stale, with the controller at version 100. */
+function staleAtMs(versionAt, leaseMs = 2_000) {
+  const watchdog = new StateWatchdog(leaseMs, 0);
+  watchdog.observe(100);
+  for (let ms = 0; ms < 60_000; ms += 500) if (watchdog.check(versionAt(ms), ms)) return ms;
+}
+
+describe("StateWatchdog", () => {
+  it("finds a member stale after 4 s, or a longer lease, behind the controller", () => {
+    assertEquals([staleAtMs(() => 99), staleAtMs(() => 99, 9_000)], [4_000, 9_000]);
+  });
+
+  it("accepts a member that is current, or that advances", () => {
+    assertEquals(staleAtMs(() => 100), undefined);
+    assertEquals(staleAtMs((ms) => Math.floor(ms / 3_000)), undefined);
+  });
+
+  it("counts little of a pause, and forgets a version that a restore has undone", () => {
+    const watchdog = new StateWatchdog(2_000, 0);
+    watchdog.observe(100);
+    const results = [0, 1, 2, 3, 4].map((minutes) => watchdog.check(99, minutes * 60_000));
+    assertEquals(results, [false, false, false, false, true]);
+    watchdog.observe(99);
+    assertEquals(watchdog.check(99, 300_000), false);
+  });
+});
