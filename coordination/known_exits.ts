@@ -17,7 +17,4 @@ export class KnownExits {
   has(session: number): boolean {
     return this.#exited.has(session);
   }
-
-  /** @deprecated Has no effect. Delete it together with its call in `PeerMonitor`. */
-  responded(_addr: string, _session: number, _connection: unknown): void {}
 }

@@ -209,7 +209,6 @@ export class PeerMonitor {
     connection.call(PROBE, probe.isLarge ? PADDING : version, {
       resolve: (report) => {
         this.#probes.settled(probe, true);
-        this.exits.responded(addr, session, connection);
         if (!isReport(report)) return;
         const { padding: _, ...content } = report;
         this.#reports.set(member, { ...content, session });

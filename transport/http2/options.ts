@@ -137,7 +137,8 @@ export interface Http2Options {
   readonly idleTimeoutMs?: number;
   /**
    * Time without incoming data after which a session with open connections sends a PING. A POST
-   * timeout triggers one immediately. Idle sessions are never pinged.
+   * timeout triggers one immediately. Idle sessions are never pinged. This bounds the wait for a
+   * blocked peer: a dead connection to a responsive one is replaced within seconds in any case.
    *
    * @default {60000}
    */

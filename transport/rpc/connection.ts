@@ -49,8 +49,6 @@ export class Connection {
   /** Called once, with the cause. */
   readonly closeListeners: Set<(cause: unknown) => void> = new Set();
   isClosed: boolean = false;
-  /** Whether the stream ended or broke, as opposed to a timeout or a close at this end. */
-  isClosedByPeer: boolean = false;
   /** Whether it stays open while it is idle. */
   isPinned: boolean = false;
   readonly #options: ConnectionOptions;
@@ -75,8 +73,8 @@ export class Connection {
     this.#options = options;
     this.#peer = peer;
     this.#conn = conn;
-    this.#outbox = new Outbox(conn, (error) => this.#ended(error));
-    conn.then((conn) => this.#read(conn)).catch((error) => this.#ended(error));
+    this.#outbox = new Outbox(conn, (error) => this.close(error));
+    conn.then((conn) => this.#read(conn)).catch((error) => this.close(error));
     this.#tick();
   }
 
@@ -160,12 +158,7 @@ export class Connection {
         return this.close(error);
       }
     }
-    this.#ended();
-  }
-
-  #ended(cause?: unknown): void {
-    this.isClosedByPeer ||= !this.isClosed;
-    this.close(cause);
+    this.close();
   }
 
   readonly #receive = (): void => {

@@ -1,12 +1,13 @@
+import { MAX_PROTOCOL } from "../../../coordination/core/levels.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
 /** Some clusters stay at an older protocol level, and some are upgraded by their restarts. */
 export function mixedVersions(world: ClusterWorld): Workload {
   const upgradeMs = world.chance(0.7) ? -1 : world.chance(0.5) ? 2_000 : Infinity;
-  const oldLevel = world.chance(0.5) ? 1 : 2;
+  const oldLevel = 1 + world.int(MAX_PROTOCOL - 1);
   return {
-    options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? oldLevel : 3 }),
+    options: () => ({ maxProtocol: world.time.nowMs <= upgradeMs ? oldLevel : MAX_PROTOCOL }),
     // An old release that was never a member is refused by a cluster of new ones.
     expectsRefusal: ({ state }, error) =>
       state === undefined && `${error}`.includes(`supports at most ${oldLevel}:`),
