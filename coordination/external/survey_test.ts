@@ -1,0 +1,58 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { firstDocument } from "./core/history.ts";
+import { newestLost } from "./survey.ts";
+
+const first = firstDocument({ partitions: 1, hash: "xxh64", wallMs: 0, draw: 0 });
+const peer = { id: "peer~1", addr: "peer", session: { number: 1 } };
+const stateAt = (ahead, members = [peer]) => ({
+  ...first.state,
+  version: first.state.version + ahead,
+  members,
+});
+
+/** Surveys one peer that is five versions ahead of the database. Returns how far ahead the result is. */
+async function survey(response, options = {}, requests = []) {
+  const lost = await newestLost({
+    known: stateAt(0),
+    stored: { ...first, state: stateAt(0) },
+    addrs: ["peer"],
+    holder: "fresh",
+    isMember: false,
+    onOtherDatabase: () => Promise.reject(new Error("another database")),
+    ...options,
+  }, (_, request) => {
+    requests.push(request);
+    return Promise.resolve({ ...stateAt(5), hasJoined: true, ...response });
+  });
+  return lost && lost.version - first.state.version;
+}
+
+describe("a candidate's survey of its peers", () => {
+  it("takes the state of a peer that proves its database, or is exempt", async () => {
+    const requests = [];
+    assertEquals([
+      await survey({ proof: "fresh" }, {}, requests),
+      await survey({}, { isMember: true }, requests),
+    ], [5, 5]);
+    assertEquals([requests[0].peer, requests[2].peer], [undefined, peer.id]);
+  });
+
+  it("ends for a new process if a member uses another database, or cannot tell yet", async () => {
+    await assertRejects(() => survey({ proof: "other" }), Error, "another database");
+    await assertRejects(() => survey({ proof: null }), Error, "cannot reach its database");
+  });
+
+  it("lets no unproven peer hold up a member, or replace its state", async () => {
+    for (const proof of ["other", "", null]) {
+      assertEquals(await survey({ proof }, { isMember: true }), undefined);
+      assertEquals(await survey({ proof }, { isMember: true, known: stateAt(1, []) }), 1);
+    }
+  });
+
+  it("ignores a process on another database that would get no calls", async () => {
+    const stored = { ...first, state: stateAt(0, [{ ...peer, session: undefined }]) };
+    assertEquals(await survey({ proof: "other" }, { stored }), undefined);
+    assertEquals(await survey({ proof: "other", hasJoined: false }), undefined);
+  });
+});
