@@ -128,7 +128,9 @@ export class Shutdown {
     limit: AbortSignal,
   ): Promise<void> {
     const runtime = this.#runtime;
-    if (before === "unknown" && runtime.strategy.stalled) return;
+    const isFailing = runtime.strategy.stalled ||
+      runtime.data.database?.writer.loop.failure !== undefined;
+    if (before === "unknown" && isFailing) return;
     const after = await awaitWriteBack(runtime, deadlineMs, limit);
     if ((after === "unknown" ? before : after) !== "lost") return;
     runtime.logger.error(

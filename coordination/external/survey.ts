@@ -80,7 +80,7 @@ export async function newestLost(
     };
   }));
   const foreign = positions.filter(({ proof }) => typeof proof === "string" && proof !== holder);
-  // The candidate would route its calls to that address, as to a leader.
+  // A candidate that continued the stored state would route its calls to that address, as to a leader.
   const original = foreign.find((one) =>
     one.hasJoined && isRelated(one) &&
     (own === undefined || (stored?.state.version ?? 0) > own.version) &&

@@ -78,6 +78,12 @@ describe("the history of a cluster in etcd", () => {
     assert(!prefersLost([old], 0, { cluster: cluster.replace(".1", ".2") }), "it was written back");
   });
 
+  it("keeps the higher protocol level of two histories", () => {
+    const backup = begin({});
+    const lost = { ...changed(backup).state, level: 3 };
+    assertEquals(begin({ stored: begin({ stored: backup }), lost }).state.level, 3);
+  });
+
   it("lets only a younger cluster give way, and only in its first minute", () => {
     const [old, young] = [begin({}), begin({ wallMs: NOW_MS + 5_000 })];
     const [a, b] = [old.state.cluster, young.state.cluster];
