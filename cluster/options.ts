@@ -65,11 +65,11 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly maxDataBytes?: number;
   /**
-   * The highest protocol version that this member announces: 1, 2 or 3. The cluster stays at or
+   * The highest protocol version that this member announces: 1 to 4. The cluster stays at or
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
-   * @default {3}
+   * @default {4}
    */
   readonly maxProtocol?: number;
   /** How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period. @default {25000} */

@@ -111,12 +111,12 @@ class Http2 implements Http2Transport {
     this.#options = options;
     this.#dialled = new OutboundConns(options.keepAlive);
     const liveness = this.#liveness = socketMonitor(options.tls);
-    this.#pool = new SessionPool(options, liveness, (to) => this.#negotiator.forget(to));
+    this.#pool = new SessionPool(options, liveness);
     const negotiator = this.#negotiator = new Negotiator(
       options,
       counters,
       liveness,
-      this.#open.bind(this),
+      { dial: this.#open.bind(this), responds: (to) => this.#pool.responds(to) },
     );
     this.#sender = new PacketSender({ pool: this.#pool, negotiator, counters, options });
     this.#acceptor = new Acceptor({ counters, options });

@@ -23,15 +23,20 @@ const MAX_PEERS = 4_096;
 /** The traffic that uses HTTP/1.1 to a peer, or the time until which HTTP/1.1 is avoided. */
 type Choice = "everything" | "connections" | number;
 
-/** Opens a connection over HTTP/2. `cancel` ends only the dialling. */
-export type Http2Dial = (to: string, scope: DialScope, cancel: AbortSignal) => Promise<Conn>;
+/** The HTTP/2 half of a transport. */
+export interface Http2Side {
+  /** Opens a connection. `cancel` ends only the dialling. */
+  dial(to: string, scope: DialScope, cancel: AbortSignal): Promise<Conn>;
+  /** Whether the peer's session responds to a PING. May never settle. */
+  responds(to: string): Promise<boolean>;
+}
 
 /** Tracks each peer's HTTP version and falls back to the other on failure. */
 export class Negotiator {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters;
   readonly #liveness: LivenessMonitor;
-  readonly #dialHttp2: Http2Dial;
+  readonly #http2: Http2Side;
   readonly #choices = new Map<string, Choice>();
   #client: Promise<Http1Client> | undefined;
   #isClosed = false;
@@ -40,12 +45,12 @@ export class Negotiator {
     options: ResolvedHttp2Options,
     counters: Counters,
     liveness: LivenessMonitor,
-    dialHttp2: Http2Dial,
+    http2: Http2Side,
   ) {
     this.#liveness = liveness;
     this.#options = options;
     this.#counters = counters;
-    this.#dialHttp2 = dialHttp2;
+    this.#http2 = http2;
   }
 
   /** Whether a peer is known to lack HTTP/2. */
@@ -68,11 +73,6 @@ export class Negotiator {
       : this.#http2First(to, scope);
   }
 
-  /** Called when a session has stalled, which may have looked like a server that holds back streams. */
-  forget(to: string): void {
-    this.#choices.delete(to);
-  }
-
   close(): void {
     this.#isClosed = true;
     this.#client?.then((client) => client.close(), () => {});
@@ -85,7 +85,7 @@ export class Negotiator {
       const status = statusOf(error);
       const isDown = error instanceof UnreachableError && status === undefined;
       if (scope.signal.aborted || isDown || status === 503) throw error;
-      const conn = await this.#dialHttp2(to, scope, scope.signal).catch((second) => {
+      const conn = await this.#http2.dial(to, scope, scope.signal).catch((second) => {
         throw status !== undefined && mayLackHttp2(second) ? error : second;
       });
       this.#choose(to, performance.now() + HTTP2_ONLY_MS);
@@ -99,6 +99,8 @@ export class Negotiator {
     scope.signal.addEventListener("abort", abort);
     let isSettled = false;
     let timer = setTimeout(async () => {
+      // A dead session is about to be replaced, and says nothing about the server.
+      if (!await this.#http2.responds(to) || isSettled) return;
       // A peer that is only busy responds to both at about the same time.
       const status = await this.#post(to, new Uint8Array());
       // Peers that speak only HTTP/2 respond with 404, and their stream may yet open.
@@ -108,7 +110,7 @@ export class Negotiator {
       timer = setTimeout(() => attempt.abort(new VersionError(to, stalled)), STALL_MS);
     }, STALL_MS);
     try {
-      return await this.#dialHttp2(to, scope, attempt.signal).finally(() => {
+      return await this.#http2.dial(to, scope, attempt.signal).finally(() => {
         isSettled = true;
         clearTimeout(timer);
         scope.signal.removeEventListener("abort", abort);

@@ -22,8 +22,6 @@ export interface SessionOptions {
   readonly firstFrameTimeoutMs: number;
   /** Starts to watch the session for a stall. */
   readonly watch: (target: Watched) => Watch;
-  /** Called before a stalled session is destroyed. */
-  readonly onStalled: () => void;
   /** Called once, when the session has closed. */
   readonly onClosed: () => void;
   /** Called once, before `onClosed`, if the session failed before the peer sent anything. */
@@ -49,6 +47,7 @@ export class Session {
   readonly #resets = new ResetBudget();
   /** Only while a stream is open or a request has had no response, so that an idle session sends nothing. */
   #watch: Watch | undefined;
+  #response: Promise<boolean> | undefined;
   #active = 0;
   #retired = false;
   #pinging = false;
@@ -137,6 +136,15 @@ export class Session {
     return request;
   }
 
+  /** Whether the peer responds to a PING, which concurrent callers share. May never settle. */
+  responds(): Promise<boolean> {
+    return this.#response ??= this.#link.ping().then((isAlive) => {
+      this.#response = undefined;
+      if (isAlive) this.recordActivity();
+      return isAlive;
+    });
+  }
+
   /** Sends a PING and destroys the session if it times out. */
   ping(): void {
     // A separate timeout applies until the peer's first frame.
@@ -181,10 +189,9 @@ export class Session {
     }
     this.#active++;
     this.#watch ??= this.#options.watch({
-      ping: () => void this.#link.ping().then((isAlive) => isAlive && this.recordActivity()),
+      ping: () => void this.responds(),
       replace: () => {
         this.timedOutAfterMs = Math.round(performance.now() - this.lastActivityAt);
-        this.#options.onStalled();
         this.destroy();
       },
     });

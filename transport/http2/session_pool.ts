@@ -34,7 +34,6 @@ const FORGET_FAILURES_MS = 60_000;
 export class SessionPool {
   readonly #options: ResolvedHttp2Options;
   readonly #liveness: LivenessMonitor;
-  readonly #onStalled: (address: string) => void;
   readonly #entries = new Map<string, Entry>();
   /** All sessions with an open socket, including retired ones. */
   readonly #open = new Set<Session>();
@@ -45,10 +44,8 @@ export class SessionPool {
   constructor(
     options: ResolvedHttp2Options,
     liveness: LivenessMonitor,
-    onStalled: (address: string) => void,
   ) {
     this.#liveness = liveness;
-    this.#onStalled = onStalled;
     this.#options = options;
   }
 
@@ -84,6 +81,13 @@ export class SessionPool {
     entry.connecting.catch(() => {}); // Every waiter may have been cancelled.
     const { signal } = options;
     return await (signal === undefined ? entry.connecting : abortable(entry.connecting, signal));
+  }
+
+  /** Whether the newest session to an address responds to a PING. May never settle, and never rejects. */
+  async responds(address: string): Promise<boolean> {
+    const entry = this.#entries.get(address);
+    await entry?.connecting?.catch(() => {});
+    return await [...entry?.sessions ?? []].at(-1)?.responds() ?? false;
   }
 
   /** Destroys every session. */
@@ -135,7 +139,6 @@ export class SessionPool {
         ? this.#options.connectTimeoutMs + this.#options.packetTimeoutMs
         : this.#options.settingsTimeoutMs,
       watch: (target) => this.#liveness.watch(address, target),
-      onStalled: () => this.#onStalled(address),
       onRetired: () => {
         entry.sessions.delete(session);
       },

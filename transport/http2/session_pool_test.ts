@@ -11,7 +11,6 @@ describe("SessionPool", needs("net"), () => {
     const pool = new SessionPool(
       resolveHttp2Options({ pingAfterMs: 40 }),
       socketMonitor(undefined),
-      () => {},
     );
     const address = await unusedAddr();
     const { now } = performance;

@@ -10,7 +10,7 @@ import { RAW_PREFACE } from "../direct/sniff.ts";
 import { http2 } from "../http2.ts";
 import { listenWith } from "../server/listen.ts";
 import { Arrivals, pattern, readExactly } from "../tests/_harness_conformance.ts";
-import { ConnResetError } from "../transport.ts";
+import { ConnResetError, UnreachableError } from "../transport.ts";
 import { Relay } from "./_harness.ts";
 
 /** Below the minute after which HTTP's own timeouts end a connection. */
@@ -77,6 +77,14 @@ describe("connections on a faulty network", needs("net"), () => {
         await dial();
       })
     )));
+
+  it("take no dead session for a server that needs HTTP/1.1", () =>
+    over("HTTP/2", async ({ relay, dial }) => {
+      await dial();
+      relay.forget();
+      await assertRejects(dial, UnreachableError);
+      await dial();
+    }));
 
   it("end when the acceptor has forgotten them, as after a reboot", () =>
     overEach(async ({ relay, dial }) => {
