@@ -62,11 +62,23 @@ export class Losses {
 
 /** Whether a partition was loaded from a database that had gone back in time and was not yet repaired. */
 export function isLossyLoad(
-  living: { values(): IteratorObject<Process> },
+  living: ReadonlyMap<string, Process>,
   partition: number,
   stored: number | undefined,
 ): boolean {
   return living.values().some(({ strategy }) =>
     (strategy?.storage as ModelStorage | undefined)?.model.lossyLoads.has(`${partition} ${stored}`)
   );
+}
+
+/** Whether a partition is being loaded from a database that had a copy of it, and has none now. */
+export function loadsErasedCopy(
+  living: readonly Process[],
+  partition: number,
+  { loading, persisted }: PartitionRecord,
+): boolean {
+  return loading === true &&
+    living.some(({ strategy }) =>
+      (strategy?.storage as ModelStorage | undefined)?.model.hasErased(partition, persisted!)
+    );
 }

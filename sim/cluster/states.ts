@@ -1,6 +1,6 @@
 import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
 import { replicaId } from "../../store/server/assignments.ts";
-import { isLossyLoad } from "./losses.ts";
+import { loadsErasedCopy } from "./losses.ts";
 import { type Process, replicaOf } from "./process.ts";
 
 /** Ten times the number of states in a busy run. */
@@ -123,8 +123,7 @@ export class StateChecker {
       !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
     );
     // The replica of a load is empty, so the database decides whether the partition is lost.
-    const isLostInDatabase = before.loading &&
-      isLossyLoad(this.#living(), partition, before.stored);
+    const isLostInDatabase = loadsErasedCopy(this.#living(), partition, before);
     if (after.lost !== before.lost && holders.length > 0 && !isLostInDatabase) {
       return `it is declared lost${
         before.doubt ? " after a re-bootstrap" : ""

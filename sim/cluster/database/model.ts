@@ -37,6 +37,8 @@ export class DatabaseModel {
   readonly lossyLoads: Set<string> = new Set();
   /** Called when a member sends a write. */
   onWrite: (writes: readonly PartitionWrite[]) => void = () => {};
+  /** `partition origin` of each copy that existed before a restore. */
+  readonly #formerCopies = new Set<string>();
   readonly #time: VirtualTime;
   readonly #random: Prng;
 
@@ -49,6 +51,7 @@ export class DatabaseModel {
   restore(contents: Contents): void {
     const { tables, unrepaired } = this;
     for (const partition of tables.contents.keys()) {
+      this.#formerCopies.add(`${partition} ${tables.headerOf(partition).origin}`);
       unrepaired.set(
         partition,
         Math.max(unrepaired.get(partition) ?? 0, tables.headerOf(partition).position),
@@ -56,6 +59,12 @@ export class DatabaseModel {
     }
     tables.contents = contents;
     this.#noteRepairs();
+  }
+
+  /** Whether a restore has removed a partition's copy, even an empty one, and it was not written again. */
+  hasErased(partition: number, origin: number): boolean {
+    return this.#formerCopies.has(`${partition} ${origin}`) &&
+      this.tables.headerOf(partition).origin !== origin;
   }
 
   client(sim: SimProcess): ModelStorage {
