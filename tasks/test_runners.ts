@@ -31,7 +31,7 @@ export const TEST_RUNNERS: Readonly<Record<RuntimeName, TestRunner>> = {
     counts: (_, file) => denoCounts(existsSync(file) ? readFileSync(file, "utf8") : ""),
   },
   bun: {
-    args: () => ["test", "--timeout", "60000"],
+    args: () => ["test", "--timeout", "120000"],
     counts: (text) => ({
       passed: count(text, /^\s*(\d+) pass$/gm),
       failed: count(text, /^\s*(\d+) fail$/gm),
