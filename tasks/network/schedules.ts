@@ -21,6 +21,8 @@ export const NAMED: Readonly<Record<string, string>> = {
   "silent-client-mounted":
     `${MOUNTED} --client bun forget z; settle 10; forget z; term F; settle 10`,
   "heal": "cut * *; wait 30; heal; settle 5 10",
+  "heal-etcd": "--coordination etcd cut y; wait 30; heal; settle 5 20",
+  "heal-persist": "--coordination postgres --persist cut y; wait 30; heal; settle 5 20",
   "heal-failover": "cut F; wait 30; heal; wait 3; kill L; settle 10",
   "heal-evicted": "cut F; wait 75; heal; settle 20",
   "heal-node":
