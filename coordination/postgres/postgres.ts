@@ -171,7 +171,10 @@ function sourceOf(options: Partial<PostgresOptions & PostgresUrlOptions>): strin
     if (
       typeof connectionString === "string" && /^([a-z][\w+]*:)?\//i.test(connectionString.trim())
     ) {
-      return connectionString.trim();
+      if (!hasMisplacedHost(connectionString.trim())) return connectionString.trim();
+      throw error(
+        "'connectionString' is malformed: begin it with postgres://, and percent-encode special characters in its user and password",
+      );
     }
     throw error(
       `'connectionString' must be a URL like postgres://user:password@host/database${
@@ -186,6 +189,16 @@ function sourceOf(options: Partial<PostgresOptions & PostgresUrlOptions>): strin
   throw error(
     "'pool' must be a Pool of the package pg: use postgres({ connectionString }) or postgres({ pool: new pg.Pool(…) })",
   );
+}
+
+/**
+ * Whether `@host/` follows the URL's authority, as after a `/`, `?` or `#` in the password. Errors would
+ * then quote part of the password as the host or the database.
+ */
+function hasMisplacedHost(text: string): boolean {
+  if (!/^postgres/i.test(text) || !URL.canParse(text)) return false;
+  const { pathname, search, hash } = new URL(text);
+  return [pathname, search.split("=")[0]!, hash].some((part) => /@[^/@]+\//.test(part));
 }
 
 /** The pool only carries the configuration, and never opens a connection itself. */

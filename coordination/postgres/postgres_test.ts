@@ -27,6 +27,10 @@ describe("postgres()", () => {
         [{ pool: poolWith({ max: 1 }) }, "at least 2"],
         [{ connectionString: undefined }, "empty or undefined"],
         [{ connectionString: "host=db password=hunter2" }, "must be a URL"],
+        [{ connectionString: "postgres:/app:hunter2@db/shop" }, "is malformed"],
+        ...[..."/?#"].map((
+          mark,
+        ) => [{ connectionString: `postgres://app:a@hunter2${mark}b@db/shop` }, "is malformed"]),
         [{ pool, connectionString: "postgres://app:hunter2@db/shop" }, "exclude each other"],
         [{ pool, schema: "a" }, "no option 'schema'"],
         [{ pool, table: 'a"; DROP TABLE b' }, "'table'"],
@@ -43,6 +47,11 @@ describe("postgres()", () => {
       TypeError,
       "'clusterName' must be given with postgres",
     );
+  });
+
+  it("accepts an @ in the user, password, database and parameters of a URL", () => {
+    const connectionString = "postgres://a@b:c@d@db.test/e@f?sslrootcert=/openssl@3/ca.pem";
+    assertEquals(backendOf(postgres({ connectionString }))!.servers, ["db.test:5432"]);
   });
 
   it("knows whether the database is on another machine", () => {
