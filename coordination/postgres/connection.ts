@@ -24,6 +24,8 @@ export interface ConnectionOptions {
 
 /** After a blocked event loop, timers fire before a response that has arrived is read. */
 const GRACE_MS = 20;
+/** A query that was only slow must get its full timeout when it runs again, or it might never finish. */
+const EARLY_TIMEOUT_INTERVAL_MS = 60_000;
 
 /** The query was not sent, as no connection was open in time. */
 export class ConnectTimeout extends KeyValueError {}
@@ -44,6 +46,8 @@ export class Connection {
   #checkout: Promise<OpenClient> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #cancelIdle: () => void = () => {};
+  #shortenWait: ((timeoutMs: number) => void) | undefined;
+  #earlyTimeoutAtMs = -Infinity;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -71,9 +75,11 @@ export class Connection {
     this.#queue = this.#queue.then(() => this.#release(this.#client));
   }
 
-  /** Closes the connection unless a query is running. */
-  replaceIfIdle(): void {
+  /** Closes an idle connection that may be dead, or lowers the running query's timeout to `timeoutMs`. */
+  suspect(timeoutMs: number): void {
     if (!this.#isBusy && this.#isReset) this.#release(this.#client);
+    const sinceMs = this.#options.clock.now() - this.#earlyTimeoutAtMs;
+    if (this.#isBusy && sinceMs >= EARLY_TIMEOUT_INTERVAL_MS) this.#shortenWait?.(timeoutMs);
   }
 
   close(): void {
@@ -100,10 +106,10 @@ export class Connection {
     );
     this.#cancelIdle();
     this.#isBusy = true;
-    const silence = (): Error =>
+    const silence = (waitedMs: number): Error =>
       new KeyValueError(
         "away",
-        `PostgreSQL does not answer: it may be paused, overloaded or unreachable (waited ${timeoutMs} ms)`,
+        `PostgreSQL does not answer: it may be paused, overloaded or unreachable (waited ${waitedMs} ms)`,
       );
     try {
       if (!this.#isReset) {
@@ -153,12 +159,32 @@ export class Connection {
     client.close();
   }
 
-  #within<T>(timeoutMs: number, promise: Promise<T>, timeout: () => Error): Promise<T> {
+  #within<T>(
+    timeoutMs: number,
+    promise: Promise<T>,
+    timeout: (waitedMs: number) => Error,
+  ): Promise<T> {
     const { clock } = this.#options;
     const late = Promise.withResolvers<never>();
-    const fail = () => late.reject(timeout());
-    let cancel = clock.setTimer(timeoutMs, () => cancel = clock.setTimer(GRACE_MS, fail));
+    const beganMs = clock.now();
+    let limitMs = timeoutMs;
+    const fail = (): void => {
+      if (limitMs < timeoutMs) this.#earlyTimeoutAtMs = clock.now();
+      late.reject(timeout(limitMs));
+    };
+    const expire = (): void => void (cancel = clock.setTimer(GRACE_MS, fail));
+    let cancel = clock.setTimer(timeoutMs, expire);
+    this.#shortenWait = (shorterMs) => {
+      if (shorterMs >= limitMs) return;
+      const elapsedMs = Math.floor(clock.now() - beganMs);
+      limitMs = Math.max(shorterMs, elapsedMs);
+      cancel();
+      cancel = clock.setTimer(limitMs - elapsedMs, expire);
+    };
     return abortable(Promise.race([promise, late.promise]), this.#closed.signal)
-      .finally(() => cancel());
+      .finally(() => {
+        this.#shortenWait = undefined;
+        cancel();
+      });
   }
 }

@@ -86,7 +86,7 @@ export class PostgresKeyValue implements KeyValue {
       : new SharedConnector(pool, clock);
     // A firewall that has forgotten one connection has usually forgotten all of them.
     const onSilence = (): void => {
-      this.#lanes.data.connection.replaceIfIdle();
+      this.#lanes.data.connection.suspect(Math.round(baseTimeoutMs(leaseMs) * DATA_FACTOR));
       connector.suspectIdle?.();
     };
     const lane = () => ({
@@ -198,7 +198,7 @@ export class PostgresKeyValue implements KeyValue {
     const isData = op.startsWith("data_");
     const { connection, timeout } =
       this.#lanes[isData ? "data" : /swap|create/.test(op) ? "write" : "read"];
-    const usualMs = Math.max(MIN_TIMEOUT_MS, leaseMs / 4) *
+    const usualMs = baseTimeoutMs(leaseMs) *
       (isData ? DATA_FACTOR : op === "load" ? LOAD_FACTOR : 1);
     const timeoutMs = Math.round(usualMs * timeout.factor);
     const beganMs = clock.now();
@@ -244,6 +244,10 @@ export class PostgresKeyValue implements KeyValue {
       this.operations.get(op)!.add(clock.now() - beganMs);
     }
   }
+}
+
+function baseTimeoutMs(leaseMs: number): number {
+  return Math.max(MIN_TIMEOUT_MS, leaseMs / 4);
 }
 
 function valueOf(row: Fields | undefined): Uint8Array | undefined {

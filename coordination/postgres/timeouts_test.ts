@@ -1,0 +1,49 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "node:test";
+import { pause } from "../../kit/pause.ts";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
+import { PostgresKeyValue } from "./mod.ts";
+
+/** A client whose timeout for data has grown from 5 s to 20 s. */
+async function afterSlowPeriod() {
+  const clock = new VirtualClock();
+  const rows = [{ standby: "false", schema: "public", is_default: "true", is_usable: "true" }];
+  const query = async (text: string) => {
+    if (text.includes("/silent")) await new Promise(() => {});
+    await pause(clock, Number(/takes (\d+)/.exec(text)?.[1] ?? 0));
+    return { rows };
+  };
+  const connect = () => Promise.resolve({ query, on() {}, release() {} });
+  const pool = { connect, on() {}, off() {}, totalCount: 0 };
+  const client = new PostgresKeyValue({ pool, table: "t", leaseMs: 2_500, clock });
+  /** Returns the outcome of a write after `waitMs`. */
+  const write = async (text: string, waitMs: number, { isReadSilent = false } = {}) => {
+    let outcome = "pending";
+    client.queryData("data_write", () => [[text]])
+      .then(() => outcome = "done", ({ message }) => outcome = message);
+    if (isReadSilent) client.get("/silent", new AbortController().signal).catch(() => {});
+    await clock.advance(waitMs);
+    return outcome;
+  };
+  for (const ms of [4_900, 9_000, 15_000]) assertEquals(await write(`takes ${ms}`, ms), "done");
+  return { clock, write };
+}
+
+describe("a query for data after a slow period, while another connection is silent", () => {
+  const options = { isReadSilent: true };
+
+  it("fails after two leases, and its retry gets the full timeout", async () => {
+    const { clock, write } = await afterSlowPeriod();
+    for (let round = 0; round < 2; round++) {
+      assertMatch(await write("/silent", 5_100, options), /does not answer.*waited 5000 ms/);
+      assertEquals(await write("takes 15000", 15_000, options), "done");
+      await clock.advance(60_000);
+    }
+  });
+
+  it("succeeds within two leases, which does not delay the next replacement", async () => {
+    const { write } = await afterSlowPeriod();
+    assertEquals(await write("takes 4900", 4_900, options), "done");
+    assertMatch(await write("/silent", 5_100, options), /does not answer/);
+  });
+});
