@@ -21,6 +21,8 @@ const ADD = "add a task";
 const RETRY_MS = 250;
 /** Twice the number of policies that a cluster holds. */
 const MAX_DECLARED = 2_048;
+/** The sessions whose cluster has served a queue call, and so is not of a release without clients. */
+const served = new WeakSet<Session>();
 
 /** The policies that a client has declared. It commits each once, and after a failure with the next call. */
 export class DeclaredPolicies {
@@ -84,6 +86,7 @@ export function queueCalls<T, R>(
     const request = () =>
       session.request({ type: "queue", queue, call }, { ...(signal && { signal }), repeat });
     const { value } = await policies.whenInForce(queue, signal, request);
+    served.add(session);
     return value === "" ? undefined as Value : JSON.parse(value);
   }
 
@@ -128,6 +131,7 @@ export function queueCalls<T, R>(
       const request = () =>
         session.request({ type: "addTask", queue, args }, { ...(signal && { signal }), repeat });
       await policies.whenInForce(queue, signal, request);
+      served.add(session);
       return id;
     },
     async result(id, options = {}) {
@@ -136,15 +140,15 @@ export function queueCalls<T, R>(
       assertTask(action, id, options.key);
       const waitMs = session.context.settings.timeoutMs / 4;
       const call = { method: "result", id, key: options.key, waitMs } as const;
-      for (let wasServed = false;;) {
+      for (;;) {
         const outcome = await send<TaskOutcome>(call, options, "read").catch((error) => {
           options.signal?.throwIfAborted();
           // A member that is starting or closing serves no clients, like one of an old release.
-          if (!isOutage(error) && !(wasServed && error.reason === "upgradePending")) throw error;
+          const isRestarting = served.has(session) && isUnserved(error);
+          if (!isOutage(error) && !isRestarting) throw error;
         });
         if (!outcome) await pause(systemClock(), RETRY_MS, options.signal);
-        else if (outcome[0] === "pending") wasServed = true;
-        else return resultOf(outcome, queue, id) as R;
+        else if (outcome[0] !== "pending") return resultOf(outcome, queue, id) as R;
       }
     },
     async *failed(options = {}) {
@@ -170,4 +174,9 @@ export function queueCalls<T, R>(
 function assertTask(action: string, id: string, key: string | undefined): void {
   assertName(action, "'id'", id);
   if (key !== undefined) assertName(action, "'key'", key);
+}
+
+/** Whether no member took the request. A member's own `upgradePending` is about the protocol level, and lasts. */
+function isUnserved({ reason, message }: Error & { readonly reason?: string }): boolean {
+  return reason === "upgradePending" && message.startsWith("Cannot finish the call");
 }
