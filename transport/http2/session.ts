@@ -189,7 +189,8 @@ export class Session {
     }
     this.#active++;
     this.#watch ??= this.#options.watch({
-      ping: () => void this.responds(),
+      // After a GOAWAY it cannot ping, and the drain timeout ends it.
+      ping: () => void (this.#link.ended ? this.#watch?.stop() : this.responds()),
       replace: () => {
         this.timedOutAfterMs = Math.round(performance.now() - this.lastActivityAt);
         this.destroy();

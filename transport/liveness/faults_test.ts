@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { deadline } from "@std/async";
 import { once } from "node:events";
+import { createServer as createHttp2Server } from "node:http2";
 import { connect, createServer } from "node:net";
 import { describe, it } from "node:test";
 import { KeepAlive } from "../../kit/keep_alive.ts";
@@ -128,6 +129,29 @@ describe("connections on a faulty network", needs("net"), () => {
       await exchange(pair);
       assert(relay.bytes < 220_000, `${relay.bytes} bytes: an upload was repeated`);
     }));
+
+  // A GOAWAY can crash Deno's node:http2.
+  it(
+    "outlast a GOAWAY, after which a session cannot ping",
+    { skip: "Deno" in globalThis },
+    async () => {
+      const server = createHttp2Server().on("stream", (stream) => {
+        stream.on("error", () => {}).respond({ ":status": 200 });
+        stream.pipe(stream);
+        stream.session.close();
+      });
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      try {
+        await using client = http2();
+        const conn = await client.dial(`127.0.0.1:${server.address().port}`);
+        await replacementOfControl();
+        await replacementOfControl();
+        await exchange([conn, conn]);
+      } finally {
+        server.close();
+      }
+    },
+  );
 
   it("send nothing on a session whose packets and streams are done", () =>
     over("HTTP/2", async ({ relay, dial, client, arrivals }) => {

@@ -51,9 +51,9 @@ function check(socket: Socket, peer: string, signal: AbortSignal): Promise<Check
     cancelTimer = BACKGROUND_CLOCK.setTimer(RESPONSE_TIMEOUT_MS, giveUp);
   });
   socket.on("data", responded).on("end", responded);
+  // Other errors wait for the timeout, which paces the checks of a host without a route.
   socket.on("error", (error) => {
     if (connectedMs !== undefined || isRefused(error)) responded();
-    else giveUp();
   });
   socket.write(`POST ${PING_PATH} HTTP/1.1\r\nhost: ${peer}\r\ncontent-length: 0\r\n\r\n`);
   socket.unref();

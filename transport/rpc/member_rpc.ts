@@ -117,7 +117,13 @@ export class MemberRpc {
     const connection = detached(() => this.#open(transport.dial(addr, { lowLatency: true }), addr));
     this.#route(addr, lane, connection);
     // On one stream a member's requests and its responses to that peer share a write.
-    if (lane === "data" && ownAddr < addr) connection.call(SHARE, ownAddr);
+    if (lane === "data" && ownAddr < addr) {
+      connection.call(SHARE, ownAddr);
+      // The peer learns of a stall only from the offer of a new stream.
+      connection.closeListeners.add((cause) =>
+        cause instanceof StalledError && this.connect(addr, lane)
+      );
+    }
     return connection;
   }
 

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { StalledError } from "../liveness/monitor.ts";
 import { NotServedError } from "../protocols/negotiation.ts";
 import { UnreachableError } from "../transport.ts";
 import { MemberRpc } from "./member_rpc.ts";
@@ -66,6 +67,17 @@ describe("MemberRpc", () => {
     const calls = [];
     for (let i = 0; i < 100; i++) await calls.push(a.call(ECHO, i));
     assertEquals([await Promise.all(calls), a.writes], [[...calls.keys()], 1]);
+  });
+
+  it("replaces a stalled shared stream at both ends, and reports the failure", async () => {
+    const { a, b } = pair();
+    const failures = [];
+    for (const { rpc } of [a, b]) rpc.failureListeners.add((addr) => failures.push(addr));
+    await a.call(ECHO);
+    a.dialled[0].silence();
+    a.rpc.connect("b:1", "data").close(new StalledError("b:1"));
+    await assertRejects(() => b.call(ECHO), NoResponseError, "is disconnected");
+    assertEquals([await b.call(ECHO, 1), b.dialled, failures], [1, [], ["b:1", "a:1"]]);
   });
 
   it("calls its own responders without a stream", async () => {
