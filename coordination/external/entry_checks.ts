@@ -23,7 +23,7 @@ export class EntryChecks {
   verifier: string | undefined;
   readonly #options: ExternalStrategyOptions;
   readonly #secrets: SecretVerifier;
-  #otherDatabaseSinceMs: number | undefined;
+  #otherDatabase = { sinceMs: 0, lastMs: -Infinity };
 
   constructor(options: ExternalStrategyOptions, onUpdate: () => void) {
     const { secret, acceptedSecrets = [] } = this.#options = options;
@@ -76,8 +76,15 @@ export class EntryChecks {
       `Cannot join as the member at ${addr} runs this cluster on another ${name} database, and one is a copy of the other: ` +
         `correct ${locatedBy}, take another 'clusterName', or run the copy where it cannot reach the original's members`,
     );
-    const forMs = clock.now() - (this.#otherDatabaseSinceMs ??= clock.now());
-    if (isStarting && forMs >= OTHER_DATABASE_LEASES * leaseMs) this.refusal = error;
+    const [seen, nowMs, limitMs] = [
+      this.#otherDatabase,
+      clock.now(),
+      OTHER_DATABASE_LEASES * leaseMs,
+    ];
+    // Two failovers that are far apart are no lasting mismatch.
+    if (nowMs - seen.lastMs >= limitMs) seen.sinceMs = nowMs;
+    seen.lastMs = nowMs;
+    if (isStarting && nowMs - seen.sinceMs >= limitMs) this.refusal = error;
     return error;
   }
 
