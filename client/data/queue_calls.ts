@@ -138,13 +138,16 @@ export function queueCalls<T, R>(
       const action = "get a task's result";
       assertOptions(action, options, ["key", "signal"]);
       assertTask(action, id, options.key);
-      const waitMs = session.context.settings.timeoutMs / 4;
+      const { timeoutMs } = session.context.settings;
+      const waitMs = timeoutMs / 4;
       const call = { method: "result", id, key: options.key, waitMs } as const;
+      let unservedMs = 0;
       for (;;) {
         const outcome = await send<TaskOutcome>(call, options, "read").catch((error) => {
           options.signal?.throwIfAborted();
           // A member that is starting or closing serves no clients, like one of an old release.
-          const isRestarting = served.has(session) && isUnserved(error);
+          const isRestarting = isUnserved(error) &&
+            (served.has(session) || (unservedMs += RETRY_MS) <= timeoutMs);
           if (!isOutage(error) && !isRestarting) throw error;
         });
         if (!outcome) await pause(systemClock(), RETRY_MS, options.signal);

@@ -9,7 +9,7 @@ const DONE = '["done","7"]';
 /** Opens handles of a queue whose members give these responses, in order. */
 function queuesWith(...responses) {
   const session = {
-    context: { settings: { timeoutMs: 10_000 } },
+    context: { settings: { timeoutMs: 250 } },
     request() {
       const value = responses.shift();
       return value instanceof Error ? Promise.reject(value) : Promise.resolve({ value });
@@ -20,16 +20,20 @@ function queuesWith(...responses) {
 
 describe("a client's result()", () => {
   it("outlasts a deploy that begins before its first response", async () => {
-    const queue = queuesWith("", NOT_SERVED, DONE);
+    const queue = queuesWith("", NOT_SERVED, NOT_SERVED, DONE);
     assertEquals(await queue().result(await queue().add(1)), 7);
   });
 
   it("outlasts a deploy that begins later", async () => {
-    assertEquals(await queuesWith('["pending"]', NOT_SERVED, DONE)().result("id"), 7);
+    assertEquals(await queuesWith('["pending"]', NOT_SERVED, NOT_SERVED, DONE)().result("id"), 7);
   });
 
-  it("rejects if no member has ever served the client", async () => {
-    await assertRejects(() => queuesWith(NOT_SERVED, DONE)().result("id"), ClusterError);
+  it("rejects if no member has ever served the client, after a call's timeout", async () => {
+    assertEquals(await queuesWith(NOT_SERVED, DONE)().result("id"), 7);
+    await assertRejects(
+      () => queuesWith(NOT_SERVED, NOT_SERVED, DONE)().result("id"),
+      ClusterError,
+    );
   });
 
   it("rejects at a protocol level that has adds but no results", async () => {
