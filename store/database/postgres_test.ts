@@ -325,7 +325,7 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     await a.close();
     const small = { maxDataBytes: 200_000, replicas: 1 };
     const b = await join("b", small);
-    await reports(b, /of 4 partitions are still loading.*exceeds its memory budget/);
+    await reports(b, /2 of 4 partitions are still loading.*exceeds its memory budget/);
     assertEquals([b.health.ready, await metric(b, "loading_partitions"), await rows()], [
       false,
       2,
