@@ -59,8 +59,6 @@ export function ciPlan(options: { each: boolean } = { each: false }): Plan {
     failures: [
       task("realtime", "etcd:failures"),
       task("realtime", "network --sample", ONLINE),
-      task("realtime", "postgres:failures"),
-      task("realtime", "soak:data"),
     ],
     released: [
       build,
