@@ -96,7 +96,7 @@ async function startCluster(): Promise<Subject> {
     : await Cluster.join({ ...options, ...discovery, ...tls && { tls }, listen: addr });
   if (isMounted) {
     const { Hono } = await import("hono");
-    await serve(new Hono().route("/", cluster.routes()).route("/", cluster.api()));
+    await serve(new Hono().route("/", cluster.routes()).route("/cluster", cluster.api()));
     await cluster.start(discovery.seeds);
     process.on("SIGTERM", () => cluster.close().finally(() => process.exit()));
   }
