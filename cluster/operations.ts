@@ -4,8 +4,8 @@
  * @module
  */
 import type { PartitionId } from "../coordination/placement/mod.ts";
-import { isMoving, Rebalancer } from "../coordination/core/rebalancer.ts";
-import { canHostReplicas } from "../coordination/core/planning.ts";
+import { isMoving, Rebalancer } from "../coordination/core/replicas/rebalancer.ts";
+import { canHostReplicas } from "../coordination/core/replicas/planning.ts";
 import {
   memberNamed,
   nameOf,
@@ -16,7 +16,7 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
 import { dueUpgrade } from "../coordination/core/levels.ts";
-import { isPersistenceDue } from "../coordination/core/persistence.ts";
+import { isPersistenceDue } from "../coordination/core/persistence/loads.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);

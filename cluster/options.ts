@@ -12,7 +12,7 @@ import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { backendOf, type Coordination, raft } from "../coordination/coordination.ts";
-import { BALANCE_DELAY_MS } from "../coordination/core/rebalancer.ts";
+import { BALANCE_DELAY_MS } from "../coordination/core/replicas/rebalancer.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./handoff/provider.ts";
 import type { ClusterListeners } from "./observe/event_map.ts";

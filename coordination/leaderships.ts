@@ -9,7 +9,7 @@ import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
-import { changedPartitions } from "./core/changed_partitions.ts";
+import { changedPartitions } from "./core/replicas/changed_partitions.ts";
 
 /** Exclusive ownership of a leadership, lock or singleton task. */
 export interface Held {

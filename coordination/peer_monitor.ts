@@ -6,9 +6,9 @@
  */
 import { LogThrottle } from "../kit/logger.ts";
 import { jsonMethod } from "../transport/rpc/method.ts";
-import { EventLoopLag } from "./core/event_loop_lag.ts";
+import { EventLoopLag } from "./core/health/event_loop_lag.ts";
 import { levelOf } from "./core/levels.ts";
-import { PeerProbes, type Probe } from "./core/peer_probes.ts";
+import { PeerProbes, type Probe } from "./core/health/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
 import { KnownExits } from "./known_exits.ts";
 import type { MemberContext } from "./member_context.ts";

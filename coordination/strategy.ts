@@ -11,10 +11,10 @@ import type { Protocols } from "../transport/protocols/protocols.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { Command, Outcome } from "./core/commands.ts";
-import type { Instant } from "./core/lease.ts";
+import type { Instant } from "./core/sessions/lease.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
-import type { PartitionStorage } from "./core/partition_storage.ts";
+import type { PartitionStorage } from "./core/persistence/partition_storage.ts";
 
 /** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {

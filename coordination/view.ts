@@ -5,7 +5,7 @@
  */
 import type { PartitionId } from "./placement/mod.ts";
 import type { MemberRecord, PartitionRecord, State } from "./core/state.ts";
-import { changedPartitions } from "./core/changed_partitions.ts";
+import { changedPartitions } from "./core/replicas/changed_partitions.ts";
 
 /** A member, as this one sees it. Frozen. */
 export interface Member {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { tooFewReplicas } from "../coordination/core/min_replicas.ts";
+import { tooFewReplicas } from "../coordination/core/replicas/min_replicas.ts";
 import type { State } from "../coordination/core/state.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Claim } from "./core/claims.ts";

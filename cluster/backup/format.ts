@@ -11,7 +11,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { Buffer } from "node:buffer";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { isQueuePolicy } from "../../coordination/core/reduce_queues.ts";
+import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 

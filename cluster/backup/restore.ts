@@ -9,7 +9,7 @@ import type { SetRestore } from "../../coordination/core/commands.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
-import { levelOfPolicy } from "../../coordination/core/reduce_queues.ts";
+import { levelOfPolicy } from "../../coordination/core/reducer/queues.ts";
 import { levelOf, upgradePending } from "../../coordination/protocol.ts";
 import { listed } from "../../kit/pure/words.ts";
 import type { StoreContext } from "../../store/client/member.ts";

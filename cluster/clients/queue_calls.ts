@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isQueuePolicy } from "../../coordination/core/reduce_queues.ts";
+import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import { awaitOutcome, queueClientOf, servingContext } from "../../jobs/queue/client.ts";
 import { policiesOf } from "../../jobs/queue/policies.ts";
 import { failedPage } from "../../jobs/queue/send.ts";

@@ -11,7 +11,7 @@ import type { Logger } from "../../kit/logger.ts";
 import type { Copied } from "../../coordination/core/commands.ts";
 import { type HookEffect, HookQueue, type Task } from "../core/hook_queue.ts";
 import type { MemberId, State } from "../../coordination/core/state.ts";
-import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
+import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
 
 /** A replica to load or delete. */
 export interface AssignmentTask extends Task {

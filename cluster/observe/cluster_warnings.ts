@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
+import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { describeUnwritable } from "./health.ts";

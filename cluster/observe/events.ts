@@ -20,7 +20,7 @@ import type {
 } from "./event_map.ts";
 import { EventHistory, isBootstrapMember } from "./history.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
-import { changedPartitions } from "../../coordination/core/changed_partitions.ts";
+import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
 
 /** A state, and how the application sees it. */
 export interface LocalView {

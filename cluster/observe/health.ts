@@ -4,7 +4,10 @@
  * @module
  */
 import { listed } from "../../kit/pure/words.ts";
-import { tooFewReplicas, unwritablePartitions } from "../../coordination/core/min_replicas.ts";
+import {
+  tooFewReplicas,
+  unwritablePartitions,
+} from "../../coordination/core/replicas/min_replicas.ts";
 import {
   hasHandedOff,
   type MemberId,

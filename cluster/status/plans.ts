@@ -7,7 +7,7 @@ import type { Context } from "hono";
 import type { MoveStatus, Planned } from "../../dashboard/status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { shown } from "../../kit/pure/words.ts";
-import { Rebalancer } from "../../coordination/core/rebalancer.ts";
+import { Rebalancer } from "../../coordination/core/replicas/rebalancer.ts";
 import {
   memberId,
   memberNamed,

@@ -8,7 +8,7 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { pause } from "../../kit/pause.ts";
 import { type Command, type Outcome, outdated } from "../core/commands.ts";
-import { partitionsInRecovery } from "../core/rebalancer.ts";
+import { partitionsInRecovery } from "../core/replicas/rebalancer.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
 import { isControllerRequest } from "./request_validation.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ConfirmationQuery, LogReport } from "../core/replica_retention.ts";
+import type { ConfirmationQuery, LogReport } from "../core/replicas/replica_retention.ts";
 
 /** Asks for the surviving replicas of partitions. */
 export interface ReplicaQuery {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { PartitionChange } from "../core/commands.ts";
-import { partitionsInRecovery } from "../core/rebalancer.ts";
+import { partitionsInRecovery } from "../core/replicas/rebalancer.ts";
 import type { MemberId, State } from "../core/state.ts";
 import type { ReplicaQuery, ReplicaReport } from "./replica_query.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { isProtocolRange } from "../core/levels.ts";
-import { isQueuePolicy } from "../core/reduce_queues.ts";
+import { isQueuePolicy } from "../core/reducer/queues.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Check = (value: unknown) => boolean;

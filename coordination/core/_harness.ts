@@ -1,5 +1,5 @@
 import type { Command, Outcome } from "./commands.ts";
-import { reduce } from "./reduce.ts";
+import { reduce } from "./reducer/reduce.ts";
 import { type MemberId, NO_STATE, type Profile, type State } from "./state.ts";
 
 /** A default profile. */

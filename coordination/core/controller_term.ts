@@ -5,11 +5,11 @@
  */
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
-import { Quarantines } from "./quarantines.ts";
-import { Rebalancer } from "./rebalancer.ts";
-import type { ReplicaRetention } from "./replica_retention.ts";
-import { READ_LEASE_LEVEL } from "./revocations.ts";
-import { ExpiryTracker } from "./session_expiry.ts";
+import { Quarantines } from "./health/quarantines.ts";
+import { Rebalancer } from "./replicas/rebalancer.ts";
+import type { ReplicaRetention } from "./replicas/replica_retention.ts";
+import { READ_LEASE_LEVEL } from "./sessions/revocations.ts";
+import { ExpiryTracker } from "./sessions/session_expiry.ts";
 import {
   hasOnlyDurableReplica,
   incarnationOf,
@@ -24,7 +24,7 @@ import {
   type State,
 } from "./state.ts";
 import { dueUpgrade, incompatibility, levelOf } from "./levels.ts";
-import { isPersistenceDue, replacedMember } from "./persistence.ts";
+import { isPersistenceDue, replacedMember } from "./persistence/loads.ts";
 
 /** A response that needs no commit. */
 export type Verdict =

@@ -8,7 +8,7 @@ import { pause } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { reduce } from "../core/reduce.ts";
+import { reduce } from "../core/reducer/reduce.ts";
 import type { ControllerKey } from "./controller_key.ts";
 import { type Document, withState } from "./core/history.ts";
 import { changesOf, type Keys } from "./document.ts";

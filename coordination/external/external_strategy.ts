@@ -10,7 +10,7 @@ import { pause, within } from "../../kit/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import type { Instant } from "../core/lease.ts";
+import type { Instant } from "../core/sessions/lease.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import { MemberSession } from "../controller/session.ts";

@@ -2,7 +2,7 @@ import type { KeyValue } from "./key_value.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Keys } from "./document.ts";
-import type { PartitionStorage } from "../core/partition_storage.ts";
+import type { PartitionStorage } from "../core/persistence/partition_storage.ts";
 
 /** Options shared by the parts of the external strategy. */
 export interface ExternalStrategyOptions extends StrategyOptions {

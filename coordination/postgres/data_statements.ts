@@ -8,7 +8,12 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { Fence, FencedCopy, PartitionWrite, StoredRow } from "../core/partition_storage.ts";
+import type {
+  Fence,
+  FencedCopy,
+  PartitionWrite,
+  StoredRow,
+} from "../core/persistence/partition_storage.ts";
 import { fromAscii, toAscii } from "./ascii.ts";
 import type { Statement } from "./pipeline.ts";
 import { endOf, LOCK_CREATION } from "./statements.ts";

@@ -10,7 +10,7 @@ import type {
   PartitionStorage,
   PartitionWrite,
   StoredPage,
-} from "../core/partition_storage.ts";
+} from "../core/persistence/partition_storage.ts";
 import { KeyValueError } from "../external/key_value.ts";
 import { fromAscii } from "./ascii.ts";
 import {

@@ -1,6 +1,6 @@
 import type { RaftNode } from "../../raft/mod.ts";
 import type { Outcome } from "../core/commands.ts";
-import { ExpiryTracker } from "../core/session_expiry.ts";
+import { ExpiryTracker } from "../core/sessions/session_expiry.ts";
 
 const MIN_HUNG_MS = 5_000;
 

@@ -9,7 +9,7 @@ import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import type { Instant } from "../core/lease.ts";
+import type { Instant } from "../core/sessions/lease.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";

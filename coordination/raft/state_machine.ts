@@ -5,7 +5,7 @@
  */
 import type { AppliedCommand, StateMachine } from "../../raft/state_machine.ts";
 import { decodeCommand, type Outcome } from "../core/commands.ts";
-import { reduce, type Reduced } from "../core/reduce.ts";
+import { reduce, type Reduced } from "../core/reducer/reduce.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { incompatibility, isKnownCommand, MAX_PROTOCOL } from "../core/levels.ts";
 import { ClusterError } from "../errors.ts";

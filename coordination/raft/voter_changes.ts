@@ -2,7 +2,7 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { RaftNode } from "../../raft/mod.ts";
 import type { Evict, Outcome } from "../core/commands.ts";
-import { nextVoterChange, type RaftPeer, type VoterChange } from "../core/voters.ts";
+import { nextVoterChange, type RaftPeer, type VoterChange } from "../core/bootstrap/voters.ts";
 import { type MemberId, memberOf, type State } from "../core/state.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 

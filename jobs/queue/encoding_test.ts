@@ -2,7 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
-import { isQueuePolicy } from "../../coordination/core/reduce_queues.ts";
+import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import { decodeMutable, encodeValue } from "../../store/values.ts";
 import { policyOf } from "./arguments.ts";
 import { MAX_DETAILS_LENGTH } from "./core/commands.ts";

@@ -11,7 +11,7 @@ import {
   MAX_QUEUE_RECORDS,
   policyAt,
   UNORDERED_LEVEL,
-} from "../../coordination/core/reduce_queues.ts";
+} from "../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";

@@ -1,4 +1,4 @@
-import { LeaseTime } from "../../coordination/core/lease.ts";
+import { LeaseTime } from "../../coordination/core/sessions/lease.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { type ClaimLease, ClaimLeases } from "../../jobs/queue/core/claim_leases.ts";
 import type { Claimant, WorkerHost } from "../../jobs/queue/worker_host.ts";

@@ -1,4 +1,4 @@
-import { tooFewReplicas } from "../../coordination/core/min_replicas.ts";
+import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { traceContext } from "../../kit/tracing.ts";

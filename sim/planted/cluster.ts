@@ -31,7 +31,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "lease-overrun",
     what: "A member uses its lease after it has expired.",
     patches: [{
-      file: "coordination/core/lease.ts",
+      file: "coordination/core/sessions/lease.ts",
       search: "const USABLE_FRACTION = 0.9;",
       replace: "const USABLE_FRACTION = 1.3;",
     }],
@@ -40,7 +40,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "wall-clock-ignored",
     what: "A machine that slept keeps an expired lease.",
     patches: [{
-      file: "coordination/core/lease.ts",
+      file: "coordination/core/sessions/lease.ts",
       search: "Math.max(0, stepMs)",
       replace: "0",
     }],
@@ -49,7 +49,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "monotonic-clock-ignored",
     what: "A member whose wall clock was set back keeps an expired lease.",
     patches: [{
-      file: "coordination/core/lease.ts",
+      file: "coordination/core/sessions/lease.ts",
       search: "Math.max(0, stepMs)",
       replace: "stepMs",
     }],
@@ -68,7 +68,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "session-expired-early",
     what: "A controller ends sessions after a quarter of a lease.",
     patches: [{
-      file: "coordination/core/session_expiry.ts",
+      file: "coordination/core/sessions/session_expiry.ts",
       search: "timer.elapsedMs >=",
       replace: "4 * timer.elapsedMs >=",
     }],
@@ -77,7 +77,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "ending-session-renewed",
     what: "A session is renewed while its expiry is being committed.",
     patches: [{
-      file: "coordination/core/session_expiry.ts",
+      file: "coordination/core/sessions/session_expiry.ts",
       search: "if (timer.expired) return false;",
       replace: "",
     }],
@@ -95,7 +95,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "session-outlives-its-cluster",
     what: "Leaderships survive a re-bootstrap.",
     patches: [{
-      file: "coordination/core/reduce.ts",
+      file: "coordination/core/reducer/reduce.ts",
       search: '...(state.cluster !== "" && {',
       replace: "...(false && {",
     }],
@@ -104,7 +104,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "restart-stays-in-sync",
     what: "A process that starts without its data counts as in sync.",
     patches: [{
-      file: "coordination/core/reduce_members.ts",
+      file: "coordination/core/reducer/members.ts",
       search: "before.lastStart !== undefined && before.lastStart !== start",
       replace: "before.lastStart === start",
     }],
@@ -113,7 +113,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "living-member-removed",
     what: "A member can be evicted while it has a session.",
     patches: [{
-      file: "coordination/core/reduce.ts",
+      file: "coordination/core/reducer/reduce.ts",
       search: "if (member.session !== undefined) return alive;",
       replace: "",
     }],
@@ -227,11 +227,11 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "initialized-twice",
     what: "Two concurrent initializations of a partition both succeed.",
     patches: [{
-      file: "coordination/core/draft.ts",
+      file: "coordination/core/reducer/draft.ts",
       search: "const behind = begins",
       replace: "const behind = begins === undefined",
     }, {
-      file: "coordination/core/reduce.ts",
+      file: "coordination/core/reducer/reduce.ts",
       search: 'if (how === "begun" && record.synced.length > 0) continue;',
       replace: "void how;",
     }],
@@ -244,7 +244,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       search: "from.length === 0 && sources?.startsEmpty === false;",
       replace: "from === undefined;",
     }, {
-      file: "coordination/core/reduce.ts",
+      file: "coordination/core/reducer/reduce.ts",
       search: 'if (how === "begun" && record.synced.length > 0) continue;',
       replace: "void how;",
     }],
@@ -254,7 +254,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "never-balanced",
     what: "Only repairs move replicas.",
     patches: [{
-      file: "coordination/core/rebalancer.ts",
+      file: "coordination/core/replicas/rebalancer.ts",
       search: "const mayBalance = nowMs >= this.deadline &&",
       replace: "const mayBalance = nowMs < 0 &&",
     }],
@@ -263,7 +263,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "weight-zero-assigned",
     what: "A member with weight 0 is assigned partitions.",
     patches: [{
-      file: "coordination/core/planning.ts",
+      file: "coordination/core/replicas/planning.ts",
       search: "? 0 : member.weight,",
       replace: "? 0 : Math.max(1, member.weight),",
     }],
@@ -273,7 +273,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A drained member regains its weight with its next session.",
     trips: "was drained",
     patches: [{
-      file: "coordination/core/reduce_members.ts",
+      file: "coordination/core/reducer/members.ts",
       search: "(before.lastStart ?? start) === start && { weight }",
       replace: "before.lastStart === undefined && { weight }",
     }],
@@ -283,7 +283,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A partition is declared lost while an in-sync replica is only unreachable.",
     trips: "it is declared lost despite",
     patches: [{
-      file: "coordination/core/rebalancer.ts",
+      file: "coordination/core/replicas/rebalancer.ts",
       search: "for (const partition of lost) {",
       replace: "const live = new Set(holders.map(({ id }) => id));\n" +
         "    const gone = state.partitions.flatMap(({ synced }, id) =>\n" +
@@ -296,7 +296,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "Removing a member also removes the other replicas of its partitions.",
     trips: "all live in-sync replicas were dropped",
     patches: [{
-      file: "coordination/core/draft.ts",
+      file: "coordination/core/reducer/draft.ts",
       search: "this.setPartition(partition, { synced, behind });",
       replace: "this.setPartition(partition, { synced: record.data ? [] : synced, behind });",
     }],
@@ -306,7 +306,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "update-repeated",
     what: "A setting update is applied again after its response is lost.",
     patches: [{
-      file: "coordination/core/reduce.ts",
+      file: "coordination/core/reducer/reduce.ts",
       search: "sequence >= id[1]",
       replace: "sequence > id[1]",
     }],
@@ -315,7 +315,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "update-unconditional",
     what: "A setting update overwrites a concurrent one.",
     patches: [{
-      file: "coordination/core/reduce.ts",
+      file: "coordination/core/reducer/reduce.ts",
       search: "on !== (before?.number ?? 0)",
       replace: "on < 0",
     }],

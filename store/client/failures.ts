@@ -1,4 +1,4 @@
-import { remedyFor, tooFewReplicas } from "../../coordination/core/min_replicas.ts";
+import { remedyFor, tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";

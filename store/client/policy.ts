@@ -1,5 +1,5 @@
 import type { ConfigureStore } from "../../coordination/core/commands.ts";
-import { configured } from "../../coordination/core/reduce_stores.ts";
+import { configured } from "../../coordination/core/reducer/stores.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { pause } from "../../kit/pause.ts";

@@ -6,7 +6,7 @@
  */
 import { abortable } from "@std/async";
 import type { Command } from "../../coordination/core/commands.ts";
-import type { PartitionStorage } from "../../coordination/core/partition_storage.ts";
+import type { PartitionStorage } from "../../coordination/core/persistence/partition_storage.ts";
 import { isPersistedStore, nameOf, type State } from "../../coordination/core/state.ts";
 import { DATABASE_PROBLEM } from "../../coordination/peer_monitor.ts";
 import { ClusterError } from "../../coordination/errors.ts";

@@ -1,4 +1,4 @@
-import type { PartitionStorage } from "../../coordination/core/partition_storage.ts";
+import type { PartitionStorage } from "../../coordination/core/persistence/partition_storage.ts";
 import type { PersistencePolicy } from "../core/database/policy.ts";
 import type { LeaderHost, PartitionLeader } from "../server/partition_leader.ts";
 

@@ -1,5 +1,8 @@
-import type { Head, PartitionWrite } from "../../coordination/core/partition_storage.ts";
-import { replicaCounts } from "../../coordination/core/persistence.ts";
+import type {
+  Head,
+  PartitionWrite,
+} from "../../coordination/core/persistence/partition_storage.ts";
+import { replicaCounts } from "../../coordination/core/persistence/loads.ts";
 import { decodeHeader } from "../core/database/header.ts";
 import { Load } from "../core/database/load.ts";
 import { replicaId } from "../server/assignments.ts";

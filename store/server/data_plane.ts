@@ -41,7 +41,7 @@ import { Sweeper } from "./sweeper.ts";
 import { TransferLinks } from "./transfer_links.ts";
 import { TransferShare } from "./transfer_share.ts";
 import { WriteBatches } from "./write_batches.ts";
-import type { PartitionStorage } from "../../coordination/core/partition_storage.ts";
+import type { PartitionStorage } from "../../coordination/core/persistence/partition_storage.ts";
 import { Database } from "../database/database.ts";
 
 /** Options of {@link DataPlane}. */

@@ -8,7 +8,7 @@
  * @module
  */
 import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
-import { reduce } from "../../core/reduce.ts";
+import { reduce } from "../../core/reducer/reduce.ts";
 import { memberOf, NO_STATE, type State } from "../../core/state.ts";
 import { levelOf } from "../../core/levels.ts";
 import { versionAt } from "../../core/versions.ts";

@@ -8,7 +8,7 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { USABLE_FRACTION } from "../../../coordination/core/lease.ts";
+import { USABLE_FRACTION } from "../../../coordination/core/sessions/lease.ts";
 
 const RENEWALS_PER_LEASE = 10;
 /** In session leases: time for an election, a new session and a partition's failover. */

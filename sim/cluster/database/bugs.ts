@@ -52,7 +52,7 @@ export const databaseBugs: readonly ClusterBug[] = [
     "cursor = undefined;",
   ]),
   bug("old-replica-continues", "A replica from before a load is kept.", [
-    "coordination/core/reduce_persistence.ts",
+    "coordination/core/reducer/persistence.ts",
     "stored: draft.number,",
     "",
   ]),

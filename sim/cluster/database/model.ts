@@ -1,7 +1,7 @@
 import type {
   PartitionStorage,
   PartitionWrite,
-} from "../../../coordination/core/partition_storage.ts";
+} from "../../../coordination/core/persistence/partition_storage.ts";
 import { KeyValueError } from "../../../coordination/external/key_value.ts";
 import type { SimProcess } from "../../../coordination/memory/process.ts";
 import type { VirtualTime } from "../../../coordination/memory/virtual_time.ts";

@@ -5,7 +5,7 @@ import type {
   PartitionWrite,
   StoredPage,
   StoredRow,
-} from "../../../coordination/core/partition_storage.ts";
+} from "../../../coordination/core/persistence/partition_storage.ts";
 import { decodeHeader, type Header } from "../../../store/core/database/header.ts";
 
 /** Small, so that loads and purges take several statements. */

@@ -47,7 +47,7 @@ export const controlBugs: readonly ClusterBug[] = [
     "",
   ]),
   bug("policy-ends-pause", "A change of the policy resumes a paused queue.", [
-    "coordination/core/reduce_queues.ts",
+    "coordination/core/reducer/queues.ts",
     "paused = before?.paused",
     "paused = false",
   ]),

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UNORDERED_LEVEL } from "../../../coordination/core/reduce_queues.ts";
+import { UNORDERED_LEVEL } from "../../../coordination/core/reducer/queues.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { addBatchesOf } from "../../../jobs/queue/add_batches.ts";
 import { taskSettingsOf } from "../../../jobs/queue/arguments.ts";

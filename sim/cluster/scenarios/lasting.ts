@@ -3,7 +3,7 @@ import { LastingFaults } from "../lasting_faults.ts";
 import type { Scenario } from "../scenario.ts";
 import { StoreClients } from "../store/clients.ts";
 
-const QUARANTINES = "coordination/core/quarantines.ts";
+const QUARANTINES = "coordination/core/health/quarantines.ts";
 
 function bug(
   name: string,
@@ -36,7 +36,7 @@ const bugs: readonly ClusterBug[] = [
     "else if (isOutdated)",
   ]),
   bug("no-detour", "A sole replica can only move over the broken link.", "no progress", [
-    "coordination/core/detours.ts",
+    "coordination/core/replicas/detours.ts",
     "reachable.length === 0 ||",
     "true ||",
   ]),

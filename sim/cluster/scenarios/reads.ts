@@ -44,7 +44,7 @@ export const scenario: Scenario = {
       "if (false)",
     ]),
     bug("read-lease-for-old-state", "A renewal permits reads by a state that is outdated.", [
-      "coordination/core/lease.ts",
+      "coordination/core/sessions/lease.ts",
       "fromVersion <= version && ",
       "",
     ]),

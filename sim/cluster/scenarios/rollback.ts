@@ -38,7 +38,7 @@ export const scenario: Scenario = {
       what: "A drain drops a replica although the one that remains has just crashed.",
       trips: "is lost",
       patches: [{
-        file: "coordination/core/replica_retention.ts",
+        file: "coordination/core/replicas/replica_retention.ts",
         search: "if (isConfirmed(removal)) admitted",
         replace: "admitted",
       }],

@@ -1,4 +1,4 @@
-import { planOf } from "../../../coordination/core/planning.ts";
+import { planOf } from "../../../coordination/core/replicas/planning.ts";
 import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";

@@ -1,4 +1,4 @@
-import type { StoredRow } from "../../../coordination/core/partition_storage.ts";
+import type { StoredRow } from "../../../coordination/core/persistence/partition_storage.ts";
 import { type Change, KEEP_VALUE, resultOf } from "../change.ts";
 import { isNamed, RETENTION_MS } from "../deduplication.ts";
 import type { ClientRecord, SnapshotChunk } from "../messages.ts";

@@ -14,7 +14,7 @@ import type {
   Head,
   PartitionWrite,
   StoredRow,
-} from "../../../coordination/core/partition_storage.ts";
+} from "../../../coordination/core/persistence/partition_storage.ts";
 import { compareMarks, type Mark } from "../change.ts";
 import type { CommitGate, Replica } from "../replica.ts";
 import { Batch } from "./batch.ts";

@@ -3,7 +3,7 @@ import type {
   Head,
   PartitionWrite,
   StoredRow,
-} from "../../../coordination/core/partition_storage.ts";
+} from "../../../coordination/core/persistence/partition_storage.ts";
 import type { Replica } from "../replica.ts";
 import { copyId } from "./database_replica.ts";
 import { decodeClient, encodeHeader, type Header, MAX_POSITION_LAG, NO_HEADER } from "./header.ts";

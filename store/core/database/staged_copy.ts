@@ -1,4 +1,4 @@
-import type { StoredRow } from "../../../coordination/core/partition_storage.ts";
+import type { StoredRow } from "../../../coordination/core/persistence/partition_storage.ts";
 import type { Replica } from "../replica.ts";
 import { chunksOf } from "../snapshot.ts";
 import { Batch } from "./batch.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import type { PartitionChange } from "./commands.ts";
-import { Log } from "./_harness.ts";
+import type { PartitionChange } from "../commands.ts";
+import { Log } from "../_harness.ts";
 
 /** Three members that hold partition 0, which has entries; `a` leads. */
 function stored() {

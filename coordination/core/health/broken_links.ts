@@ -1,4 +1,4 @@
-import type { MemberId, MemberRecord } from "./state.ts";
+import type { MemberId, MemberRecord } from "../state.ts";
 
 /** `from` gets no responses from `to`. */
 export interface BrokenLink {

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Assign, Lead, PartitionChange } from "./commands.ts";
+import type { Assign, Lead, PartitionChange } from "../commands.ts";
 import { HandoffBackoff } from "./handoff_backoff.ts";
-import { type Move as Transfer, nextMoves, type Plan } from "../placement/mod.ts";
+import { type Move as Transfer, nextMoves, type Plan } from "../../placement/mod.ts";
 import {
   canHostReplicas,
   elected,
@@ -16,11 +16,11 @@ import {
   samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
-import { levelOf } from "../protocol.ts";
+import { levelOf } from "../../protocol.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
-import type { MemberId, MemberRecord, Move, Replica, State } from "./state.ts";
+import type { MemberId, MemberRecord, Move, Replica, State } from "../state.ts";
 import { TransferWindow } from "./transfer_window.ts";
-import { awaitsLoads, dueLoads } from "./persistence.ts";
+import { awaitsLoads, dueLoads } from "../persistence/loads.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
 export const BALANCE_DELAY_MS = 1_000;

@@ -1,5 +1,5 @@
-import type { Move, PartitionId, Plan } from "../placement/mod.ts";
-import { isLinkBroken, memberNamed, memberOf, type MemberRecord, type State } from "./state.ts";
+import type { Move, PartitionId, Plan } from "../../placement/mod.ts";
+import { isLinkBroken, memberNamed, memberOf, type MemberRecord, type State } from "../state.ts";
 
 /**
  * Adapts a plan to broken links, of which the planner knows nothing. It drops transfers that cannot

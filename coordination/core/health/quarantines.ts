@@ -4,17 +4,17 @@
  *
  * @module
  */
-import { trimOldest } from "../../kit/pure/trim_oldest.ts";
+import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { type BrokenLink, BrokenLinks } from "./broken_links.ts";
-import type { SetQuarantine } from "./commands.ts";
-import { canHostReplicas } from "./planning.ts";
+import type { SetQuarantine } from "../commands.ts";
+import { canHostReplicas } from "../replicas/planning.ts";
 import {
   type MemberId,
   memberOf,
   type MemberRecord,
   type Quarantine,
   type State,
-} from "./state.ts";
+} from "../state.ts";
 
 /** This many failures in a row are a crash loop. */
 const CRASH_LOOP_FAILURES = 3;

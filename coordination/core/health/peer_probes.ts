@@ -1,4 +1,4 @@
-import type { MemberId, MemberRecord } from "./state.ts";
+import type { MemberId, MemberRecord } from "../state.ts";
 
 /** A probe to send. */
 export interface Probe {

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { PartitionChange } from "./commands.ts";
-import { levelOf } from "./levels.ts";
-import { canHostReplicas } from "./planning.ts";
-import type { MemberId, State } from "./state.ts";
+import type { PartitionChange } from "../commands.ts";
+import { levelOf } from "../levels.ts";
+import { canHostReplicas } from "../replicas/planning.ts";
+import type { MemberId, State } from "../state.ts";
 
 /** Whether persistence can be switched on: all members have the option, including those that are down. */
 export function isPersistenceDue(state: State): boolean {

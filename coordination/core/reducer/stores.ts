@@ -9,11 +9,11 @@ import {
   type Outcome,
   outdated,
   tooLarge,
-} from "./commands.ts";
+} from "../commands.ts";
 import type { StateDraft } from "./draft.ts";
-import { levelOf } from "./levels.ts";
-import { changePersistencePolicy } from "./reduce_persistence.ts";
-import { isPersistedStore, type State, type StoreRecord } from "./state.ts";
+import { levelOf } from "../levels.ts";
+import { changePersistencePolicy } from "./persistence.ts";
+import { isPersistedStore, type State, type StoreRecord } from "../state.ts";
 
 const MAX_STORE_RECORDS = 1_024;
 /** The protocol level from which leaders report their first copy in the database. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { listed } from "../../kit/pure/words.ts";
-import { memberOf, type State } from "./state.ts";
+import { listed } from "../../../kit/pure/words.ts";
+import { memberOf, type State } from "../state.ts";
 
 /** Cause and remedy, if a partition has fewer live in-sync replicas than a write needs. */
 export function tooFewReplicas(state: State, partition: number): string | undefined {

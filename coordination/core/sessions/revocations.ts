@@ -7,9 +7,9 @@
  *
  * @module
  */
-import type { Command } from "./commands.ts";
-import { levelOf } from "./levels.ts";
-import { memberOf, memberWithSession, type Revocation, type State } from "./state.ts";
+import type { Command } from "../commands.ts";
+import { levelOf } from "../levels.ts";
+import { memberOf, memberWithSession, type Revocation, type State } from "../state.ts";
 
 /** The first protocol level with read leases. */
 export const READ_LEASE_LEVEL = 3;

@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { Log } from "./_harness.ts";
+import { Log } from "../_harness.ts";
 import { BALANCE_DELAY_MS, Rebalancer } from "./rebalancer.ts";
-import type { State } from "./state.ts";
+import type { State } from "../state.ts";
 
 /** Runs the controller, completing all transfers and handoffs, until it is idle. */
 function settle(log: Log, control: Rebalancer, nowMs: number): number {

@@ -1,4 +1,4 @@
-import type { MemberId } from "./state.ts";
+import type { MemberId } from "../state.ts";
 
 const MIN_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 16_000;

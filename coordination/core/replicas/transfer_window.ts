@@ -1,4 +1,4 @@
-import type { Move } from "../placement/mod.ts";
+import type { Move } from "../../placement/mod.ts";
 
 const MIN_TRANSFERS = 2;
 const MAX_TRANSFERS = 32;

@@ -1,4 +1,4 @@
-import { type Outcome, outdated, type SetRestore } from "./commands.ts";
+import { type Outcome, outdated, type SetRestore } from "../commands.ts";
 import type { StateDraft } from "./draft.ts";
 
 /**

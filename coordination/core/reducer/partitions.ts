@@ -1,8 +1,8 @@
-import type { Assign, PartitionChange } from "./commands.ts";
-import { levelOf } from "./levels.ts";
+import type { Assign, PartitionChange } from "../commands.ts";
+import { levelOf } from "../levels.ts";
 import type { StateDraft } from "./draft.ts";
-import type { MemberId, PartitionRecord, Replica } from "./state.ts";
-import { beginLoad } from "./reduce_persistence.ts";
+import type { MemberId, PartitionRecord, Replica } from "../state.ts";
+import { beginLoad } from "./persistence.ts";
 
 /** Applies the assignments that are still valid. @returns Whether any was. */
 export function assign(

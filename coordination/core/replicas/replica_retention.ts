@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { MemberId, MemberRecord, PartitionRecord, State } from "./state.ts";
+import type { MemberId, MemberRecord, PartitionRecord, State } from "../state.ts";
 
 /** An append in flight may be all that a replica lacks, so this many queries follow without a pause. */
 const IMMEDIATE_QUERIES = 3;

@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { Log, profile } from "./_harness.ts";
-import type { Command, PartitionChange } from "./commands.ts";
-import { memberNamed, memberOf, nameOf, type State } from "./state.ts";
+import { Log, profile } from "../_harness.ts";
+import type { Command, PartitionChange } from "../commands.ts";
+import { memberNamed, memberOf, nameOf, type State } from "../state.ts";
 
 const ids = ({ synced }: State["partitions"][number]) => synced.map(({ member }) => member);
 

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { type MarkPersisted, type Outcome, outdated } from "./commands.ts";
+import { type MarkPersisted, type Outcome, outdated } from "../commands.ts";
 import type { StateDraft } from "./draft.ts";
-import { isPersistenceDue } from "./persistence.ts";
-import type { MemberId } from "./state.ts";
+import { isPersistenceDue } from "../persistence/loads.ts";
+import type { MemberId } from "../state.ts";
 
 /** Switches persistence on, permanently. */
 export function beginPersistence(draft: StateDraft): Outcome | undefined {

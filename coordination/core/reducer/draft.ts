@@ -7,8 +7,8 @@ import type {
   RebalanceRecord,
   Replica,
   State,
-} from "./state.ts";
-import { compareNames } from "../../kit/pure/names.ts";
+} from "../state.ts";
+import { compareNames } from "../../../kit/pure/names.ts";
 
 /** Departures are kept to report how long a returning member was offline. */
 const MAX_DEPARTED = 256;

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { Log } from "./_harness.ts";
-import { ControllerTerm } from "./controller_term.ts";
-import { memberNamed } from "./state.ts";
+import { Log } from "../_harness.ts";
+import { ControllerTerm } from "../controller_term.ts";
+import { memberNamed } from "../state.ts";
 
 const LEASE_MS = 1_000;
 

@@ -11,8 +11,8 @@ import {
   type Plan,
   plan,
   type ReplicaSet,
-} from "../placement/mod.ts";
-import type { Lead } from "./commands.ts";
+} from "../../placement/mod.ts";
+import type { Lead } from "../commands.ts";
 import { withDetours } from "./detours.ts";
 import {
   isLinkBroken,
@@ -22,7 +22,7 @@ import {
   nameOf,
   type PartitionRecord,
   type State,
-} from "./state.ts";
+} from "../state.ts";
 
 /** Whether a member can be assigned replicas. */
 export function canHostReplicas(member: MemberRecord): boolean {

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { type ConfigureQueue, type Outcome, tooLarge } from "./commands.ts";
+import { type ConfigureQueue, type Outcome, tooLarge } from "../commands.ts";
 import type { StateDraft } from "./draft.ts";
-import { levelOf } from "./levels.ts";
-import type { QueuePolicy, QueueRecord } from "./state.ts";
+import { levelOf } from "../levels.ts";
+import type { QueuePolicy, QueueRecord } from "../state.ts";
 
 /** Queues that have a policy or are paused. */
 export const MAX_QUEUE_RECORDS = 1_024;

@@ -14,19 +14,19 @@ import {
   outdated,
   type SetSetting,
   tooLarge,
-} from "./commands.ts";
-import { compareNames } from "../../kit/pure/names.ts";
+} from "../commands.ts";
+import { compareNames } from "../../../kit/pure/names.ts";
 import { StateDraft } from "./draft.ts";
-import { end, join, lowerMinInSync, open, release, setQuarantine } from "./reduce_members.ts";
-import { assign } from "./reduce_partitions.ts";
-import { configureQueue } from "./reduce_queues.ts";
-import { setRestore } from "./reduce_restore.ts";
-import { withRevocations } from "./revocations.ts";
-import { NO_STATE, type PartitionRecord, type State } from "./state.ts";
-import { levelOf, permits, supports } from "./levels.ts";
-import { beginStores, configureStore } from "./reduce_stores.ts";
-import { beginPersistence, markPersisted } from "./reduce_persistence.ts";
-import { skippedVersions } from "./versions.ts";
+import { end, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
+import { assign } from "./partitions.ts";
+import { configureQueue } from "./queues.ts";
+import { setRestore } from "./restore.ts";
+import { withRevocations } from "../sessions/revocations.ts";
+import { NO_STATE, type PartitionRecord, type State } from "../state.ts";
+import { levelOf, permits, supports } from "../levels.ts";
+import { beginStores, configureStore } from "./stores.ts";
+import { beginPersistence, markPersisted } from "./persistence.ts";
+import { skippedVersions } from "../versions.ts";
 
 /** The state after a command, and the command's outcome. */
 export interface Reduced {

@@ -13,10 +13,10 @@ import {
   outdated,
   type Release,
   type SetQuarantine,
-} from "./commands.ts";
+} from "../commands.ts";
 import type { StateDraft } from "./draft.ts";
-import { incarnationOf, nameOf } from "./state.ts";
-import { incompatibility } from "./levels.ts";
+import { incarnationOf, nameOf } from "../state.ts";
+import { incompatibility } from "../levels.ts";
 
 /** A new incarnation replaces one that is down. It inherits the name, but no replicas. */
 export function join(draft: StateDraft, { member, profile }: Join): Outcome | undefined {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { partitionAt } from "../placement/mod.ts";
+import { partitionAt } from "../../placement/mod.ts";
 import { TransferWindow } from "./transfer_window.ts";
 
 describe("TransferWindow", () => {
