@@ -19,12 +19,16 @@ import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
 /** Below Node's 5 s keep-alive timeout, so that a request cannot race with the server's close. */
 const MAX_IDLE_MS = 3_500;
 const MAX_IDLE_SOCKETS = 8;
+/** A body beyond TCP's initial window takes several round trips on a socket that has sent little. */
+const BULK_BYTES = 16 * 1024;
 
 /** A request. No callback is called before `post` has returned, or after `cancel`. */
 export interface PostOptions extends Partial<ResponseHandlers> {
   readonly path: string;
   /** Further header lines, each with its CRLF. */
   readonly headers?: string;
+  /** Identifies a series of requests. After a large one, its socket is reserved for that series. */
+  readonly owner?: string;
   /** The beginning of the body. */
   readonly chunks: readonly Uint8Array[];
   readonly length: number;
@@ -46,6 +50,7 @@ export interface Post {
 interface Pooled {
   readonly socket: Socket;
   readonly credentials: TlsCredentials | undefined;
+  owner?: string | undefined;
   idleSinceMs: number;
   onData: (chunk: Uint8Array) => void;
   onClose: (error: Error) => void;
@@ -69,8 +74,9 @@ export class SocketPool {
 
   /** @throws {UnreachableError} When the address is malformed, or the pool is closed. */
   post(to: string, request: PostOptions): Post {
-    const { path, headers = "", chunks, length, timeoutMs } = request;
-    const pooled = this.#take(to);
+    const { path, headers = "", chunks, length, timeoutMs, owner } = request;
+    const pooled = this.#take(to, owner);
+    if (length > BULK_BYTES) pooled.owner = owner;
     const { socket } = pooled;
     let unsentBytes = chunks.reduce((rest, chunk) => rest - chunk.length, length);
     let isOver = false, isKeptAlive = false;
@@ -134,10 +140,11 @@ export class SocketPool {
     for (const socket of this.#open) socket.destroy();
   }
 
-  #take(to: string): Pooled {
+  #take(to: string, owner: string | undefined): Pooled {
     if (this.#isClosed) throw new UnreachableError(to, "The transport is closed");
     const credentials = this.#options.tls?.certificates?.() ?? this.#options.tls;
-    for (let pooled; (pooled = this.#idle.get(to)?.pop()) !== undefined;) {
+    const idle = this.#idle.get(to) ?? [];
+    for (let pooled; (pooled = takeLast(idle, owner) ?? takeLast(idle, undefined)) !== undefined;) {
       if (isFresh(pooled) && sameCredentials(pooled.credentials, credentials)) return pooled;
       pooled.socket.destroy();
     }
@@ -189,6 +196,11 @@ export class SocketPool {
     this.#sweeper = this.#idle.size > 0 ? setTimeout(() => this.#sweep(), 1_000) : undefined;
     unref(this.#sweeper);
   }
+}
+
+function takeLast(idle: Pooled[], owner: string | undefined): Pooled | undefined {
+  const index = idle.findLastIndex((pooled) => pooled.owner === owner);
+  return index < 0 ? undefined : idle.splice(index, 1)[0];
 }
 
 function isFresh({ socket, idleSinceMs }: Pooled): boolean {

@@ -13,6 +13,8 @@ import { MAX_UPLOAD_BYTES } from "./protocol.ts";
 const PERIOD_MS = 250;
 /** A connection with this many writes in a period is busy. */
 const BUSY_WRITES = 8;
+/** Two such writes suffice. A transfer that waits for each upload might never make more in a period. */
+const LARGE_WRITE_BYTES = 32 * 1024;
 /** Long enough for a loaded peer. A server that buffers bodies delays writes by this much at each probe. */
 const MIN_PROBE_MS = 100;
 const MIN_RESERVE_BYTES = 4 * 1024;
@@ -48,7 +50,7 @@ export class UploadPlan {
       this.#previousBytes = ageMs < 2 * PERIOD_MS ? this.#busyBytes : 0;
       this.#period = { startMs: nowMs, writes: 0, bytes: 0 };
     }
-    this.#period.writes++;
+    this.#period.writes += bytes < LARGE_WRITE_BYTES ? 1 : BUSY_WRITES / 2;
     this.#period.bytes += bytes;
   }
 

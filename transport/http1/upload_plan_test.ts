@@ -27,6 +27,14 @@ describe("UploadPlan", () => {
     assertEquals(after(plan, 8, 1_000).probe, 2);
   });
 
+  it("counts two large writes as busy, but not one", () => {
+    const plan = new UploadPlan();
+    plan.recordWrite(40_000, 0);
+    assertEquals(plan.next(10, 0), EXACT);
+    plan.recordWrite(40_000, 0);
+    assertEquals(plan.next(10, 0).length, 80_010);
+  });
+
   it("backs off probing a server that buffers bodies", () => {
     const plan = new UploadPlan();
     const times = Array.from({ length: 16 }, (_, i) => 250 * i);

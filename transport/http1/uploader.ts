@@ -105,7 +105,7 @@ export class Uploader {
     const end = (outcome: number | Error) => this.#end(upload, outcome);
     try {
       const { chunks } = upload;
-      upload.post = post({ path: UPLOAD_PATH, headers, chunks, length, timeoutMs, end });
+      upload.post = post({ path: UPLOAD_PATH, owner: id, headers, chunks, length, timeoutMs, end });
     } catch (error) {
       return onFailure(error);
     }
