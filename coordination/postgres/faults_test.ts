@@ -152,7 +152,8 @@ describe("connections to a real PostgreSQL", needsPostgres(), () => {
     await a.store("s").increment("n");
     relay.isPartitioned = true;
     relay.forget();
-    await members.logged(/gives no connection/);
+    const { accepted } = relay;
+    await eventually(() => assert(relay.accepted > accepted));
     relay.isPartitioned = false;
     assertEquals((await a.store("s").increment("n")).value, 2);
     assert(!members.log.join().includes("no connection within"));

@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, fail } from "@std/assert";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
@@ -34,6 +34,9 @@ function checkAll({ port }, items, check) {
   }));
 }
 
+const summaryOf = ({ program: { code, output } }, index) =>
+  `Copy ${index} (exit code ${code}): ${output.slice(-2_000)}`;
+
 describe(
   "the application without Redis",
   needs("net", "read", "write", "run", "env", "sys"),
@@ -59,7 +62,8 @@ describe(
           program: Program.of(new URL("./with-cluster.ts", import.meta.url), { env }),
         };
         all.push(copy);
-        await eventually("a copy listens", () => copy.program.output.includes("Serving"));
+        await eventually("a copy listens", () => copy.program.output.includes("Serving"))
+          .catch(({ message }) => fail([message, ...all.map(summaryOf)].join("\n")));
         loads.push(load(copy, sessions, tasks));
         return copy;
       };
