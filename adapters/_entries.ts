@@ -4,6 +4,7 @@
  * @module
  */
 import type { StoreEntry } from "../cluster/mod.ts";
+import { hasFeature } from "../coordination/core/features.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
 import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../store/client/arguments.ts";
 import type { ClusterOrPromise } from "./_join.ts";
@@ -89,7 +90,9 @@ export class Entries<V> {
   /** Like {@link set}, but an absent key stays absent. */
   async replace(key: string, value: V, ttlMs: number): Promise<void> {
     if (ttlMs <= 0) return await this.delete(key);
-    if (this.#calls.level < 3) return void await this.replaceIf(key, value, ttlMs, () => true);
+    if (!hasFeature(this.#calls, "conditionalReplace")) {
+      return void await this.replaceIf(key, value, ttlMs, () => true);
+    }
     await this.#calls.run((store, signal) => {
       const options = { ttlMs, signal, [IF_EXISTS]: true };
       return store.set(storeKey(key), wrap(key, value), options);
@@ -106,7 +109,7 @@ export class Entries<V> {
         if (!isReplaced) return old;
         return ttlMs <= 0 ? undefined : wrap(key, value);
       }, { signal });
-      if (!isReplaced || ttlMs <= 0 || this.#calls.level < 2) return isReplaced;
+      if (!isReplaced || ttlMs <= 0 || !hasFeature(this.#calls, "expiry")) return isReplaced;
       return await store.touch(stored, { ttlMs, signal });
     });
   }

@@ -1,3 +1,4 @@
+import { hasFeature } from "../coordination/core/features.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { guardListeners } from "../kit/guard.ts";
@@ -8,7 +9,6 @@ import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { withLongLivedStreams } from "../transport/conn/long_lived.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
 import { KEEP_ALIVE } from "../transport/http2/options.ts";
-import { levelOf } from "../coordination/protocol.ts";
 import { Shutdown } from "./handoff/shutdown.ts";
 import type { ShutdownCause } from "./handoff/successors.ts";
 import { reachableAt } from "../coordination/environment.ts";
@@ -150,7 +150,7 @@ export class Lifecycle {
   #prefersDirect(to: string): boolean {
     if (this.runtime === undefined) return false;
     const { state, isShutdownPending } = this.runtime;
-    return levelOf(state) >= 2 &&
+    return hasFeature(state, "binaryRpc") &&
       (isShutdownPending || state.members.some(({ addr, leaving }) => leaving && addr === to));
   }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { hasFeature } from "../coordination/core/features.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { Watchers } from "../kit/watch.ts";
 import type { Command, Outcome } from "../coordination/core/commands.ts";
@@ -38,7 +39,6 @@ import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import { StoreClient } from "../store/client/client.ts";
 import type { Transfer } from "../store/transfer.ts";
-import { levelOf } from "../coordination/protocol.ts";
 import { JOBS } from "../jobs/method.ts";
 import { serveQueues } from "../jobs/queue/method.ts";
 import { MemberRpc } from "../transport/rpc/member_rpc.ts";
@@ -46,7 +46,7 @@ import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import { isTopicRequest } from "../compat/transport/topics.ts";
 import { Views } from "../coordination/view.ts";
-import { permits } from "../coordination/core/levels.ts";
+import { featureOf, permits } from "../coordination/core/levels.ts";
 import { upgradePending } from "../coordination/protocol.ts";
 
 /** Options of {@link MemberRuntime}. */
@@ -144,7 +144,7 @@ export class MemberRuntime implements DataContext {
       onError: (error, peer) =>
         logger.error("a member's message could not be handled", { peer, error }),
       fallback: (addr, topic, question) =>
-        levelOf(this.state) >= 2
+        hasFeature(this.state, "binaryRpc")
           ? undefined
           : this.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
     });
@@ -266,7 +266,9 @@ export class MemberRuntime implements DataContext {
   }
 
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
-    if (!permits(this.state, command)) throw upgradePending(this.state, `commit ${command.type}`);
+    if (!permits(this.state, command)) {
+      throw upgradePending(this.state, `commit ${command.type}`, featureOf(command));
+    }
     const outcome = await this.strategy.propose(command, signal);
     if (outcome.done && this.#current) {
       const { number } = outcome;

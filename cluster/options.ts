@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { hasFeature } from "../coordination/core/features.ts";
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
@@ -192,7 +193,10 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (rebalanceDelayMs !== 0 && backend.hasConsensus === false) {
     fail("rebalanceDelayMs", "must be 0 with gossip(), which rebalances at once", rebalanceDelayMs);
   }
-  if (backend.persists && (options.maxProtocol ?? MAX_PROTOCOL) < 3) {
+  if (
+    backend.persists &&
+    !hasFeature({ level: options.maxProtocol ?? MAX_PROTOCOL }, "databasePersistence")
+  ) {
     fail("maxProtocol", "must be at least 3 with 'persist'", options.maxProtocol);
   }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);

@@ -4,7 +4,7 @@
  * @module
  */
 import { jsonMethod } from "../transport/rpc/method.ts";
-import { levelOf } from "./core/levels.ts";
+import { hasFeature } from "./core/features.ts";
 import { memberWithSession } from "./core/state.ts";
 import type { MemberContext } from "./member_context.ts";
 import type { Strategy } from "./strategy.ts";
@@ -33,7 +33,7 @@ export function serveExits(context: Context): void {
 /** Drops the member's lease, aborts the work under it, and then tells the peers, all synchronously. */
 export function announceExit({ monitor, rpc, state, strategy, watchers }: Context): void {
   const { session, member } = strategy;
-  if (strategy.forfeit === undefined || session === 0 || levelOf(state) < 3) return;
+  if (strategy.forfeit === undefined || session === 0 || !hasFeature(state, "exitReports")) return;
   monitor.exits.add(session);
   strategy.forfeit();
   watchers.changed();

@@ -6,8 +6,8 @@
  */
 import { LogThrottle } from "../kit/logger.ts";
 import { jsonMethod } from "../transport/rpc/method.ts";
+import { hasFeature } from "./core/features.ts";
 import { EventLoopLag } from "./core/health/event_loop_lag.ts";
-import { levelOf } from "./core/levels.ts";
 import { PeerProbes, type Probe } from "./core/health/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
 import { KnownExits } from "./known_exits.ts";
@@ -189,7 +189,7 @@ export class PeerMonitor {
   #probe(elapsedMs: number): void {
     const { state, local } = this.#context;
     // Without a quorum the member list may be stale, and the fault is likely this member's own.
-    const live = this.#options.probes && levelOf(state) >= 2 && local.hasQuorum
+    const live = this.#options.probes && hasFeature(state, "quarantines") && local.hasQuorum
       ? state.members.filter(({ id, session }) => session !== undefined && id !== local.member)
       : [];
     const sessions = new Map(live.map(({ id, session }) => [id, session!.number]));

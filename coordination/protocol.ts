@@ -4,6 +4,7 @@
  * @module
  */
 import { listed } from "../kit/pure/words.ts";
+import { type Feature, levelFor } from "./core/features.ts";
 import { levelOf, supports } from "./core/levels.ts";
 import type { State } from "./core/state.ts";
 import { ClusterError } from "./errors.ts";
@@ -14,9 +15,10 @@ export { levelOf };
  * The error for an operation that needs a higher protocol level. It names the members that lack it.
  *
  * @param action The operation, such as `increment a key`.
- * @param level The level that the operation needs.
+ * @param feature The feature that the operation needs.
  */
-export function upgradePending(state: State, action: string, level: number = 2): ClusterError {
+export function upgradePending(state: State, action: string, feature: Feature): ClusterError {
+  const level = levelFor(feature);
   const old = state.members.filter((member) => !supports(member, level))
     .map(({ name, session }) => session === undefined ? `${name} (down)` : name);
   const remedy = old.length === 0

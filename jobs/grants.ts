@@ -1,7 +1,7 @@
+import { hasFeature } from "../coordination/core/features.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
-import { levelOf } from "../coordination/protocol.ts";
 import { LazyAbort } from "../kit/lazy_abort.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "./core/grant.ts";
@@ -129,7 +129,8 @@ export class HeldGrant {
       outcome,
       agoMs: Math.floor(nowMs - atMs),
       tookMs: Math.floor(atMs - this.#startedMs),
-      ...(this.error !== undefined && levelOf(this.#context.state) >= 2 && { error: this.error }),
+      ...(this.error !== undefined && hasFeature(this.#context.state, "jobErrors") &&
+        { error: this.error }),
     };
   }
 }

@@ -5,9 +5,10 @@
  */
 import { setMaxListeners } from "node:events";
 import { backendOf } from "../coordination/coordination.ts";
+import { hasFeature } from "../coordination/core/features.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import { levelOf, upgradePending } from "../coordination/protocol.ts";
+import { upgradePending } from "../coordination/protocol.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { pauseAtMost, within } from "../kit/pause.ts";
@@ -153,7 +154,9 @@ export class JobService {
     if (this.#isDraining) throw new StoppedError("take a lock");
     if (ifAvailable) {
       const { state } = this.#context;
-      if (levelOf(state) < 2) throw upgradePending(state, "take a lock with 'ifAvailable'");
+      if (!hasFeature(state, "inlineLocks")) {
+        throw upgradePending(state, "take a lock with 'ifAvailable'", "inlineLocks");
+      }
       if (this.#locksByName.get(name)?.isAborted === false) return undefined;
     }
     if (this.#waiters >= MAX_WAITERS) {

@@ -1,6 +1,6 @@
+import { hasFeature } from "../coordination/core/features.ts";
 import { type MemberId, memberOf, type State } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
-import { levelOf } from "../coordination/protocol.ts";
 import type { Declaration } from "./core/declarations.ts";
 import type { AnyGrant, LockGrant } from "./core/grant.ts";
 import { SWEEP_INTERVAL_MS } from "./core/locks.ts";
@@ -234,7 +234,7 @@ export class LockClient {
       declarations: declares ? [...this.#declarations] : undefined,
       waits,
       cancels,
-      inline: levelOf(context.state) >= 2 || undefined,
+      inline: hasFeature(context.state, "inlineLocks") || undefined,
     });
     if (response === null) {
       this.#mustDeclare ||= declares;

@@ -1,6 +1,6 @@
 import { StreamLink } from "../compat/objects/stream_link.ts";
 import { type LiveObjects, OBJECTS_SERVICE } from "../cluster/inventory/objects.ts";
-import { levelOf } from "../coordination/protocol.ts";
+import { hasFeature } from "../coordination/core/features.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { detached } from "../kit/context.ts";
@@ -30,7 +30,7 @@ export class Host {
     this.owner = new Owner(context);
     const connect = serveLinks(context, (link) => this.owner.accept(link));
     this.gateway = new Gateway(context, (addr) => {
-      if (addr !== undefined && levelOf(context.state) >= 2) return connect(addr);
+      if (addr !== undefined && hasFeature(context.state, "binaryRpc")) return connect(addr);
       if (addr !== undefined) return new StreamLink(context, transport.dial(addr));
       const link = new LocalLink(context);
       this.owner.accept(link.other);

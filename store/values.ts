@@ -6,9 +6,10 @@
  */
 import { decodeBase64, encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
+import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import { levelOf, upgradePending } from "../coordination/protocol.ts";
+import { upgradePending } from "../coordination/protocol.ts";
 
 /** Of a store's value or a task's data, as JSON. */
 export const MAX_VALUE_LENGTH: number = 1024 * 1024;
@@ -210,7 +211,7 @@ class ValueWriter {
   #tagged(value: unknown, path: string, depth: number): void {
     const type = typeOf(value);
     const readers = this.#readers;
-    const hasNewTypes = readers !== undefined && levelOf(readers.state) >= 2;
+    const hasNewTypes = readers !== undefined && hasFeature(readers.state, "extendedValues");
     if (type === "Uint8Array") {
       const { buffer, byteOffset, length } = value as Uint8Array;
       this.#assertRoom(Math.ceil(length * 4 / 3));
@@ -227,7 +228,7 @@ class ValueWriter {
         `Cannot encode a value as it must be JSON data, Uint8Array, Buffer, Date, Map, Set or bigint: ${path} is ${what}`,
       );
     }
-    if (!hasNewTypes) throw upgradePending(readers.state, `encode a ${type}`);
+    if (!hasNewTypes) throw upgradePending(readers.state, `encode a ${type}`, "extendedValues");
     // Hexadecimal digits take linear time to compute, unlike decimal ones.
     if (typeof value === "bigint") this.#assertRoom(value.toString(16).length);
     this.#write(`{"${TAG}":{"${type}":`);

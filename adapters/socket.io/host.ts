@@ -3,8 +3,8 @@ import process from "node:process";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { internalsOf } from "../../cluster/internals.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { channel, enqueue } from "../../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../../messaging/channel/limits.ts";
@@ -41,7 +41,7 @@ export class Host {
       internalsOf(member, action).onStart((context) => {
         this.#context = context;
         const update = (): void => {
-          if (levelOf(context.state) < 2) return;
+          if (!hasFeature(context.state, "channels")) return;
           this.state = "ready";
           ready.resolve();
         };

@@ -1,5 +1,6 @@
 import { decodeBase64 } from "@std/encoding";
-import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { encodeFrame, writeBackup } from "./format.ts";
@@ -12,7 +13,9 @@ export function backUp(
   leaders: LeaderService,
   options: BackupOptions,
 ): AsyncGenerator<Uint8Array> {
-  if (levelOf(context.state) < 2) throw upgradePending(context.state, "back up");
+  if (!hasFeature(context.state, "backups")) {
+    throw upgradePending(context.state, "back up", "backups");
+  }
   return writeBackup(framesOf(context, leaders, options));
 }
 

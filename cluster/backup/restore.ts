@@ -6,11 +6,12 @@
  */
 import { abortable } from "@std/async";
 import type { SetRestore } from "../../coordination/core/commands.ts";
+import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
-import { levelOfPolicy } from "../../coordination/core/reducer/queues.ts";
-import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { featureOfPolicy } from "../../coordination/core/reducer/queues.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
 import { listed } from "../../kit/pure/words.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { type BackupEntry, damaged, readBackup, type ReadChunk } from "./format.ts";
@@ -45,7 +46,9 @@ export class Restore {
   async run(input: ReadChunk, options: BackupOptions): Promise<void> {
     const { signal } = options;
     signal?.throwIfAborted();
-    if (levelOf(this.#context.state) < 2) throw upgradePending(this.#context.state, "restore");
+    if (!hasFeature(this.#context.state, "backups")) {
+      throw upgradePending(this.#context.state, "restore", "backups");
+    }
     const read = gunzipIfNeeded(input);
     let bytes = 0;
     const frames = readBackup(async () => {
@@ -115,9 +118,10 @@ export class Restore {
       else if (type === "setting") hold(held.settings, content);
       else if (type === "queues") {
         const { state } = this.#context;
-        const level = content.reduce((max, { policy }) => Math.max(max, levelOfPolicy(policy)), 3);
-        if (levelOf(state) < level) {
-          throw upgradePending(state, "restore the policies of queues", level);
+        const feature = content.map(({ policy }) => featureOfPolicy(policy))
+          .reduce((a, b) => levelFor(b) > levelFor(a) ? b : a, "queuePolicies");
+        if (!hasFeature(state, feature)) {
+          throw upgradePending(state, "restore the policies of queues", feature);
         }
         held.queues = content;
       } else if (type === "entries") {
@@ -186,7 +190,7 @@ export class Restore {
   async #assertEmpty(restore: string | undefined, signal: AbortSignal | undefined): Promise<void> {
     const owners = new Set<string>();
     await this.#forEachPartition(async (partition) => {
-      if (levelOf(this.#context.state) >= 3) {
+      if (hasFeature(this.#context.state, "occupancyQueries")) {
         const namespaces = await this.#leaders.call("occupied", partition, { restore }, signal);
         for (const namespace of namespaces) owners.add(describeNamespace(namespace));
       } else if (await this.#leaders.call("hasData", partition, { restore }, signal)) {

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
 import type { FailedPage } from "../../jobs/queue/core/commands.ts";
 import type { RelayRequest } from "../../jobs/queue/relay.ts";
@@ -125,7 +126,7 @@ export const REQUEST: Method<ClientRequest, ClientResponse> = jsonMethod("client
 export const PING: Method<null, string> = jsonMethod("client.ping", "data");
 
 /** Both ends read all types. The member checks them against its peers when it writes. */
-const READERS: Readers = { state: { ...NO_STATE, level: 2 } };
+const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
 /** Above the limits of stores and objects, which the member enforces. */
 const MAX_LENGTH = 32 * 1024 * 1024;
 

@@ -51,7 +51,7 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
     case "configureUnordered": {
       const action = "set the policy of a queue";
       if (!isQueuePolicy(call.policy)) throw new TypeError(`Cannot ${action} as it is malformed`);
-      return await policiesOf(servingContext(host, action, 3)).commit(action, {
+      return await policiesOf(servingContext(host, action, "queuePolicies")).commit(action, {
         name: queue,
         policy: call.policy,
       }, {});

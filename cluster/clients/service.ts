@@ -1,4 +1,5 @@
 import { assertConsensus } from "../../coordination/coordination.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { WorkerRelay } from "../../jobs/queue/relay.ts";
@@ -151,7 +152,9 @@ export class ClientService {
       invalid("the cursor must come from the last page", cursor);
     }
     if (state.restore !== undefined) throw restoring("use a store");
-    if (data.level < 2) throw upgradePending(state, "list or clear a store");
+    if (!hasFeature(data, "storeOperations")) {
+      throw upgradePending(state, "list or clear a store", "storeOperations");
+    }
     const namespace = storeNamespace(store);
     const next = (cursor: number) => cursor < END_CURSOR && { cursor };
     const first = operation(type, namespace + prefix, null, cursor);

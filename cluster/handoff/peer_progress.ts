@@ -4,8 +4,8 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { within } from "../../kit/pause.ts";
 import { SESSION } from "../../store/wire/methods.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
@@ -56,7 +56,7 @@ export class PeerProgress {
   async #request(addr: string): Promise<PeerStatus> {
     const { rpc, state } = this.#context;
     try {
-      if (levelOf(state) >= 3) return await rpc.request(addr, PROGRESS, null);
+      if (hasFeature(state, "shutdownProgress")) return await rpc.request(addr, PROGRESS, null);
       await rpc.request(addr, SESSION, null);
     } catch (error) {
       if ((error as { readonly refused?: boolean }).refused === true) return "gone";

@@ -4,8 +4,9 @@
  * @module
  */
 import { assertConsensus } from "../../coordination/coordination.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import type { ManualRun } from "../../jobs/core/runs.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
@@ -56,7 +57,9 @@ export async function* execute(
     );
   }
   if (request.type === "get") return yield* get(request.store, request.key, context);
-  if (levelOf(runtime.state) < 2) throw upgradePending(runtime.state, ACTION);
+  if (!hasFeature(runtime.state, "inventory")) {
+    throw upgradePending(runtime.state, ACTION, "inventory");
+  }
   if ("limit" in request) assertInteger(ACTION, "limit", request.limit, MAX_LISTED);
   if ("prefix" in request) checkKey(request.prefix);
   const host = operatorHost(cluster, runtime);

@@ -3,11 +3,11 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import { overallHealth } from "../../dashboard/core/reading.ts";
 import { Dashboard } from "../../dashboard/dashboard.ts";
 import { type EventStatus, MAX_EVENTS, type Status } from "../../dashboard/status.ts";
 import { ANSWER_TIMEOUT_MS, type Round, Survey } from "../../dashboard/survey.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { gatherInventory } from "../inventory/gather.ts";
 import type { ClusterReader } from "../facade.ts";
 import { nameOf, NO_STATE, type State } from "../../coordination/core/state.ts";
@@ -63,7 +63,7 @@ class Gatherer {
     const query = { details: this.#details, prefix: "", limit: MAX_ROWS };
     const [round, inventory] = await Promise.all([
       reporter && this.#poll(reporter),
-      reporter?.hasConsensus && levelOf(reporter.runtime.state) >= 2
+      reporter?.hasConsensus && hasFeature(reporter.runtime.state, "inventory")
         ? gatherInventory(reporter.runtime, query, ANSWER_TIMEOUT_MS)
         : undefined,
     ]);

@@ -5,10 +5,10 @@
  */
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
+import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
 import type { ReplicaRetention } from "./replicas/replica_retention.ts";
-import { READ_LEASE_LEVEL } from "./sessions/revocations.ts";
 import { ExpiryTracker } from "./sessions/session_expiry.ts";
 import {
   hasOnlyDurableReplica,
@@ -23,7 +23,7 @@ import {
   type Quarantine,
   type State,
 } from "./state.ts";
-import { dueUpgrade, incompatibility, levelOf } from "./levels.ts";
+import { dueUpgrade, incompatibility } from "./levels.ts";
 import { isPersistenceDue, replacedMember } from "./persistence/loads.ts";
 
 /** A response that needs no commit. */
@@ -113,7 +113,7 @@ export class ControllerTerm {
       return this.#nameConflict(record, requester.start, nowMs);
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
-    const readLease = levelOf(state) >= READ_LEASE_LEVEL && { readsFrom: state.version };
+    const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
     return this.#sessions.renew(record.session.number, nowMs)
       ? { type: "session", number: record.session.number, ...readLease }
       : { type: "wait" };
@@ -121,7 +121,9 @@ export class ControllerTerm {
 
   /** The quarantine in which a member's next session starts, if any. */
   admit(state: State, member: MemberId, nowMs: number): Quarantine | undefined {
-    return levelOf(state) >= 2 ? this.#quarantines.admit(state, member, nowMs) : undefined;
+    return hasFeature(state, "quarantines")
+      ? this.#quarantines.admit(state, member, nowMs)
+      : undefined;
   }
 
   /** Why a member cannot join now, or `undefined` if it can. */
@@ -188,7 +190,7 @@ export class ControllerTerm {
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
     if (isPersistenceDue(state)) return { type: "persist" };
-    return (levelOf(state) >= 2 ? this.#quarantines.next(state, nowMs) : undefined) ??
+    return (hasFeature(state, "quarantines") ? this.#quarantines.next(state, nowMs) : undefined) ??
       this.#rebalancer.next(state, nowMs, wallMs);
   }
 

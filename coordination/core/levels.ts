@@ -5,6 +5,7 @@
  * @module
  */
 import type { Command } from "./commands.ts";
+import { type Feature, hasFeature } from "./features.ts";
 import type { Profile, ProtocolRange, State } from "./state.ts";
 
 /** The highest protocol version of this release. */
@@ -13,32 +14,32 @@ export const MAX_PROTOCOL = 4;
 /** A profile, member record or hello. */
 type Announcer = Pick<Profile, "protocols" | "persists">;
 
-const COMMAND_LEVELS: Readonly<Record<Command["type"], number>> = Object.freeze({
-  found: 1,
-  join: 1,
-  open: 1,
-  end: 1,
-  release: 1,
-  assign: 1,
-  copied: 1,
-  update: 1,
-  leave: 1,
-  evict: 1,
-  pause: 1,
-  set: 1,
-  store: 1,
+const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = Object.freeze({
+  found: "base",
+  join: "base",
+  open: "base",
+  end: "base",
+  release: "base",
+  assign: "base",
+  copied: "base",
+  update: "base",
+  leave: "base",
+  evict: "base",
+  pause: "base",
+  set: "base",
+  store: "base",
   // If a version 1 member joins first, it skips this command and all others reject it.
-  upgrade: 1,
-  advance: 2,
-  restore: 2,
-  batch: 2,
-  storeMany: 2,
-  configureStore: 2,
-  quarantine: 2,
-  persist: 3,
-  persisted: 3,
-  revoked: 3,
-  configureQueue: 3,
+  upgrade: "base",
+  advance: "versionSkips",
+  restore: "backups",
+  batch: "commandBatches",
+  storeMany: "commandBatches",
+  configureStore: "memoryBudget",
+  quarantine: "quarantines",
+  persist: "databasePersistence",
+  persisted: "databasePersistence",
+  revoked: "readLeases",
+  configureQueue: "queuePolicies",
 });
 
 /** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */
@@ -69,12 +70,17 @@ export function dueUpgrade(state: State): number | undefined {
 
 /** Whether this release can apply a command. */
 export function isKnownCommand({ type }: Command): boolean {
-  return Object.hasOwn(COMMAND_LEVELS, type);
+  return Object.hasOwn(COMMAND_FEATURES, type);
+}
+
+/** The feature that a command belongs to. */
+export function featureOf({ type }: Command): Feature {
+  return COMMAND_FEATURES[type];
 }
 
 /** Whether the cluster's level permits a command. */
 export function permits(state: State, { type }: Command): boolean {
-  return COMMAND_LEVELS[type] <= levelOf(state);
+  return hasFeature(state, COMMAND_FEATURES[type]);
 }
 
 /** Cause and remedy if a member does not speak the cluster's level, or lacks its persistence. */

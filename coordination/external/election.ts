@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { hasFeature } from "../core/features.ts";
 import type { KeyValueError, Mirror } from "./key_value.ts";
 import { memberNamed, memberOf, type State } from "../core/state.ts";
 import type { ClusterError } from "../errors.ts";
@@ -13,12 +14,7 @@ import { DocumentReader, textOf } from "./document.ts";
 import { EntryChecks } from "./entry_checks.ts";
 import type { LocalState } from "./local_state.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
-import {
-  BEAT_REQUEST_LEVEL,
-  isUnreachableForMajority,
-  newestLost,
-  type SurveyRequest,
-} from "./survey.ts";
+import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
 import { incompatibility, levelOf, supports } from "../core/levels.ts";
 
@@ -179,7 +175,7 @@ export class Election {
     const { survey, leaseMs } = this.#options;
     const [holder, state] = [this.#holder, this.#stored?.state];
     if (holder === undefined || holder.id === this.#askedHolder || this.#trustsHolder) return;
-    if (state === undefined || levelOf(state) < BEAT_REQUEST_LEVEL) return;
+    if (state === undefined || !hasFeature(state, "heartbeatRequests")) return;
     this.#askedHolder = holder.id;
     void survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then(() =>
       this.expectChange()

@@ -17,9 +17,6 @@ export type SurveyRequest =
   | { readonly type: "state" }
   | { readonly type: "misses" | "beat"; readonly holder: string };
 
-/** The protocol level from which controllers know `beat`. */
-export const BEAT_REQUEST_LEVEL = 4;
-
 /** Releases before 0.4.0 send neither field, and ignore both. */
 export interface PositionRequest {
   readonly type: "position";

@@ -9,6 +9,7 @@ import { USES_DENO_FETCH } from "../../raft/transport/held_appends.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand, type Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
+import { hasFeature } from "../core/features.ts";
 import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { Controller } from "../controller/controller.ts";
@@ -17,7 +18,6 @@ import { ClusterStateMachine } from "./state_machine.ts";
 import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
-import { levelOf } from "../core/levels.ts";
 import { secondsOf, versionAt, VERSIONS_PER_SECOND } from "../core/versions.ts";
 import { ClusterError } from "../errors.ts";
 
@@ -263,7 +263,7 @@ async function completeBootstrap(
   }
   // Restored disks have forgotten the numbers that were issued after their snapshots.
   const past = versionAt(wallMs());
-  if (isResumed && levelOf(machine.state) >= 2 && past > machine.state.version) {
+  if (isResumed && hasFeature(machine.state, "versionSkips") && past > machine.state.version) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }
 }

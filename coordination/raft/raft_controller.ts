@@ -6,8 +6,8 @@
 import type { RaftNode } from "../../raft/mod.ts";
 import { type Command, encodeCommand, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
+import { hasFeature } from "../core/features.ts";
 import { VoterReconciler } from "./voter_changes.ts";
-import { levelOf } from "../core/levels.ts";
 import { CommandBatcher, isBatchable } from "./command_batcher.ts";
 
 /** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
@@ -33,7 +33,7 @@ export function raftController(
         if (command.type === "evict" && await votes.keeps(command)) {
           throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
         }
-        const canBatch = levelOf(options.state()) >= 2 && isBatchable(command);
+        const canBatch = hasFeature(options.state(), "commandBatches") && isBatchable(command);
         return await (canBatch ? batcher.propose(command) : commit(command));
       },
       verifyLeader: async () => {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { type Feature, hasFeature } from "../../coordination/core/features.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
@@ -29,12 +30,16 @@ const NO_OPTIONS = Object.freeze({});
 type Host = Omit<StoreHost, "onStart">;
 
 /** The member, if it can serve a call that needs a protocol level. */
-export function servingContext(host: Host, action: string, level: number = 2): StoreContext {
+export function servingContext(
+  host: Host,
+  action: string,
+  feature: Feature = "queues",
+): StoreContext {
   const context = host.running(action);
   if (context.state.partitions.length === 0) {
     throw new Error(`Cannot ${action} as the member must be started first`);
   }
-  if (context.data.level < level) throw upgradePending(context.state, action, level);
+  if (!hasFeature(context.data, feature)) throw upgradePending(context.state, action, feature);
   if (context.state.restore !== undefined) throw restoring(action);
   return context;
 }
@@ -51,7 +56,7 @@ export function awaitOutcome(
   assertOptions(action, options, ["key", "signal"]);
   assertName(action, "'id'", id);
   if (options.key !== undefined) assertName(action, "'key'", options.key);
-  const context = servingContext(host, action, 3);
+  const context = servingContext(host, action, "queuePolicies");
   const name = taskName(id, options.key);
   const task = { partition: host.partition(placementOf(name)), queue, name };
   return host.waiting(
@@ -122,13 +127,15 @@ export function queueClientOf<T, R = unknown>(
       assertName(ADD, "'id'", id);
       if (key !== undefined) assertName(ADD, "'key'", key);
       const { delayMs, attempts, backoffMs, priority, onDuplicate } = taskSettingsOf(options);
-      if (context.data.level < 3 && (priority || onDuplicate || value === undefined)) {
+      if (
+        !hasFeature(context.data, "taskOptions") && (priority || onDuplicate || value === undefined)
+      ) {
         const what = priority
           ? "with 'priority'"
           : onDuplicate
           ? "with 'onDuplicate'"
           : "without data";
-        throw upgradePending(context.state, `${ADD} ${what}`, 3);
+        throw upgradePending(context.state, `${ADD} ${what}`, "taskOptions");
       }
       const command = {
         type: "add",
@@ -147,7 +154,7 @@ export function queueClientOf<T, R = unknown>(
       const isOrdered = key !== undefined || onDuplicate === "replace";
       const isBatched = options.id === undefined && onDuplicate !== "replace" &&
         signal === undefined &&
-        context.data.level >= 3;
+        hasFeature(context.data, "addBatches");
       const batches = addBatchesOf(context);
       const refusal = await host.waiting(
         isBatched

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import {
@@ -15,7 +16,7 @@ import {
 import { NOT_STORED } from "./core/records.ts";
 
 /** Queues need protocol level 2, at which members read all types. */
-const READERS: Readers = { state: { ...NO_STATE, level: 2 } };
+const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
 const MAX_CAUSE_LENGTH = 200;
 
 /**

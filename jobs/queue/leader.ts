@@ -5,6 +5,7 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
+import { hasFeature } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 import { detached } from "../../kit/context.ts";
 import { pauseAtMost } from "../../kit/pause.ts";
@@ -18,7 +19,6 @@ import { PartitionQueues } from "./core/partition_queues.ts";
 import { evaluateQuery, evaluateResult, withData } from "./core/queries.ts";
 import { stateKey, taskKey, type TaskState } from "./core/records.ts";
 import { failureOf } from "./failures.ts";
-import { SUSPECT_LEVEL } from "./levels.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
@@ -165,8 +165,8 @@ class Leader implements QueueLeader {
         const outcome = queues.step(command, {
           wallMs: Math.floor(wallMs),
           queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
-          keepsDetails: data.level >= 3,
-          marksSuspects: data.level >= SUSPECT_LEVEL,
+          keepsDetails: hasFeature(data, "failureDetails"),
+          marksSuspects: hasFeature(data, "suspectTasks"),
           isFull,
           isAbandoned,
         });

@@ -5,12 +5,12 @@
  */
 import { appliedByLeaders } from "../../coordination/applied.ts";
 import type { ConfigureQueue } from "../../coordination/core/commands.ts";
+import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import {
+  featureOfPolicy,
   hasPolicy,
-  levelOfPolicy,
   MAX_QUEUE_RECORDS,
   policyAt,
-  UNORDERED_LEVEL,
 } from "../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -68,8 +68,8 @@ export class Policies {
   /** Resolves once every leader enforces the change. @throws {ClusterError} `upgradePending`, `tooLarge`, `noMajority`, `timeout` */
   async commit(action: string, change: Change, options: CallOptions): Promise<void> {
     const context = this.#context;
-    const level = levelOfPolicy(change.policy);
-    if (levelOf(context.state) < level) throw upgradePending(context.state, action, level);
+    const feature = featureOfPolicy(change.policy);
+    if (!hasFeature(context.state, feature)) throw upgradePending(context.state, action, feature);
     await this.#limited(action, options, "unknown", async (signal) => {
       await this.#propose(action, change, signal);
       await appliedByLeaders(context, signal);
@@ -85,7 +85,9 @@ export class Policies {
     if (JSON.stringify(this.#declared.get(name)) === JSON.stringify(policy)) return;
     this.#declared.set(name, policy);
     if (!this.#held.has(name)) {
-      if (levelOf(state) >= 3 && hasPolicy(this.recordOf(name), policy)) return this.#trim();
+      if (hasFeature(state, "queuePolicies") && hasPolicy(this.recordOf(name), policy)) {
+        return this.#trim();
+      }
       this.#held.set(name, new Set());
     }
     const release = (error?: unknown) => {
@@ -107,7 +109,7 @@ export class Policies {
   whenInForce<T>(queue: string, settings: CallSettings, send: Send<T>): T | Promise<T> {
     const held = this.#held.get(queue);
     if (held === undefined) return send();
-    if (levelOf(this.#context.state) >= 3) return this.#hold(held, settings, send);
+    if (hasFeature(this.#context.state, "queuePolicies")) return this.#hold(held, settings, send);
     warnOnce(
       this.#context,
       "queues run without their policies until all members support protocol version 3",
@@ -142,10 +144,10 @@ export class Policies {
 
   /** Declares the partial policies again after the upgrade, unless others have replaced them. */
   #completePolicies(): void {
-    if (this.#partial.size === 0 || levelOf(this.#context.state) < UNORDERED_LEVEL) return;
+    if (this.#partial.size === 0 || !hasFeature(this.#context.state, "unorderedQueues")) return;
     for (const [name, policy] of this.#partial) {
       this.#partial.delete(name);
-      const isInForce = hasPolicy(this.recordOf(name), policyAt(UNORDERED_LEVEL - 1, policy));
+      const isInForce = hasPolicy(this.recordOf(name), policyAt(levelFor("queuePolicies"), policy));
       if (this.#declared.get(name) !== policy || !isInForce) continue;
       this.#declared.delete(name);
       this.declare(name, { ...policy });
@@ -162,7 +164,7 @@ export class Policies {
 
   async #apply(name: string, policy: QueuePolicy, signal: AbortSignal): Promise<void> {
     const context = this.#context;
-    await context.until((state) => levelOf(state) >= 3, CONFIGURE, signal);
+    await context.until((state) => hasFeature(state, "queuePolicies"), CONFIGURE, signal);
     while (this.#declared.get(name) === policy) {
       try {
         const supported = policyAt(levelOf(context.state), policy);
@@ -170,7 +172,9 @@ export class Policies {
         if (supported !== policy) {
           warnOnce(
             context,
-            `the keys of queues stay ordered until all members support protocol version ${UNORDERED_LEVEL}`,
+            `the keys of queues stay ordered until all members support protocol version ${
+              levelFor("unorderedQueues")
+            }`,
           );
           trimOldest(this.#partial.set(name, policy), MAX_QUEUE_RECORDS);
           this.#completePolicies();

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { within } from "../../kit/pause.ts";
 import { restoring } from "../../store/client/failures.ts";
@@ -48,7 +49,7 @@ export class WorkerRelay {
   /** @throws {TypeError | ClusterError} When the request is malformed; as a call to a store does. */
   async handle(request: RelayRequest): Promise<string> {
     const context = this.#context;
-    if (context.data.level < 3) {
+    if (!hasFeature(context.data, "claimLeases")) {
       throw new ClusterError(
         "upgradePending",
         `Cannot ${ACTION} as that needs protocol level 3: upgrade @ck/cluster on all members`,

@@ -7,9 +7,10 @@
 import { abortable } from "@std/async";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../../cluster/internals.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf, upgradePending } from "../../coordination/protocol.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
 import { misuse } from "../../kit/pure/options.ts";
@@ -106,7 +107,7 @@ function readyMember(internals: Internals, action: string): MemberContext {
   const context = internals.running(action);
   const { state } = context;
   if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
-  if (levelOf(state) < 2) throw upgradePending(state, action);
+  if (!hasFeature(state, "channels")) throw upgradePending(state, action, "channels");
   return context;
 }
 

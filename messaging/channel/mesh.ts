@@ -1,7 +1,7 @@
 import type { RuntimeContext } from "../../cluster/runtime_context.ts";
 import { backendOf } from "../../coordination/coordination.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import { memberOf, type State } from "../../coordination/core/state.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { detached } from "../../kit/context.ts";
 import type { Connection, Reply } from "../../transport/rpc/connection.ts";
 import type { Method } from "../../transport/rpc/method.ts";
@@ -60,7 +60,7 @@ export class Mesh {
   /** Follows the member list. */
   update(): void {
     const { state, local } = this.#context;
-    if (state === this.#state || levelOf(state) < 2) return;
+    if (state === this.#state || !hasFeature(state, "channels")) return;
     this.#state = state;
     const ownAddr = memberOf(state, local.member)?.addr;
     const sessions = new Map<string, string | null>();
@@ -112,7 +112,7 @@ export class Mesh {
   #connect(addr: string): ReturnType<PeerHost["connect"]> {
     const { state, local, rpc } = this.#context;
     const own = memberOf(state, local.member);
-    if (this.#isClosing || own === undefined || levelOf(state) < 2) return undefined;
+    if (this.#isClosing || own === undefined || !hasFeature(state, "channels")) return undefined;
     return {
       connection: rpc.connect(addr, HELLO.lane),
       hello: { cluster: this.#cluster, addr: own.addr, hasPublished: this.#hasPublished },

@@ -1,7 +1,6 @@
+import { hasFeature } from "../../coordination/core/features.ts";
 import { memberOf, type State } from "../../coordination/core/state.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { Isolation } from "../../jobs/queue/core/isolation.ts";
-import { OUTAGE_LEVEL } from "../../jobs/queue/levels.ts";
 import { sendCommand } from "../../jobs/queue/send.ts";
 import { HAS_CLAIMED } from "../../jobs/queue/silent_members.ts";
 import { leadersOf, sendWatch, type WorkerHost } from "../../jobs/queue/worker_host.ts";
@@ -26,7 +25,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     lateClaimMs: 0,
     get canClaim() {
       const { state } = context;
-      return levelOf(state) >= 2 && state.restore === undefined && local.holdsLease;
+      return hasFeature(state, "queues") && state.restore === undefined && local.holdsLease;
     },
     get leaders() {
       const { state } = context;
@@ -37,8 +36,11 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
       const { state, local: { session, member } } = context;
       const addr = memberOf(state, member)?.addr;
       firstSession = Math.min(firstSession, session);
-      const level = levelOf(state);
-      const survives = level >= OUTAGE_LEVEL ? "outages" : level >= 3 ? "blocking" : "nothing";
+      const survives = hasFeature(state, "claimsSurviveOutages")
+        ? "outages"
+        : hasFeature(state, "claimLeases")
+        ? "blocking"
+        : "nothing";
       return { session, id: ++lastClaimId, survives, addr };
     },
     coverOf(session) {

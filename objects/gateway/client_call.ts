@@ -1,7 +1,7 @@
 import type { ClientResponse, ObjectRequest } from "../../cluster/clients/protocol.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import { failureOf, labelOf } from "../failures.ts";
 import type { ClusterError } from "../../coordination/errors.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { assertName, decodeOptional } from "../values.ts";
 import { bufferResponseOf, encodeError } from "../wire/errors.ts";
 import type { Message } from "../wire/messages.ts";
@@ -27,7 +27,9 @@ export async function callForClient(
   const { readers } = gateway;
   const target = { partition, kind, key };
   if (readers.state.restore !== undefined) throw failureOf(labelOf(target), "restoring", false);
-  const context = typeof trace === "string" && levelOf(readers.state) >= 2 ? trace : "";
+  const context = typeof trace === "string" && hasFeature(readers.state, "traceContext")
+    ? trace
+    : "";
   const call = new RelayedCall(target, method, args.map(decodeOptional), readers, context);
   gateway.route(target.partition).submit(call);
   try {

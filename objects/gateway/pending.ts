@@ -1,6 +1,6 @@
+import { hasFeature } from "../../coordination/core/features.ts";
 import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { traceContext } from "../../kit/tracing.ts";
 import { chains } from "../chain.ts";
 import { type Failure, failureOf, labelOf, unknownMethodMessage } from "../failures.ts";
@@ -22,7 +22,7 @@ export interface Target {
 /** The trace context for a request. Members of protocol 1 get none. */
 export function traceFor(readers: Readers): string {
   const trace = traceContext();
-  return trace === "" || levelOf(readers.state) >= 2 ? trace : "";
+  return trace === "" || hasFeature(readers.state, "traceContext") ? trace : "";
 }
 
 /** A request at its gateway, until it completes. */

@@ -3,10 +3,10 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import { isNotServed } from "../../transport/protocols/negotiation.ts";
 import type { UnreachableError } from "../../transport/transport.ts";
-import { levelOf } from "../../coordination/core/levels.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 
 /** The request lists partitions; the response lists those for which the gateway has sockets. */
@@ -66,6 +66,6 @@ export class SocketQuery {
       }
     }
     // Protocol 1 reports a member without objects like any other failure.
-    return levelOf(this.#context.state) < 2 ? [] : partitions;
+    return !hasFeature(this.#context.state, "binaryRpc") ? [] : partitions;
   }
 }

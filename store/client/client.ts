@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -19,7 +20,6 @@ import {
   type Result,
   valueOfRead,
 } from "../core/operation.ts";
-import { ORDERED_CALL_LEVEL } from "../core/write_order.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
@@ -49,8 +49,8 @@ export class StoreClient {
   readonly pacer: ReadPacer;
   readonly order: CallOrder = new CallOrder({
     start: (call) => this.#start(call),
-    canLogReads: () => this.#data.level >= 3,
-    canPipelineCalls: () => this.#data.level >= ORDERED_CALL_LEVEL,
+    canLogReads: () => hasFeature(this.#data, "callOrder"),
+    canPipelineCalls: () => hasFeature(this.#data, "procedureCallOrder"),
   });
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites((id) => this.barrier(id));
   readonly #context: MemberContext;
@@ -224,7 +224,7 @@ export class StoreClient {
     const isOrdered = call.keyCalls === undefined
       ? operation.type === "clear"
       : operation.type !== "get";
-    if (isOrdered && this.#data.level >= 3) operation.stamp = this.#stampOf(call);
+    if (isOrdered && hasFeature(this.#data, "callOrder")) operation.stamp = this.#stampOf(call);
     operation.request = call.request;
     this.#data.route(call.partition, operation, new Attempt(this, call));
   }
@@ -248,13 +248,16 @@ export class StoreClient {
     const { operation, partition } = call;
     if (result.type === "done" && call.request !== undefined) {
       if (!operation.leaderOnly) this.ownWrites.add(partition, result);
-      else if (this.#data.level >= 3) {
+      else if (hasFeature(this.#data, "readLeases")) {
         this.unreplicated.add(partition, operation.key, call.startedMs);
       }
       if (this.#timeout?.partition === partition) this.#timeout = undefined;
       const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
       // A call's response is mostly data that its stored result lacks.
-      if (length > LARGE_RESULT_LENGTH && this.#data.level >= 2 && operation.type !== "call") {
+      if (
+        length > LARGE_RESULT_LENGTH && hasFeature(this.#data, "storedResults") &&
+        operation.type !== "call"
+      ) {
         this.#unacknowledged.set(partition, call.sequence);
       }
     }
@@ -273,7 +276,8 @@ export class StoreClient {
   #fail(call: Call, error: unknown): void {
     const { partition, request, operation: { type, key } } = call;
     if (
-      (type === "reserve" || type === "swap") && call.attempts > 0 && this.#data.level >= 2 &&
+      (type === "reserve" || type === "swap") && call.attempts > 0 &&
+      hasFeature(this.#data, "keyReservations") &&
       !this.#isClosed
     ) {
       this.#data.route(partition, { ...operation("unreserve", key), request }, {

@@ -1,4 +1,5 @@
 import { abortable } from "@std/async";
+import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { NEW_TOKEN, NO_TOKEN } from "../core/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
@@ -83,7 +84,7 @@ export class SingleFlight {
   async #fly(miss: Miss, flight: Flight): Promise<Loaded> {
     const { local: { leaseMs }, data, requests } = this.#context;
     const owner = JSON.stringify(requests.uniqueName());
-    const wanted = data.level >= 3 ? NEW_TOKEN : NO_TOKEN;
+    const wanted = hasFeature(data, "loaderTokens") ? NEW_TOKEN : NO_TOKEN;
     for (;;) {
       // A claim outlasts a failover, during which it cannot be renewed.
       const claim = operation("claim", miss.key, owner, wanted, 4 * leaseMs);

@@ -1,7 +1,7 @@
 import type { ConfigureStore } from "../../coordination/core/commands.ts";
+import { type Feature, hasFeature } from "../../coordination/core/features.ts";
 import { configured } from "../../coordination/core/reducer/stores.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { pause } from "../../kit/pause.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
@@ -30,8 +30,13 @@ export function declarePolicy(context: StoreContext, policy: Policy): void {
   const release = holdWrites(context, storeNamespace(name));
   const commit = async () => {
     await previous?.done;
-    for (const level of policy.persist === undefined ? [2] : policy.keepsLimits ? [3] : [2, 3]) {
-      await context.until((state) => levelOf(state) >= level, "configure a store");
+    const features: readonly Feature[] = policy.persist === undefined
+      ? ["memoryBudget"]
+      : policy.keepsLimits
+      ? ["databasePersistence"]
+      : ["memoryBudget", "databasePersistence"];
+    for (const feature of features) {
+      await context.until((state) => hasFeature(state, feature), "configure a store");
       if (await propose(context, { type: "configureStore", ...policy })) continue;
       declared.delete(name);
       return warnOnce(

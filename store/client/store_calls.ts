@@ -1,3 +1,4 @@
+import { hasFeature } from "../../coordination/core/features.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { captureContext } from "../../kit/context.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
@@ -71,20 +72,20 @@ export class StoreCalls {
       throw error;
     }
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
-    if (method !== undefined && context.data.level < 2) {
-      throw upgradePending(context.state, `call ${method}()`);
+    if (method !== undefined && !hasFeature(context.data, "storeOperations")) {
+      throw upgradePending(context.state, `call ${method}()`, "storeOperations");
     }
     return context;
   }
 
   #ttlOf(context: StoreContext, ttlMs: number | undefined): number {
-    if (context.data.level >= 2) {
+    if (hasFeature(context.data, "expiry")) {
       return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
     }
     if (ttlMs !== undefined || this.#defaultTtlMs > 0) {
       warnOnce(
         context,
-        `ttlMs is ignored. ${upgradePending(context.state, "expire entries").message}`,
+        `ttlMs is ignored. ${upgradePending(context.state, "expire entries", "expiry").message}`,
       );
     }
     return 0;
@@ -211,7 +212,7 @@ export class StoreCalls {
     if (typeof change !== "function") invalid("'change' must be a function", change);
     const context = this.#host.running("write");
     const inCallerContext = captureContext();
-    let reservationMs = context.data.level < 2 ? 0 : RESERVATION_MS;
+    let reservationMs = !hasFeature(context.data, "keyReservations") ? 0 : RESERVATION_MS;
     return await this.write("reserve", key, undefined, options, (result, call) => {
       const sent = call.operation;
       if (result.type === "done") {

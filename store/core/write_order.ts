@@ -10,9 +10,6 @@
 import { RETENTION_MS } from "./deduplication.ts";
 import type { OrderStamp } from "./operation.ts";
 
-/** From this protocol level leaders also check the order of a procedure's calls. */
-export const ORDERED_CALL_LEVEL = 4;
-
 /** A write whose predecessor is further back than this is refused, and sent again after it. */
 const HISTORY_LENGTH = 256;
 

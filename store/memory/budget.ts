@@ -1,3 +1,4 @@
+import { hasFeature } from "../../coordination/core/features.ts";
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { storeNamespace } from "../core/keys.ts";
@@ -77,7 +78,7 @@ export class MemoryBudget {
 
   update({ stores }: State, level: number): void {
     this.level = level;
-    if (level >= 2 && this.replicas.all.size > 0) this.#applyDefault();
+    if (hasFeature(this, "memoryBudget") && this.replicas.all.size > 0) this.#applyDefault();
     if (stores === this.#policies) return;
     const policies = (this.#policies = stores) ?? [];
     this.replicas.usage.setEvictable(
@@ -91,7 +92,9 @@ export class MemoryBudget {
   /** Measures this member's pressure, and reports it if it has changed. */
   measure(): void {
     const { usage, maxBytes } = this.replicas;
-    const fullBytes = this.level < 2 ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES : maxBytes;
+    const fullBytes = !hasFeature(this, "memoryBudget")
+      ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES
+      : maxBytes;
     if (this.#own === NO_PRESSURE && usage.dataBytes < fullBytes && this.storeLimits.size === 0) {
       return;
     }
@@ -104,7 +107,7 @@ export class MemoryBudget {
       if (!usage.isEvictable(namespace)) full.push(namespace);
       else if (bytes > limit * OVERSHOOT_SHARE + MIB) throttled.push(namespace);
     }
-    const large = full[0] === ALL_DATA && this.level >= 3
+    const large = full[0] === ALL_DATA && hasFeature(this, "memoryReserve")
       ? largeConsumers(usage, maxBytes)
       : undefined;
     const pressure = full.length + throttled.length === 0
@@ -136,7 +139,7 @@ export class MemoryBudget {
 
   /** Whether a snapshot may be received. A rolling upgrade keeps everything. */
   admitSnapshot(partition: number, bytes: number, isUrgent: boolean): boolean {
-    if (this.level < 2) return true;
+    if (!hasFeature(this, "memoryBudget")) return true;
     this.#applyDefault();
     const { replicas } = this;
     this.#incomingBytes.delete(partition);
@@ -170,7 +173,7 @@ export class MemoryBudget {
   #report(): void {
     const { state, rpc, local: { member } } = this.#context;
     this.record(member, this.#own);
-    if (this.level < 2) return;
+    if (!hasFeature(this, "memoryBudget")) return;
     for (const { id, addr, session } of state.members) {
       if (id !== member && session !== undefined) {
         rpc.notify(addr, REPORT_PRESSURE, { ...this.#own, member });

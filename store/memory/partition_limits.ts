@@ -1,3 +1,4 @@
+import { hasFeature } from "../../coordination/core/features.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import type { RequestId } from "../core/change.ts";
 import { isNamed } from "../core/deduplication.ts";
@@ -36,7 +37,7 @@ export class PartitionLimits implements Limits {
   }
 
   get storesResults(): boolean {
-    return this.#budget.level >= 2;
+    return hasFeature(this.#budget, "storedResults");
   }
 
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined {
@@ -55,11 +56,13 @@ export class PartitionLimits implements Limits {
   }
 
   refuseGrowth(key: string): Refused | undefined {
-    const { pressures, own, level, replicas: { usage, maxBytes } } = this.#budget;
+    const { pressures, own, replicas: { usage, maxBytes } } = this.#budget;
     if (pressures.size === 0) return undefined;
     const namespace = namespaceOf(key);
     if (namespace === JOBS && usage.bytesOf(JOBS) < RESERVE_BYTES) return undefined;
-    if (level < 2 && maxBytes === Infinity && !isGrouped(key)) return undefined;
+    if (!hasFeature(this.#budget, "memoryBudget") && maxBytes === Infinity && !isGrouped(key)) {
+      return undefined;
+    }
     const refuses = ({ full, large }: Pressure) =>
       full.includes(namespace) || (full.includes(ALL_DATA) && !fitsReserve(key, large));
     const throttles = ({ throttled }: Pressure) =>

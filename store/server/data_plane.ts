@@ -6,6 +6,7 @@
  */
 import { peersV1 } from "../../compat/store/peers.ts";
 import type { ReplicaQuery, ReplicaReport } from "../../coordination/controller/replica_query.ts";
+import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
@@ -110,7 +111,8 @@ export class DataPlane implements LeaderHost {
     this.batches = new WriteBatches(context, leaders);
     this.transferLinks = new TransferLinks(
       clock,
-      (addr) => levelOf(context.state) < 2 ? undefined : rpc.request(addr, WALL_TIME, null),
+      (addr) =>
+        !hasFeature(context.state, "binaryRpc") ? undefined : rpc.request(addr, WALL_TIME, null),
     );
     this.transferShare = new TransferShare(clock, local.leaseMs);
     this.epochOf = options.epochOf;
@@ -147,7 +149,7 @@ export class DataPlane implements LeaderHost {
       if (this.#cancelHeartbeat === undefined && !this.#isClosed) this.#scheduleHeartbeat();
     });
     rpc.respond(SESSION, () => local.session);
-    this.#peers = peersOf(rpc, handlers, () => this.#raiseLevel(2));
+    this.#peers = peersOf(rpc, handlers, () => this.#raiseLevel(levelFor("binaryRpc")));
     this.#peersV1 = peersV1({
       transport: context.protocols.transport("store"),
       clock,
@@ -160,7 +162,7 @@ export class DataPlane implements LeaderHost {
   }
 
   get peers(): Peers {
-    return this.level >= 2 ? this.#peers : this.#peersV1;
+    return hasFeature(this, "binaryRpc") ? this.#peers : this.#peersV1;
   }
 
   /** Why the member is degraded. */

@@ -1,5 +1,5 @@
+import { hasFeature } from "../../coordination/core/features.ts";
 import { nameOf } from "../../coordination/core/state.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../transport/rpc/method.ts";
 import { bytesOfChange, type Write } from "../core/change.ts";
@@ -326,7 +326,7 @@ function assignmentOf({ assignments, revocations }: LeaderHost, partition: numbe
   return {
     ...assignments.of(partition),
     isRevoking,
-    comparesLogs: levelOf(assignments.state) >= 3,
+    comparesLogs: hasFeature(assignments.state, "logComparison"),
   };
 }
 

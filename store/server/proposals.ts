@@ -1,6 +1,6 @@
 import type { Command, PartitionChange } from "../../coordination/core/commands.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import type { Assignment } from "../core/messages.ts";
 import type { Proposal } from "../core/replicator.ts";
 import { parseReplicaId } from "./assignments.ts";
@@ -59,7 +59,9 @@ export class Proposals {
 
   #store(partition: number, token: number): Promise<unknown> {
     const { state, defer } = this.#context;
-    if (levelOf(state) < 2) return this.#propose({ type: "store", partition, token });
+    if (!hasFeature(state, "commandBatches")) {
+      return this.#propose({ type: "store", partition, token });
+    }
     if (this.#batch === undefined) {
       const tokens: [number, number][] = [];
       const committed = new Promise<void>((resolve) => defer(resolve)).then(() => {

@@ -4,13 +4,14 @@
  * @module
  */
 import type { PartitionChange } from "../commands.ts";
-import { levelOf } from "../levels.ts";
+import { hasFeature } from "../features.ts";
 import { canHostReplicas } from "../replicas/planning.ts";
 import type { MemberId, State } from "../state.ts";
 
 /** Whether persistence can be switched on: all members have the option, including those that are down. */
 export function isPersistenceDue(state: State): boolean {
-  return state.persistence === undefined && levelOf(state) >= 3 && state.members.length > 0 &&
+  return state.persistence === undefined && hasFeature(state, "databasePersistence") &&
+    state.members.length > 0 &&
     state.members.every(({ persists }) => persists);
 }
 

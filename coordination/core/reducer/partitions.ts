@@ -1,5 +1,5 @@
 import type { Assign, PartitionChange } from "../commands.ts";
-import { levelOf } from "../levels.ts";
+import { hasFeature } from "../features.ts";
 import type { StateDraft } from "./draft.ts";
 import type { MemberId, PartitionRecord, Replica } from "../state.ts";
 import { beginLoad } from "./persistence.ts";
@@ -49,7 +49,8 @@ function changed(draft: StateDraft, change: PartitionChange): boolean {
   if (!isFree && !mayHold(before, synced)) return false;
   if (silent === true && synced.length < (floor ?? 1)) return false;
   // At level 1 any assignment lowers the minimum, also one that adds a replacement: all members must compute the same state.
-  const shrinks = synced.length < before.synced.length || levelOf(draft.before) < 2;
+  const shrinks = synced.length < before.synced.length ||
+    !hasFeature(draft.before, "stableMinInSync");
   const isWanted = silent === undefined && !isFree;
   const attainable = Math.max(
     1,

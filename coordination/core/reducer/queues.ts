@@ -4,24 +4,23 @@
  * @module
  */
 import { type ConfigureQueue, type Outcome, tooLarge } from "../commands.ts";
+import { type Feature, hasFeature } from "../features.ts";
 import type { StateDraft } from "./draft.ts";
 import { levelOf } from "../levels.ts";
 import type { QueuePolicy, QueueRecord } from "../state.ts";
 
 /** Queues that have a policy or are paused. */
 export const MAX_QUEUE_RECORDS = 1_024;
-/** The protocol level of `ordered: false`. */
-export const UNORDERED_LEVEL = 4;
 
-/** The protocol level that a queue's record with this policy needs. */
-export function levelOfPolicy(policy: QueuePolicy | undefined): number {
-  return policy?.ordered === false ? UNORDERED_LEVEL : 3;
+/** The latest feature that a queue's record with this policy needs. */
+export function featureOfPolicy(policy: QueuePolicy | undefined): Feature {
+  return policy?.ordered === false ? "unorderedQueues" : "queuePolicies";
 }
 
 /** The part of a policy that all members of a protocol level know, and so reduce alike. */
 export function policyAt(level: number, policy: QueuePolicy): QueuePolicy {
   const { ordered, ...known } = policy;
-  return ordered === undefined || level >= UNORDERED_LEVEL ? policy : known;
+  return ordered === undefined || hasFeature({ level }, "unorderedQueues") ? policy : known;
 }
 
 /** Replaces a queue's policy, or pauses or resumes it. A running queue with the default policy needs no record. */

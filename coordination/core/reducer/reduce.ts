@@ -16,6 +16,7 @@ import {
   tooLarge,
 } from "../commands.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
+import { hasFeature } from "../features.ts";
 import { StateDraft } from "./draft.ts";
 import { end, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
 import { assign } from "./partitions.ts";
@@ -97,7 +98,9 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       if (member === undefined) return gone;
       draft.setMember({ ...member, ...command.profile });
       // A drained member that has no replica yet causes no move, which would lower the minimum.
-      if (command.profile.weight === 0 && levelOf(draft.before) >= 2) lowerMinInSync(draft, true);
+      if (command.profile.weight === 0 && hasFeature(draft.before, "stableMinInSync")) {
+        lowerMinInSync(draft, true);
+      }
       return done;
     }
     case "leave": {

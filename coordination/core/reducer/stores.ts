@@ -10,14 +10,12 @@ import {
   outdated,
   tooLarge,
 } from "../commands.ts";
+import { hasFeature } from "../features.ts";
 import type { StateDraft } from "./draft.ts";
-import { levelOf } from "../levels.ts";
 import { changePersistencePolicy } from "./persistence.ts";
 import { isPersistedStore, type State, type StoreRecord } from "../state.ts";
 
 const MAX_STORE_RECORDS = 1_024;
-/** The protocol level from which leaders report their first copy in the database. */
-const UNWRITTEN_LEVEL = 4;
 
 /** Marks partitions as having store data. Skips stale tokens, and fails only if all are stale. */
 export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): Outcome | undefined {
@@ -33,7 +31,7 @@ export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): O
       stored: draft.number,
       ...(draft.before.persistence !== undefined && {
         persisted: draft.number,
-        ...(levelOf(draft.before) >= UNWRITTEN_LEVEL && { unwritten: true }),
+        ...(hasFeature(draft.before, "firstCopyReports") && { unwritten: true }),
       }),
       floor: Math.min(minReplicas, record.synced.length),
     });
@@ -69,7 +67,7 @@ export function configured(state: State, command: ConfigureStore): StoreRecord |
   const exists = state.persistence !== undefined && (before !== undefined || hasEntries);
   const wanted = command.persist ?? (exists ? isPersistedStore(before) : before?.persist);
   const isDefault = wanted !== evict && (command.persist ?? before?.persist) === undefined;
-  const persist = levelOf(state) >= 3 && !isDefault ? wanted : undefined;
+  const persist = hasFeature(state, "databasePersistence") && !isDefault ? wanted : undefined;
   if (!evict && maxBytes === undefined && persist === undefined) return undefined;
   if (evict === before?.evict && maxBytes === before.maxBytes && persist === before.persist) {
     return before;

@@ -16,7 +16,7 @@ import {
   samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
-import { levelOf } from "../../protocol.ts";
+import { levelOf } from "../levels.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
 import type { MemberId, MemberRecord, Move, Replica, State } from "../state.ts";
 import { TransferWindow } from "./transfer_window.ts";

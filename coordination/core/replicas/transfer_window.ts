@@ -1,4 +1,5 @@
 import type { Move } from "../../placement/mod.ts";
+import { hasFeature } from "../features.ts";
 
 const MIN_TRANSFERS = 2;
 const MAX_TRANSFERS = 32;
@@ -9,8 +10,6 @@ const MAX_PERIOD_MS = 5_000;
 /** The limit starts at one transfer for this much of the round trip. */
 const ROUND_TRIP_MS_PER_TRANSFER = 5;
 const MAX_INITIAL_TRANSFERS = 16;
-/** From this level, all transfers to a peer share one window of bytes, so many cannot flood a thin link. */
-const SHARED_WINDOW_LEVEL = 4;
 /** Fewer could mistake a dial or a busy event loop for distance. */
 const MIN_SAMPLES = 4;
 const FIRST_PINGS_INTERVAL_MS = 100;
@@ -52,7 +51,7 @@ export class TransferWindow {
       endsOf,
     );
     const longestMs = this.#roundTripMs([...this.#roundTrips.keys()]);
-    const initial = level < SHARED_WINDOW_LEVEL
+    const initial = !hasFeature({ level }, "sharedTransferWindow")
       ? 0
       : Math.min(MAX_INITIAL_TRANSFERS, Math.floor(longestMs / ROUND_TRIP_MS_PER_TRANSFER));
     return Math.min(

@@ -8,15 +8,12 @@
  * @module
  */
 import type { Command } from "../commands.ts";
-import { levelOf } from "../levels.ts";
+import { hasFeature } from "../features.ts";
 import { memberOf, memberWithSession, type Revocation, type State } from "../state.ts";
-
-/** The first protocol level with read leases. */
-export const READ_LEASE_LEVEL = 3;
 
 /** Completes a command's result. It compares the states, so that no way to remove a replica is missed. */
 export function withRevocations(before: State, after: State, command: Command): State {
-  if (after === before || levelOf(before) < READ_LEASE_LEVEL) return after;
+  if (after === before || !hasFeature(before, "readLeases")) return after;
   const { revocations: old = [], ...rest } = after;
   const kept = old.filter(({ session, number }) =>
     memberWithSession(after, session) !== undefined &&

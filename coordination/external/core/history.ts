@@ -99,11 +99,11 @@ export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStar
   const newer = before.version > lost.version && !missedDeploy(stored!, lost, wallMs)
     ? before
     : lost;
-  const level = Math.max(levelOf(before), levelOf(lost));
+  const { level } = levelOf(before) > levelOf(lost) ? before : lost;
   const later = isAfter(before.cluster, lost.cluster) ? before : lost;
   return {
     ...stored,
-    ...bootstrapped(level > 1 ? { ...newer, level } : newer, nextId(later.cluster)),
+    ...bootstrapped(level === undefined ? newer : { ...newer, level }, nextId(later.cluster)),
   };
 }
 

@@ -1,3 +1,4 @@
+import { hasFeature } from "../../../coordination/core/features.ts";
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { synchronizeClocks } from "../clocks.ts";
@@ -85,7 +86,7 @@ export class ControlsWorkload implements Workload {
       gapMs: this.#faultsEnded ? 0 : random() * 4_000,
       fail: (what) => world.fail(what),
     });
-    if (trial.context.data.level < 3) return;
+    if (!hasFeature(trial.context.data, "queuePolicies")) return;
     this.#trials.add(trial);
     this.checkInvariants();
     world.log(`  ${process.name} tries ${trial.name} in partition ${trial.partition}`);

@@ -3,14 +3,13 @@
  *
  * @module
  */
-import { UNORDERED_LEVEL } from "../../../coordination/core/reducer/queues.ts";
+import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { addBatchesOf } from "../../../jobs/queue/add_batches.ts";
 import { taskSettingsOf } from "../../../jobs/queue/arguments.ts";
 import { MIN_CLIENT_SESSION } from "../../../jobs/queue/core/claim_expiry.ts";
 import type { TaskOutcome } from "../../../jobs/queue/core/commands.ts";
 import { taskName } from "../../../jobs/queue/core/records.ts";
-import { SUSPECT_LEVEL } from "../../../jobs/queue/levels.ts";
 import { sendCommand, sendQuery } from "../../../jobs/queue/send.ts";
 import { CallStats } from "../../../store/stats.ts";
 import type { Trial } from "./trial.ts";
@@ -93,7 +92,7 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
   },
 
   async unordered(trial) {
-    if (trial.context.data.level < UNORDERED_LEVEL) return;
+    if (!hasFeature(trial.context.data, "unorderedQueues")) return;
     await trial.configure({ perKey: { concurrency: 2, ordered: false } });
     await trial.queue.add("later", { key: trial.key(), delayMs: 365 * 86_400_000 });
     for (const priority of [1, 3, 2]) {
@@ -106,7 +105,7 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
 
   async suspects(trial) {
     const { context, partition, name: queue } = trial, session = MIN_CLIENT_SESSION;
-    if (context.data.level < SUSPECT_LEVEL) return;
+    if (!hasFeature(context.data, "suspectTasks")) return;
     await trial.queue.add("task", { id: trial.key(), attempts: 2, backoffMs: 0 });
     // A client's claim without a lease is abandoned from the start.
     await trial.claim("ordinary", session);

@@ -48,8 +48,8 @@ export const scenario: Scenario = {
       what: "A restored cluster reissues the epochs that it has forgotten.",
       patches: [{
         file: "coordination/raft/group.ts",
-        search: "if (isResumed && levelOf",
-        replace: "if (false && levelOf",
+        search: "if (isResumed && hasFeature",
+        replace: "if (false && hasFeature",
       }],
     },
     {

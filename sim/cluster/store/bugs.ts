@@ -19,7 +19,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     patches: [{
       file: "coordination/core/controller_term.ts",
       search: "const detail = incompatibility(state, profile);",
-      replace: "const isNewer = levelOf(state) < (profile.protocols?.[1] ?? 1);\n" +
+      replace: "const isNewer = (state.level ?? 1) < (profile.protocols?.[1] ?? 1);\n" +
         '  const detail = isNewer && state.version > state.base + 20 ? "newer" : undefined;',
     }],
   },
@@ -410,7 +410,7 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
       "reserve-not-reported",
       "A full member refuses the writes of small stores.",
       "memory/budget",
-      "this.level >= 3",
+      'hasFeature(this, "memoryReserve")',
       "false",
     ),
     trips: "a small store",

@@ -1,3 +1,4 @@
+import { hasFeature } from "../../../coordination/core/features.ts";
 import { nameOf, type State } from "../../../coordination/core/state.ts";
 import { announceExit } from "../../../coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
@@ -91,7 +92,9 @@ export class LocalReadChecks implements Workload {
       );
       const leader = replicas.find(({ strategy }) => strategy!.member === record!.leader?.member);
       const follower = replicas.find((one) => one !== leader && !one.strategy!.controller?.self);
-      if (level < 3 || replicas.length < 3 || !leader || !follower) continue;
+      if (!hasFeature({ level }, "readLeases") || replicas.length < 3 || !leader || !follower) {
+        continue;
+      }
       await this.#increment(leader, 0);
       await sleep(leader, leaseMs / 2);
       await episode(leader, follower);

@@ -1,0 +1,110 @@
+/**
+ * The features of the cluster protocol, and the level that introduced each. A member uses a feature
+ * only once the cluster has reached that level, so that older members never meet it. Released
+ * levels never change.
+ *
+ * @module
+ */
+
+const LEVELS = {
+  /** Members, sessions, assignments, settings, and the basic operations of stores, jobs and objects. */
+  base: 1,
+
+  /** Backups, and the `restore` command. */
+  backups: 2,
+  /** Binary RPC between members, with lanes. Without it, all calls use the control plane's JSON RPC. */
+  binaryRpc: 2,
+  channels: 2,
+  /** The `batch` and `storeMany` commands. */
+  commandBatches: 2,
+  /** Entries with a time to live. */
+  expiry: 2,
+  /** `Buffer`, `Date`, `bigint`, `Map` and `Set` in values. */
+  extendedValues: 2,
+  /** A free lock is granted in the response, and a caller can ask whether a lock is held. */
+  inlineLocks: 2,
+  /** Operators can list and read stores, objects, jobs and queues. */
+  inventory: 2,
+  /** The reply for a failed run includes its error. */
+  jobErrors: 2,
+  /** `update` reserves its key while the caller's function runs. */
+  keyReservations: 2,
+  /** Memory limits, eviction policies of stores, and reports of memory pressure. */
+  memoryBudget: 2,
+  /** Probes between members, and the quarantine of those with broken links or crash loops. */
+  quarantines: 2,
+  queues: 2,
+  /** Adding a replacement replica keeps a partition's `minInSync`, and a drain lowers it. */
+  stableMinInSync: 2,
+  /** The deduplication table keeps the result of each write. */
+  storedResults: 2,
+  /** Atomic operations, listing and clearing of stores. */
+  storeOperations: 2,
+  /** Calls of objects carry a trace context. */
+  traceContext: 2,
+  /** The `advance` command. */
+  versionSkips: 2,
+
+  /** Several tasks in one command. */
+  addBatches: 3,
+  /** Leaders keep the order of a caller's operations on one key, including reads through the log. */
+  callOrder: 3,
+  /** Claims of tasks have a lease, so clients can be workers and tasks outlast a blocked member. */
+  claimLeases: 3,
+  /** A write that applies only if its key exists. */
+  conditionalReplace: 3,
+  /** Persistence of data in the coordination database. */
+  databasePersistence: 3,
+  /** A process that exits ends its session at once. */
+  exitReports: 3,
+  /** A failed task keeps the fields of its error. */
+  failureDetails: 3,
+  /** A write of a key revokes the claim of a `getOrSet`. */
+  loaderTokens: 3,
+  /** A leader that has just loaded its log compares it with those of its followers. */
+  logComparison: 3,
+  /** Small stores stay writable on a full member. */
+  memoryReserve: 3,
+  /** A restore asks each leader which namespaces have data, without reading the entries. */
+  occupancyQueries: 3,
+  /** Policies and pauses of queues, and results of tasks. */
+  queuePolicies: 3,
+  /** In-sync replicas serve reads under a lease, which a revocation ends. */
+  readLeases: 3,
+  /** Stopping members report their progress to each other. */
+  shutdownProgress: 3,
+  /** `priority`, `onDuplicate`, and tasks without data. */
+  taskOptions: 3,
+
+  /** No leader takes a closed connection for an exit, so a member's tasks can outlast its lease. */
+  claimsSurviveOutages: 4,
+  /** Leaders report a partition's first copy in the database. */
+  firstCopyReports: 4,
+  /** With etcd or PostgreSQL, a new process can ask the controller for an early heartbeat. */
+  heartbeatRequests: 4,
+  /** Leaders also keep the order of a procedure's calls. */
+  procedureCallOrder: 4,
+  /** All transfers to a peer share one window, so more of them can start at once. */
+  sharedTransferWindow: 4,
+  /** Leaders mark the tasks of a crashed worker as suspects. */
+  suspectTasks: 4,
+  /** The queue option `ordered: false`. */
+  unorderedQueues: 4,
+} as const;
+
+/** The name of a feature. */
+export type Feature = keyof typeof LEVELS;
+
+/** The lowest protocol level with a feature. */
+export function levelFor(feature: Feature): number {
+  return LEVELS[feature];
+}
+
+/**
+ * Whether a feature may be used.
+ *
+ * @param cluster The cluster state, or a component that tracks its level. An absent level is 1.
+ */
+export function hasFeature(cluster: { readonly level?: number }, feature: Feature): boolean {
+  return (cluster.level ?? 1) >= LEVELS[feature];
+}
