@@ -1,13 +1,15 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N]`: the memory and traffic of an idle
- * node in a large cluster, mounted in a default server. Three nodes are measured, each in its own
+ * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N] [--dist FOLDER]`: the memory and
+ * traffic of an idle node in a large cluster, mounted in a default server. Three nodes are measured, each in its own
  * process; the others share one, so that a small machine is not overloaded. It needs Linux, and
- * builds `dist/` first. Wire bytes are those of the loopback interface, so nothing else may use that.
+ * builds `dist/` first, unless `--dist` names another build.
+ * Wire bytes are those of the loopback interface, so nothing else may use that.
  *
  * @module
  */
 import { delay } from "@std/async";
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { build, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
@@ -57,9 +59,9 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
   const nodes: Server[] = [];
   while (nodes.length < Math.min(count, SAMPLES)) {
     const seeds = nodes.slice(0, 1).map(({ port }) => `127.0.0.1:${port}`);
-    nodes.push(await start(`${rootFolder}dist/mod.js`, ...seeds));
+    nodes.push(await start(`${dist}mod.js`, ...seeds));
   }
-  const args = [`${rootFolder}dist/`, `${count - nodes.length}`, `127.0.0.1:${nodes[0]!.port}`];
+  const args = [dist, `${count - nodes.length}`, `127.0.0.1:${nodes[0]!.port}`];
   const peers = new Program([command, ...flags, `${rootFolder}bench/footprint/peers.mjs`, ...args]);
   await programs.use(peers).waitFor(
     "all join",
@@ -86,13 +88,13 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
 }
 
 help(import.meta.url);
-await build();
 const { values, positionals } = parseOrExit("measure", () =>
   parseArgs({
     args: Deno.args,
     allowPositionals: true,
     options: {
       nodes: { type: "string", default: "151" },
+      dist: { type: "string" },
       seconds: { type: "string", default: "120" },
     },
   }));
@@ -101,6 +103,8 @@ if (positionals.some((name) => !RUNTIMES.includes(name))) {
 }
 const count = integerFlag("measure", "nodes", values.nodes, 1);
 const seconds = integerFlag("measure", "seconds", values.seconds, 1);
+if (values.dist === undefined) await build();
+const dist = `${resolve(rootFolder, values.dist ?? "dist")}/`;
 endProgramsAtExit();
 console.log(
   "| runtime | smallest view | server alone, MB | added, MB | packets, B/s | state exchanges, B/s | " +

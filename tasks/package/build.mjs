@@ -6,70 +6,23 @@
  * @module
  */
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, parse } from "node:path";
 import { rolldown } from "rolldown";
+import { planChunks } from "./chunks.mjs";
 import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
+import { bin, exports, externals } from "./manifest.mjs";
+import { reduceImports } from "./reduce_imports.mjs";
 
-/** Small dependencies that every program loads. They use less memory when bundled. */
-const bundled = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
-
-const { bin = {}, exports, dependencies, peerDependencies } = JSON.parse(
-  await readFile(`${root}package.json`, "utf8"),
-);
 const entries = Object.values(exports).map(({ source }) => source.slice(2));
-const externals = Object.keys({ ...dependencies, ...peerDependencies })
-  .filter((name) => !bundled.includes(name));
 
 async function write(path, text) {
   await mkdir(dirname(root + path), { recursive: true });
   await writeFile(root + path, text);
 }
 
-const closures = new Map();
-
-/** Whether the entry in `folder` imports the module statically, directly or not. */
-function reaches(folder, id, context) {
-  if (!closures.has(folder)) {
-    const seen = new Set([join(root, folder, "mod.ts")]);
-    for (const next of seen) {
-      context.getModuleInfo(next)?.importedIds.forEach((one) => seen.add(one));
-    }
-    closures.set(folder, seen);
-  }
-  return closures.get(folder).has(id);
-}
-
-/**
- * Merges the main entry's modules into few chunks. With many files, Node's module loader triggers
- * the optimizing compiler, which costs 7 MB. A group takes the matching files that its entry
- * imports, with their dependencies, unless an earlier group has them.
- */
-const groups = [
-  ["kit", "membership", /^kit\//],
-  ["kit", "discovery", /^kit\//],
-  ["hash", "client", /^shard\//],
-  ["ring", "membership", /^shard\//],
-  ["routing", "client", /^(cluster|coordination|kit)\//],
-  ["conn", "memconn", /^transport\//],
-  ["transport", "membership", /^transport\//],
-  ["metrics", "membership", /^metrics\//],
-  ["discovery", ".", /^(advertise|discovery)\//],
-  ["shard", "shard", /^shard\//],
-  ["listen", "transport", /^transport\//],
-  ["node", "membership", /^(gossip|membership)\//],
-  ["cluster", ".", /^(cluster|coordination|store)\//],
-].map(([name, entry, pattern]) => ({
-  debugName: name,
-  name: (id, context) =>
-    pattern.test(id.slice(root.length)) && reaches(entry, id, context) && reaches(".", id, context)
-      ? name
-      : null,
-}));
-
-/** Bundles the entries with shared chunks, so that each class exists once. */
-async function modules(format, folder) {
-  const build = await rolldown({
+function bundler(format) {
+  return rolldown({
     cwd: root,
     input: Object.fromEntries(entries.map((path) => [path.replace(/\.ts$/, ""), path])),
     // Bun installs a git URL without the devDependencies that link these names.
@@ -84,6 +37,22 @@ async function modules(format, folder) {
     ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
     external: (id) => externals.some((name) => id === name || id.startsWith(`${name}/`)),
   });
+}
+
+/** The bundler's groups for the planned chunks, each named after one of its modules. */
+async function chunkGroups() {
+  const build = await bundler("esm");
+  const { output } = await build.generate({ comments: false });
+  await build.close();
+  return planChunks(output, "mod.js").map((ids) => ({
+    name: parse(ids.at(-1)).name,
+    test: new RegExp(`^(${ids.map((id) => id.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("|")})$`),
+  }));
+}
+
+/** Bundles the entries with shared chunks, so that each class exists once. */
+async function modules(format, folder, groups) {
+  const build = await bundler(format);
   const { output } = await build.write({
     format,
     dir: root + folder,
@@ -102,7 +71,7 @@ async function modules(format, folder) {
     sourcemapExcludeSources: true, // the package contains the sources
   });
   await build.close();
-  return output.flatMap(({ moduleIds = [] }) => moduleIds);
+  return output.filter(({ type }) => type === "chunk");
 }
 
 /** Collects the licences of the bundled dependencies. */
@@ -132,9 +101,12 @@ async function ignored(kept, folder = "") {
 }
 
 await rm(`${root}dist`, { recursive: true, force: true });
-await write("dist/LICENSES.txt", await licences(await modules("esm", "dist")));
+const groups = await chunkGroups();
+const chunks = await modules("esm", "dist", groups);
+for (const [path, code] of reduceImports(chunks)) await write(`dist/${path}`, code);
+await write("dist/LICENSES.txt", await licences(chunks.flatMap(({ moduleIds }) => moduleIds)));
 // For Jest, for TypeScript that emits CommonJS, and for Node before it could require() a module.
-await modules("cjs", "dist/cjs");
+await modules("cjs", "dist/cjs", groups);
 await write("dist/cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');
 for (const [path, text] of await declarations(entries)) {
   for (const folder of ["dist", "dist/cjs"]) await write(`${folder}/${path}`, text);

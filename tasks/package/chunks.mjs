@@ -1,0 +1,125 @@
+// deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
+/**
+ * Plans the chunks of the npm package.
+ *
+ * An exact split, where no export loads a module that it does not need, gives the main entry about
+ * 100 files, and Node's module loader spends time and memory on every import between them. Its
+ * chunks are therefore merged, cheapest pair first, while every export stays within a budget.
+ *
+ * @module
+ */
+
+/** The factor by which merging may increase the code that an export loads or can reach. */
+const MAX_GROWTH = 1.2;
+/** A further allowance, with which the smallest exports can share one chunk of helpers. */
+const SPARE_BYTES = 12_000;
+
+/**
+ * @typedef {object} Chunk
+ * @property {string[]} moduleIds
+ * @property {number} bytes Infinite for an external module, so that no export gains one.
+ * @property {Chunk[]} imports
+ * @property {Chunk[]} dynamicImports
+ */
+
+const loads = (chunk) => chunk.imports;
+const reaches = (chunk) => [...chunk.imports, ...chunk.dynamicImports];
+const bytesOf = (chunks) => chunks.reduce((sum, { bytes }) => sum + bytes, 0);
+const ownBytesOf = (chunks) => bytesOf([...chunks].filter(({ bytes }) => bytes < Infinity));
+
+function closure(starts, edgesOf) {
+  const seen = new Set(starts);
+  for (const chunk of seen) for (const next of edgesOf(chunk)) seen.add(next);
+  return seen;
+}
+
+/** @returns {Map<string, Chunk>} by file name or specifier */
+function graphOf(output) {
+  const graph = new Map();
+  const named = (name) => {
+    if (!graph.has(name)) graph.set(name, { bytes: Infinity, imports: [], dynamicImports: [] });
+    return graph.get(name);
+  };
+  for (const { fileName, moduleIds, code, imports, dynamicImports } of output) {
+    Object.assign(named(fileName), {
+      moduleIds: [...moduleIds],
+      bytes: code.length,
+      imports: imports.map(named),
+      dynamicImports: dynamicImports.map(named),
+    });
+  }
+  return graph;
+}
+
+/** For each candidate and budget, the share of the remaining budget that importing it would use. */
+function importCosts(candidates, budgets) {
+  const states = budgets.map(({ entry, edgesOf, maxBytes }) => {
+    const present = closure([entry], edgesOf);
+    return { edgesOf, present, spareBytes: maxBytes - ownBytesOf(present) };
+  });
+  return candidates.map((chunk) => {
+    const needed = new Map([loads, reaches].map((edges) => [edges, [...closure([chunk], edges)]]));
+    return states.map(({ edgesOf, present, spareBytes }) =>
+      present.has(chunk)
+        ? 0
+        : bytesOf(needed.get(edgesOf).filter((one) => !present.has(one))) / spareBytes
+    );
+  });
+}
+
+function cheapestPair(candidates, budgets) {
+  const costs = importCosts(candidates, budgets);
+  const indirect = candidates.map((chunk) => closure(chunk.imports.flatMap(loads), loads));
+  let best = { cost: Infinity, pair: undefined };
+  for (const [i, a] of candidates.entries()) {
+    for (const [j, b] of candidates.slice(0, i).entries()) {
+      // A chunk between the two would close a cycle, and run before its imports.
+      if (indirect[i].has(b) || indirect[j].has(a)) continue;
+      const cost = costs[i].reduce((sum, share, k) => {
+        if (share > 0 && costs[j][k] > 0) return sum; // this export has neither
+        const added = share + costs[j][k];
+        return added > 1 ? Infinity : sum + added;
+      }, 0);
+      if (cost < best.cost) best = { cost, pair: [a, b] };
+    }
+  }
+  return best.pair;
+}
+
+function merge(graph, target, source) {
+  target.bytes += source.bytes;
+  target.moduleIds.push(...source.moduleIds);
+  for (const edges of ["imports", "dynamicImports"]) {
+    target[edges].push(...source[edges]);
+    for (const chunk of graph.values()) {
+      const redirected = new Set(chunk[edges].map((one) => one === source ? target : one));
+      chunk[edges] = [...redirected].filter((one) => one !== chunk);
+    }
+  }
+}
+
+/**
+ * Groups the modules that the main entry loads.
+ *
+ * @param {readonly import("rolldown").OutputChunk[]} output an exact split
+ * @param {string} main the main entry's file name
+ * @returns {string[][]} the module ids of each chunk
+ */
+export function planChunks(output, main) {
+  const graph = graphOf(output);
+  const entries = output.filter((one) => one.isEntry).map((one) => graph.get(one.fileName));
+  const budgets = entries.flatMap((entry) =>
+    [loads, reaches].map((edgesOf) => (
+      { entry, edgesOf, maxBytes: MAX_GROWTH * ownBytesOf(closure([entry], edgesOf)) + SPARE_BYTES }
+    ))
+  );
+  const candidates = [...closure([graph.get(main)], loads)]
+    .filter((chunk) => chunk.bytes < Infinity && !entries.includes(chunk));
+  for (let pair; (pair = cheapestPair(candidates, budgets)) !== undefined;) {
+    merge(graph, ...pair);
+    candidates.splice(candidates.indexOf(pair[1]), 1);
+  }
+  // The bundler gives a group the dependencies that no earlier group has.
+  candidates.sort((a, b) => closure([a], loads).size - closure([b], loads).size);
+  return candidates.map(({ moduleIds }) => moduleIds);
+}

@@ -1,0 +1,18 @@
+/**
+ * The parts of `package.json` that the build uses.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { root } from "./imports.mjs";
+
+/** Small dependencies that every program loads. They use less memory when bundled. */
+const bundled = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
+
+const manifest = JSON.parse(await readFile(`${root}package.json`, "utf8"));
+
+export const { bin = {}, exports } = manifest;
+
+/** The packages that the build imports instead of bundling them. */
+export const externals = Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })
+  .filter((name) => !bundled.includes(name));
