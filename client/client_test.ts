@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { GOSSIP } from "../coordination/coordination.ts";
+import { GOSSIP } from "../coordination/embedded.ts";
 import { served, settled, silent, testTls } from "../cluster/http/_harness.ts";
 import { inMemory } from "../coordination/memory/memory.ts";
 import { Cluster } from "../cluster/mod.ts";

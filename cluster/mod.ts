@@ -7,12 +7,8 @@ export { Cluster } from "./cluster.ts";
 export type { ClusterOptions } from "./options.ts";
 export type { MemberOptions } from "./resolved_options.ts";
 export type { JoinOptions } from "./join.ts";
-export {
-  type Coordination,
-  gossip,
-  raft,
-  type RaftCoordinationOptions,
-} from "../coordination/coordination.ts";
+export type { Coordination } from "../coordination/coordination.ts";
+export { gossip, raft, type RaftCoordinationOptions } from "../coordination/embedded.ts";
 export { etcd, type EtcdOptions } from "../coordination/etcd/etcd.ts";
 export type { PostgresClient, PostgresPool } from "../coordination/postgres/pool.ts";
 export {

@@ -7,7 +7,7 @@ import {
   type TestEtcd,
 } from "../coordination/etcd/client/_harness.ts";
 import type { Cluster } from "./cluster.ts";
-import { GOSSIP } from "../coordination/coordination.ts";
+import { GOSSIP } from "../coordination/embedded.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import {
   externalBackend,

@@ -1,6 +1,6 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { GOSSIP } from "../../coordination/coordination.ts";
+import { GOSSIP } from "../../coordination/embedded.ts";
 import { inMemory } from "../../coordination/memory/memory.ts";
 import { Cluster, type ClusterEventMap, type JoinOptions, memory } from "../mod.ts";
 import { EVENT_TYPES } from "../observe/event_map.ts";

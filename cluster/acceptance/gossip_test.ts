@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
-import { GOSSIP, gossip } from "../../coordination/coordination.ts";
+import { GOSSIP, gossip } from "../../coordination/embedded.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { JoinOptions } from "../join.ts";
 import { inMemory } from "../../coordination/memory/memory.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { GOSSIP } from "../../coordination/coordination.ts";
+import { GOSSIP } from "../../coordination/embedded.ts";
 import { inMemory } from "../../coordination/memory/memory.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { internalsOf } from "../internals.ts";

@@ -2,7 +2,7 @@ import { assert } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { Cluster, memory } from "../../cluster/mod.ts";
-import { GOSSIP } from "../../coordination/coordination.ts";
+import { GOSSIP } from "../../coordination/embedded.ts";
 import { inMemory } from "../../coordination/memory/memory.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 import { needs } from "../../tests/_needs.ts";
