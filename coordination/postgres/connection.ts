@@ -20,6 +20,15 @@ export interface ConnectionOptions {
   readonly idleMs: number;
   /** Called when an open connection has not responded in time. */
   readonly onSilence: () => void;
+  /** Tells a slow server from a dead connection before a long timeout ends. */
+  readonly check?: ServerCheck | undefined;
+}
+
+/** Asks the server, over another connection, about a query that has had no response. */
+export interface ServerCheck {
+  readonly intervalMs: number;
+  /** Whether the server responds, and is not working on that query. It must not reject. */
+  isIdle(): Promise<boolean>;
 }
 
 /** After a blocked event loop, timers fire before a response that has arrived is read. */
@@ -111,6 +120,7 @@ export class Connection {
         "away",
         `PostgreSQL does not answer: it may be paused, overloaded or unreachable (waited ${waitedMs} ms)`,
       );
+    const stopChecks = this.#startChecks(timeoutMs);
     try {
       if (!this.#isReset) {
         const results = await this.#within(timeoutMs, client.client.query(CHECKOUT), silence);
@@ -131,9 +141,27 @@ export class Connection {
       if (error instanceof KeyValueError) this.#options.onSilence();
       throw error;
     } finally {
+      stopChecks();
       this.#isBusy = false;
       this.#releaseWhenIdle();
     }
+  }
+
+  #startChecks(timeoutMs: number): () => void {
+    const { check, clock } = this.#options;
+    if (check === undefined || timeoutMs <= check.intervalMs) return () => {};
+    let isStopped = false;
+    const run = async (): Promise<void> => {
+      const isIdle = await check.isIdle();
+      if (isStopped) return;
+      if (isIdle) this.suspect(check.intervalMs);
+      else cancel = clock.setTimer(check.intervalMs, run);
+    };
+    let cancel = clock.setTimer(check.intervalMs, run);
+    return () => {
+      isStopped = true;
+      cancel();
+    };
   }
 
   async #checkOut(): Promise<OpenClient> {

@@ -10,6 +10,7 @@ import { Relay } from "../external/_harness_relay.ts";
 import { KeyValueError } from "../external/key_value.ts";
 import { needsPostgres, sharedPool, startPostgres, type TestPostgres } from "./_harness.ts";
 import { PostgresKeyValue } from "./mod.ts";
+import { slowTransactions } from "./statements.ts";
 
 describe("connections to a real PostgreSQL", needsPostgres(), () => {
   const test = sideBySide();
@@ -143,6 +144,25 @@ describe("connections to a real PostgreSQL", needsPostgres(), () => {
     );
     assert(await eventually(() => write(other, "third")));
   });
+
+  for (const [kind, share] of [["private", (pool) => pool], ["shared", sharedPool]]) {
+    it(`the server reports a lock wait as work (${kind} pool)`, async (server, table) => {
+      const pool = await server.pool();
+      using waiter = clientOf(share(pool), table, 60_000);
+      using observer = clientOf(share(pool), table, 60_000);
+      const found = async (ageMs) =>
+        (await observer.queryData("data_read", () => slowTransactions(ageMs))).length;
+      await write(waiter);
+      await write(observer);
+      const holder = await pool.connect();
+      await holder.query(`BEGIN; LOCK ${table}`);
+      const waiting = waiter.queryData("data_read", () => [[`TABLE ${table}`]]);
+      await eventually(async () => assertEquals(await found(500), 1));
+      assertEquals(await found(3_600_000), 0);
+      holder.release(true);
+      await waiting;
+    });
+  }
 
   it("a member replaces silent connections, and attempts that hang", async (server, table) => {
     using relay = await Relay.to(server.url);

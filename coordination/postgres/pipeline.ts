@@ -49,7 +49,9 @@ export async function runTransaction(
   statements: readonly Statement[],
   prepared: Map<string, string> | undefined,
 ): Promise<Results> {
-  if (!acceptsPipelines) return rowsOf(await client.query(statements.map(withLiterals).join(";")));
+  if (!acceptsPipelines) {
+    return rowsOf(await client.query(STATEMENT_TAG + statements.map(withLiterals).join(";")));
+  }
   try {
     return await new Promise((resolve, reject) => {
       const pipeline = new Pipeline(

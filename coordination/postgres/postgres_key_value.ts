@@ -17,7 +17,7 @@ import {
   type Service,
   type Swap,
 } from "../external/key_value.ts";
-import { Connection, ConnectTimeout } from "./connection.ts";
+import { Connection, ConnectTimeout, type ServerCheck } from "./connection.ts";
 import { isMissingTable, isServerTimeout, postgresError } from "./failures.ts";
 import type { Connector } from "./connector.ts";
 import { locate } from "./location.ts";
@@ -26,7 +26,13 @@ import { PollingMirror, type Row, type Summary } from "./polling_mirror.ts";
 import { isPgPool, type PostgresPool } from "./pool.ts";
 import { PrivateConnector } from "./private_connector.ts";
 import { SharedConnector } from "./shared_connector.ts";
-import { END_TRUNCATED_TRANSACTIONS, identifier, prelude, Statements } from "./statements.ts";
+import {
+  END_TRUNCATED_TRANSACTIONS,
+  identifier,
+  prelude,
+  slowTransactions,
+  Statements,
+} from "./statements.ts";
 
 /** Options of {@link PostgresKeyValue}. */
 export interface PostgresKeyValueOptions {
@@ -84,16 +90,24 @@ export class PostgresKeyValue implements KeyValue {
     const connector: Connector = isPgPool(pool)
       ? new PrivateConnector(pool, clock)
       : new SharedConnector(pool, clock);
+    const dataTimeoutMs = Math.round(baseTimeoutMs(leaseMs) * DATA_FACTOR);
     // A firewall that has forgotten one connection has usually forgotten all of them.
     const onSilence = (): void => {
-      this.#lanes.data.connection.suspect(Math.round(baseTimeoutMs(leaseMs) * DATA_FACTOR));
+      this.#lanes.data.connection.suspect(dataTimeoutMs);
       connector.suspectIdle?.();
     };
-    const lane = () => ({
-      connection: new Connection({ connector, clock, idleMs: 2 * leaseMs, onSilence }),
+    const isIdle = (): Promise<boolean> =>
+      this.#send("get", slowTransactions(dataTimeoutMs / 2), undefined, undefined)
+        .then((rows) => rows?.length === 0, () => false);
+    const lane = (check?: ServerCheck) => ({
+      connection: new Connection({ connector, clock, idleMs: 2 * leaseMs, onSilence, check }),
       timeout: new AdaptiveTimeout(4),
     });
-    this.#lanes = { read: lane(), write: lane(), data: lane() };
+    this.#lanes = {
+      read: lane(),
+      write: lane(),
+      data: lane({ intervalMs: dataTimeoutMs, isIdle }),
+    };
     pool.on("error", this.#ignore);
   }
 

@@ -56,6 +56,21 @@ export const END_TRUNCATED_TRANSACTIONS: readonly Statement[] = [
   ],
 ];
 
+/**
+ * Returns a row if the server has been working on a member's transaction for `ageMs`, and does not wait
+ * for the network. Any member's counts, since a pooler hides which session is whose.
+ */
+export function slowTransactions(ageMs: number): readonly Statement[] {
+  return [["SELECT set_config('role', 'none', true)"], [
+    `SELECT pid::text FROM pg_stat_activity
+    WHERE datname = current_database() AND usename = session_user AND strpos(query, $1) = 1
+      AND state = 'active' AND wait_event_type IS DISTINCT FROM 'Client'
+      AND xact_start < now() - $2::float8 * interval '1 millisecond' LIMIT 1`,
+    STATEMENT_TAG,
+    ageMs,
+  ]];
+}
+
 /** Serializes members that create a table together, as `IF NOT EXISTS` does not. */
 export const LOCK_CREATION: Statement = [
   "SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'))",

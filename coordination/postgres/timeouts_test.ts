@@ -8,9 +8,13 @@ import { PostgresKeyValue } from "./mod.ts";
 async function afterSlowPeriod() {
   const clock = new VirtualClock();
   const rows = [{ standby: "false", schema: "public", is_default: "true", is_usable: "true" }];
+  let working = 0;
   const query = async (text: string) => {
-    if (text.includes("/silent")) await new Promise(() => {});
+    if (text.includes("pg_stat_activity")) return [{ rows }, { rows: working > 0 ? rows : [] }];
+    working++;
     await pause(clock, Number(/takes (\d+)/.exec(text)?.[1] ?? 0));
+    working--;
+    if (text.includes("/silent")) await new Promise(() => {});
     return { rows };
   };
   const connect = () => Promise.resolve({ query, on() {}, release() {} });
@@ -28,6 +32,15 @@ async function afterSlowPeriod() {
   for (const ms of [4_900, 9_000, 15_000]) assertEquals(await write(`takes ${ms}`, ms), "done");
   return { clock, write };
 }
+
+describe("a query for data after a slow period", () => {
+  for (const [text, limitMs] of [["/silent", 5_100], ["takes 7000 /silent", 10_100]]) {
+    it(`fails within two leases of the server's becoming idle (${text})`, async () => {
+      const { write } = await afterSlowPeriod();
+      assertMatch(await write(text, limitMs), /does not answer/);
+    });
+  }
+});
 
 describe("a query for data after a slow period, while another connection is silent", () => {
   const options = { isReadSilent: true };

@@ -31,6 +31,8 @@ export const NAMED: Readonly<Record<string, string>> = {
   "reboot-raft": "--kind raft off F; wait 8; start; settle 10",
   "stale-state": "block L F; avoid F 10 unready; heal; settle 30",
   "mtu": "--dir large 4000; mtu F 1400; avoid F 20 named; fill L 200 4000; heal; settle 60",
+  "mtu-controller":
+    "--dir large 4000; mtu L 1400; avoid L 25 named; fill F 200 4000; heal; settle 60",
   "slow-join": `${SLOW_JOIN}; add node; settle 30; transferred 0.5`,
   "slow-join-mounted": `${MOUNTED} ${SLOW_JOIN}; add node+; settle 30; transferred 0.5`,
   "slow-catch-up": "--dir --delay 40 --rate 5 kill F; fill L 2000 16000 128; start; settle 15",
