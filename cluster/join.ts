@@ -71,7 +71,6 @@ export async function listenAndJoin(
     options;
   const member = resolveOptions({ ...own, advertiseAddr: advertiseAddr || ":1" });
   const seeds = seedsOf(options.seeds);
-  const app = new Hono();
   const closed = Promise.withResolvers<void>();
   let close = () => closed.promise;
   const undo = [await replaceMemberAt(listen ?? DEFAULT_LISTEN, () => close(), member.logger)];
@@ -100,7 +99,6 @@ export async function listenAndJoin(
       remedy,
       advertiseAddr,
       seeds,
-      fetch: (request, env) => app.fetch(request, env as object),
       keepAlive,
       signal,
     });
@@ -113,15 +111,18 @@ export async function listenAndJoin(
           discovery: await meet(copies, port, signal),
         }),
     }, { onClosed, direct: port.direct, keepAlive });
+    const app = new Hono();
     app.route("/", cluster.routes());
     app.route("/cluster", cluster.api());
     app.get("/", (c) => c.redirect("./cluster"));
     app.route("/", cluster.metricsRoutes());
+    port.serve((request, env) => app.fetch(request, env as object));
     close = () => cluster.close();
     if (closes) undo.push(closeOnSignals(cluster));
     await cluster.start(seeds, callOptions);
     return cluster;
   } catch (error) {
+    port?.serve(() => new Response(null, { status: 503 }));
     await onClosed();
     throw error;
   }

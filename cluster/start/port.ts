@@ -29,7 +29,6 @@ export interface PortOptions {
   readonly remedy: string;
   readonly advertiseAddr: string | undefined;
   readonly seeds: readonly string[];
-  readonly fetch: ListenOptions["fetch"];
   readonly keepAlive: KeepAlive;
   readonly signal: AbortSignal | undefined;
 }
@@ -40,6 +39,8 @@ export interface Port {
   readonly direct: DirectStreams;
   /** The value for the member's `advertiseAddr` option. */
   readonly advertiseAddr: string;
+  /** Sets the handler, once. Earlier requests wait for it: peers keep dialling a port that was in use before. */
+  serve(fetch: ListenOptions["fetch"]): void;
 }
 
 type Bind = (port: number) => Promise<Listener>;
@@ -55,7 +56,7 @@ const SIGNAL_DELAY_MS = 35_000;
  * @throws {Error} When the address cannot be bound.
  */
 export async function openPort(options: PortOptions): Promise<Port> {
-  const { member, listen, candidates, advertiseAddr, seeds, fetch, keepAlive, signal } = options;
+  const { member, listen, candidates, advertiseAddr, seeds, keepAlive, signal } = options;
   const { coordination, discovery, secret, tls, logger } = member;
   const digits = /^(.*):(\d{1,5})$/.exec(String(listen));
   const [, host = "", port = ""] = digits ?? [];
@@ -75,6 +76,9 @@ export async function openPort(options: PortOptions): Promise<Port> {
     signal,
   });
   const direct = new DirectStreams(tls, keepAlive);
+  const handler = Promise.withResolvers<ListenOptions["fetch"]>();
+  const fetch: ListenOptions["fetch"] = async (request, env) =>
+    (await handler.promise)(request, env);
   const bind: Bind = (port) =>
     listenWith(
       { hostname, port, fetch, ...(tls !== undefined && { tls: serverTls(tls) }) },
@@ -93,6 +97,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
   return {
     server,
     direct,
+    serve: handler.resolve,
     advertiseAddr: advertiseAddr ?? (isAny ? `:${server.port}` : server.addr),
   };
 }
