@@ -74,6 +74,12 @@ async function modules(format, folder, groups) {
   return output.filter(({ type }) => type === "chunk");
 }
 
+/** Engines keep a module's source, at two bytes a character if a single one needs them. */
+function ascii(code) {
+  const escape = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return code.replace(/[\u0080-\uffff]/g, escape);
+}
+
 /** Collects the licences of the bundled dependencies. */
 async function licences(moduleIds) {
   const folders = new Set(
@@ -103,7 +109,7 @@ async function ignored(kept, folder = "") {
 await rm(`${root}dist`, { recursive: true, force: true });
 const groups = await chunkGroups();
 const chunks = await modules("esm", "dist", groups);
-for (const [path, code] of reduceImports(chunks)) await write(`dist/${path}`, code);
+for (const [path, code] of reduceImports(chunks)) await write(`dist/${path}`, ascii(code));
 await write("dist/LICENSES.txt", await licences(chunks.flatMap(({ moduleIds }) => moduleIds)));
 // For Jest, for TypeScript that emits CommonJS, and for Node before it could require() a module.
 await modules("cjs", "dist/cjs", groups);
