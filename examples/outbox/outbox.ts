@@ -1,7 +1,7 @@
 // A transactional outbox: a task commits or rolls back with the application's own rows.
 import type { Cluster } from "@ck/cluster";
 import { queue } from "@ck/cluster/messaging";
-import { elect } from "@ck/cluster/objects";
+import { elect } from "@ck/cluster/jobs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const BATCH = 500;

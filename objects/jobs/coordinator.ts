@@ -23,7 +23,7 @@ const MIN_TIMEOUT_MS = 1_000;
  * @example Usage
  * ```ts
  * import { Cluster, memory } from "@ck/cluster";
- * import { coordinator } from "@ck/cluster/objects";
+ * import { coordinator } from "@ck/cluster/jobs";
  * import { assertEquals } from "@std/assert";
  *
  * const coordination = memory();

@@ -13,7 +13,7 @@ const ACTION = "declare a singleton task";
  * @example Usage
  * ```ts
  * import { Cluster, memory } from "@ck/cluster";
- * import { elect } from "@ck/cluster/objects";
+ * import { elect } from "@ck/cluster/jobs";
  * import { assertEquals } from "@std/assert";
  *
  * const coordination = memory();

@@ -22,7 +22,7 @@ export interface ExclusiveOptions extends CallOptions {
  * @example Usage
  * ```ts
  * import { Cluster, memory } from "@ck/cluster";
- * import { exclusive } from "@ck/cluster/objects";
+ * import { exclusive } from "@ck/cluster/jobs";
  * import { assertEquals } from "@std/assert";
  *
  * const coordination = memory();
@@ -58,7 +58,7 @@ export function exclusive<R>(
  * @example Skip work that is already running
  * ```ts
  * import { Cluster, memory } from "@ck/cluster";
- * import { exclusive } from "@ck/cluster/objects";
+ * import { exclusive } from "@ck/cluster/jobs";
  * import { assertEquals } from "@std/assert";
  *
  * await using cluster = await Cluster.join({ coordination: memory() });

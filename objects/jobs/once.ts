@@ -66,7 +66,7 @@ const DEFAULTS: Omit<Plan, "cron"> & Pick<Work, "timeoutMs"> = Object.freeze({
  * @example Usage
  * ```ts
  * import { Cluster, memory } from "@ck/cluster";
- * import { once } from "@ck/cluster/objects";
+ * import { once } from "@ck/cluster/jobs";
  * import { assertEquals } from "@std/assert";
  *
  * const coordination = memory();
