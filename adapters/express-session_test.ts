@@ -272,7 +272,7 @@ describe("sessionStore on real sockets", needs("net", "env", "read", "sys"), () 
       await using b = await Cluster.join({ ...options, seeds: [a.self.addr] });
       await using c = await Cluster.join({ ...options, seeds: [a.self.addr] });
       await eventually(() => {
-        assert(runtimeOf(a).state.partitions.every(({ synced }) => synced.length === 3));
+        assert(runtimeOf(a).state.partitions.every(({ inSync }) => inSync.length === 3));
         for (const member of [a, b, c]) {
           assert(member.partitions.some(({ id }) => member.leadership(id)));
         }

@@ -159,7 +159,7 @@ export class MemberRuntime implements DataContext {
       session: () => this.strategy.holdsLease ? this.strategy.session : undefined,
       untilMs: () => this.strategy.leaseExpiresMs,
       isShuttingDown: () => this.shutdown.hasBegun,
-      release: (tokens) => this.#send({ type: "release", member: this.strategy.member, tokens }),
+      release: (epochs) => this.#send({ type: "release", member: this.strategy.member, epochs }),
     });
     this.assignments = new HandoffCoordinator({
       clock,
@@ -169,10 +169,10 @@ export class MemberRuntime implements DataContext {
       copied: (copies) => {
         const { partitions } = this.#localView.state;
         const own = copies.filter(([partition]) =>
-          partitions[partition]?.stored === undefined || partitions[partition].loading
+          partitions[partition]?.storeGeneration === undefined || partitions[partition].loading
         );
         if (own.length === 0) return; // the store's leader reports its in-sync replicas
-        this.#send({ type: "copied", member: this.strategy.member, copies: own });
+        this.#send({ type: "markInSync", member: this.strategy.member, replicas: own });
       },
     });
     this.sender = createSender(this, this.soleReplicas);
@@ -183,7 +183,7 @@ export class MemberRuntime implements DataContext {
       maxDataBytes: this.options.maxDataBytes,
       storage: this.strategy.storage,
       epochOf: (partition) =>
-        this.leaderships.tokenOf(partition) ?? this.soleReplicas.tokenOf(partition),
+        this.leaderships.epochOf(partition) ?? this.soleReplicas.epochOf(partition),
       isHandedOff: (partition, added) =>
         !hasOwnData || this.assignments.isComplete(partition, added),
       checkHealth: () => this.#checkHealth(),

@@ -38,8 +38,8 @@ export async function drain(
   const outcome = await runtime.propose({ type: "update", name, profile: { weight: 0 } }, signal);
   if (!outcome.done) throw noMember(name);
   const holds = ({ partitions }: State) =>
-    partitions.some(({ synced, behind }) =>
-      [...synced, ...behind].some(({ member }) => nameOf(member) === name)
+    partitions.some(({ inSync, lagging }) =>
+      [...inSync, ...lagging].some(({ member }) => nameOf(member) === name)
     );
   const isDraining = (state: State) => (memberNamed(state, name)?.weight ?? 0) === 0;
   await runtime.until((state) => !holds(state) || !isDraining(state), "drain a member", signal);
@@ -83,11 +83,11 @@ export async function transfer(
     const { members, partitions } = runtime.state;
     const record = partitions[partition]!;
     const target = members.find(({ name, session }) => name === to && session !== undefined);
-    if (target === undefined || !record.synced.some(({ member }) => member === target.id)) {
+    if (target === undefined || !record.inSync.some(({ member }) => member === target.id)) {
       throw new ClusterError(
         "notReplica",
         `Cannot transfer partition ${partition} as ${to} must hold it: it is held by ${
-          record.synced.map(({ member }) => nameOf(member)).join(", ")
+          record.inSync.map(({ member }) => nameOf(member)).join(", ")
         }`,
       );
     }
@@ -97,19 +97,24 @@ export async function transfer(
         `Cannot transfer partition ${partition} as ${to} is draining or leaving`,
       );
     }
-    if (record.next !== undefined && record.next !== target.id) {
+    if (record.nextLeader !== undefined && record.nextLeader !== target.id) {
       // Two transfers that replaced each other's successor would never end.
       await changed(record, () => true);
       continue;
     }
-    const change = { partition, on: record.number, next: target.id, lead: target.id };
+    const change = {
+      partition,
+      expectedVersion: record.version,
+      nextLeader: target.id,
+      lead: target.id,
+    };
     const pin = [partition, target.id] as const;
     const { done } = await runtime.propose(
       { type: "assign", changes: [change], pin, atMs: 0 },
       signal,
     );
     isPinned = done;
-    await changed(record, ({ next }) => !done || next !== target.id);
+    await changed(record, ({ nextLeader }) => !done || nextLeader !== target.id);
   }
 }
 
@@ -148,8 +153,8 @@ export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal)
       const { members, partitions } = state;
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
       const anyHolds = members.some(canHostReplicas);
-      return partitions.length > 0 && partitions.every(({ leader, synced, behind }) => {
-        const holders = [...synced, ...behind];
+      return partitions.length > 0 && partitions.every(({ leader, inSync, lagging }) => {
+        const holders = [...inSync, ...lagging];
         return leader !== undefined ||
           !(holders.length === 0 ? anyHolds : holders.some(({ member }) => live.has(member)));
       });

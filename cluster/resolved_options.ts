@@ -71,7 +71,7 @@ export function profileOf(
     metadata,
     replicas,
     minReplicas,
-    copies: hooks.partitionAssigned !== undefined || provide !== undefined,
+    hasAppData: hooks.partitionAssigned !== undefined || provide !== undefined,
     durable,
     protocols: [1, maxProtocol],
   };

@@ -76,12 +76,12 @@ export function settingOf<V>(
       return await waiting(enqueue(member, signal, async (id) => {
         for (;;) {
           const { state } = member;
-          const on = record()?.number ?? 0;
+          const expectedVersion = record()?.version ?? 0;
           const value = change(current());
           if (
             await write(
               member,
-              { type: "set", name, text: textFor(name, value, member), on, id },
+              { type: "set", name, text: textFor(name, value, member), expectedVersion, id },
               signal,
             )
           ) {

@@ -39,7 +39,7 @@ export interface LeadershipsOptions {
   readonly untilMs: () => number;
   readonly isShuttingDown: () => boolean;
   /** Commits the release of leaderships. */
-  readonly release: (tokens: readonly (readonly [partition: number, token: number])[]) => void;
+  readonly release: (epochs: readonly (readonly [partition: number, epoch: number])[]) => void;
 }
 
 /** One tier of a leadership. */
@@ -51,7 +51,7 @@ interface Scope {
 }
 
 interface Leadership {
-  readonly token: number;
+  readonly epoch: number;
   /** Created on first use. */
   readonly scopes: Partial<Record<Tier, Scope>>;
   /** Set while its tiers stop one after another. */
@@ -65,7 +65,7 @@ export class Leaderships {
   readonly #options: LeadershipsOptions;
   readonly #led = new Map<number, Leadership>();
   /** Tokens that were given up and whose release is not committed yet. */
-  readonly #givenUp = new Map<number, { readonly token: number; requested: boolean }>();
+  readonly #givenUp = new Map<number, { readonly epoch: number; requested: boolean }>();
   /** Tasks that are still running after their leadership ended. */
   readonly #ending = new Map<number, Promise<unknown>>();
   readonly #work = new Map<LeaderWork, Tier>();
@@ -93,12 +93,12 @@ export class Leaderships {
     return held.signal.aborted ? undefined : held;
   }
 
-  /** The token under which this member may write, also while tasks drain during a handoff. */
-  tokenOf(partition: number): number | undefined {
+  /** The epoch under which this member may write, also while tasks drain during a handoff. */
+  epochOf(partition: number): number | undefined {
     const leader = this.#state?.partitions[partition]?.leader;
     if (leader === undefined || leader.session !== this.#options.session()) return undefined;
     const isOwn = this.#led.has(partition) || this.#givenUp.get(partition)?.requested === false;
-    return isOwn ? leader.token : undefined;
+    return isOwn ? leader.epoch : undefined;
   }
 
   /**
@@ -125,17 +125,17 @@ export class Leaderships {
     const isSameSession = session === this.#session;
     this.#session = session;
     changedPartitions(isSameSession ? former : undefined, state.partitions).forEach((partition) => {
-      const { leader, next } = state.partitions[partition]!;
-      if (leader !== undefined && leader.token !== former?.[partition]?.leader?.token) {
+      const { leader, nextLeader } = state.partitions[partition]!;
+      if (leader !== undefined && leader.epoch !== former?.[partition]?.leader?.epoch) {
         this.#counts[partition] = this.countOf(partition) + 1;
       }
-      const own = leader !== undefined && leader.session === session ? leader.token : undefined;
+      const own = leader !== undefined && leader.session === session ? leader.epoch : undefined;
       const before = this.#led.get(partition);
-      if (before !== undefined && before.token !== own) this.#end(partition, before);
+      if (before !== undefined && before.epoch !== own) this.#end(partition, before);
       const given = this.#givenUp.get(partition);
-      if (given !== undefined && given.token !== leader?.token) this.#givenUp.delete(partition);
-      if (own === undefined || given?.token === own) return;
-      if (next !== undefined) this.#handOff(partition, own);
+      if (given !== undefined && given.epoch !== leader?.epoch) this.#givenUp.delete(partition);
+      if (own === undefined || given?.epoch === own) return;
+      if (nextLeader !== undefined) this.#handOff(partition, own);
       else if (!this.#led.has(partition)) this.#hold(partition, own);
     });
     this.#watch();
@@ -145,13 +145,13 @@ export class Leaderships {
   abandon(partition: number): void {
     const leadership = this.#led.get(partition);
     if (leadership === undefined) return;
-    this.#givenUp.set(partition, { token: leadership.token, requested: true });
+    this.#givenUp.set(partition, { epoch: leadership.epoch, requested: true });
     this.#end(partition, leadership);
   }
 
   /** Gives up all leaderships for shutdown. */
   releaseAll(): void {
-    for (const [partition, { token }] of [...this.#led]) this.#giveUp(partition, token);
+    for (const [partition, { epoch }] of [...this.#led]) this.#giveUp(partition, epoch);
   }
 
   /** Aborts one tier of all current and future leaderships, for shutdown. */
@@ -165,17 +165,17 @@ export class Leaderships {
     return this.#led.values().some(({ scopes }) => scopes[tier]?.tasks.size);
   }
 
-  #hold(partition: number, token: number): void {
-    const leadership = { token, scopes: {} };
+  #hold(partition: number, epoch: number): void {
+    const leadership = { epoch, scopes: {} };
     this.#led.set(partition, leadership);
     for (const work of this.#work.keys()) this.#begin(partition, leadership, work);
   }
 
-  #scope(partition: number, { token, scopes }: Leadership, tier: Tier): Scope {
+  #scope(partition: number, { epoch, scopes }: Leadership, tier: Tier): Scope {
     if (scopes[tier] !== undefined) return scopes[tier];
     const abort = callbackAbortController(this.#options.logger, partition);
     if (this.#stoppedTiers.has(tier)) abort.abort(new Error(END_MESSAGE));
-    const held = Object.freeze({ token, signal: abort.signal });
+    const held = Object.freeze({ token: epoch, signal: abort.signal });
     return scopes[tier] = { held, abort, tasks: new Set() };
   }
 
@@ -206,9 +206,9 @@ export class Leaderships {
     this.#ending.set(partition, ending);
   }
 
-  #handOff(partition: number, token: number): void {
+  #handOff(partition: number, epoch: number): void {
     const leadership = this.#led.get(partition);
-    if (leadership === undefined || !this.#options.isShuttingDown()) this.#giveUp(partition, token);
+    if (leadership === undefined || !this.#options.isShuttingDown()) this.#giveUp(partition, epoch);
     else if (leadership.cancelWindDown === undefined) void this.#windDown(partition, leadership);
   }
 
@@ -217,19 +217,19 @@ export class Leaderships {
     const { clock, drainTimeoutMs } = this.#options;
     leadership.cancelWindDown = clock.setTimer(drainTimeoutMs, () => {
       for (const { tasks } of Object.values(leadership.scopes)) tasks.clear();
-      this.#giveUp(partition, leadership.token);
+      this.#giveUp(partition, leadership.epoch);
     });
     for (const tier of ["application", "objects"] as const) {
       const { abort, tasks } = this.#scope(partition, leadership, tier);
       abort.abort(new Error(END_MESSAGE));
       if (tasks.size > 0) await Promise.all(tasks);
     }
-    if (this.#led.get(partition) === leadership) this.#giveUp(partition, leadership.token);
+    if (this.#led.get(partition) === leadership) this.#giveUp(partition, leadership.epoch);
   }
 
   /** Stops leading, waits for the tasks to drain, and releases the leadership. */
-  #giveUp(partition: number, token: number): void {
-    this.#givenUp.set(partition, { token, requested: false });
+  #giveUp(partition: number, epoch: number): void {
+    this.#givenUp.set(partition, { epoch, requested: false });
     const leadership = this.#led.get(partition);
     if (leadership !== undefined) this.#end(partition, leadership);
     const ending = this.#ending.get(partition);
@@ -255,13 +255,13 @@ export class Leaderships {
     this.#releasing = true;
     microtask(() => {
       this.#releasing = false;
-      const tokens: [number, number][] = [];
+      const epochs: [number, number][] = [];
       for (const [partition, given] of this.#givenUp) {
         if (given.requested || this.#ending.has(partition)) continue;
         given.requested = true;
-        tokens.push([partition, given.token]);
+        epochs.push([partition, given.epoch]);
       }
-      if (tokens.length > 0) this.#options.release(tokens);
+      if (epochs.length > 0) this.#options.release(epochs);
     });
   }
 

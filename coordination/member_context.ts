@@ -41,7 +41,7 @@ export interface MemberContext extends Environment {
   readonly watchers: Pick<Watchers, "subscribe">;
   readonly leaderships: Pick<
     Leaderships,
-    "of" | "tokenOf" | "countOf" | "add" | "abandon"
+    "of" | "epochOf" | "countOf" | "add" | "abandon"
   >;
   /** What members report about themselves. */
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise" | "exits">;

@@ -113,19 +113,19 @@ function memberOf(record: MemberRecord, self: string): Member {
 }
 
 function partitionOf(
-  { synced, behind, leader }: PartitionRecord,
+  { inSync, lagging, leader }: PartitionRecord,
   id: number,
   members: ReadonlyMap<string, Member>,
 ): Partition {
   const first = leader && members.get(leader.member);
-  const replicas = synced.flatMap(({ member }) => members.get(member) ?? []);
+  const replicas = inSync.flatMap(({ member }) => members.get(member) ?? []);
   return Object.freeze({
     id: id as PartitionId,
     leader: first,
     replicas: Object.freeze(
       first === undefined ? replicas : [first, ...replicas.filter((one) => one !== first)],
     ),
-    adding: members.get(behind.at(-1)?.member ?? ""),
+    adding: members.get(lagging.at(-1)?.member ?? ""),
   });
 }
 

@@ -6,16 +6,16 @@ import { LockClient } from "./lock_client.ts";
 
 /** The records of one partition: empty, written, persisted, after a failover, and loaded twice. */
 const HISTORY = [
-  { token: 1 },
-  { token: 1, stored: 2 },
-  { token: 1, stored: 2, persisted: 2 },
-  { token: 3, stored: 2, persisted: 2 },
-  { token: 4, stored: 4, persisted: 2 },
-  { token: 5, stored: 4, persisted: 2 },
-  { token: 6, stored: 6, persisted: 2 },
-].map(({ token, ...record }) => ({
+  { epoch: 1 },
+  { epoch: 1, storeGeneration: 2 },
+  { epoch: 1, storeGeneration: 2, persistedGeneration: 2 },
+  { epoch: 3, storeGeneration: 2, persistedGeneration: 2 },
+  { epoch: 4, storeGeneration: 4, persistedGeneration: 2 },
+  { epoch: 5, storeGeneration: 4, persistedGeneration: 2 },
+  { epoch: 6, storeGeneration: 6, persistedGeneration: 2 },
+].map(({ epoch, ...record }) => ({
   members: [{ id: "a", session: { number: 1 } }],
-  partitions: [{ ...record, leader: { session: 2, token } }],
+  partitions: [{ ...record, leader: { session: 2, epoch } }],
 }));
 
 const newContext = () => ({
@@ -27,8 +27,8 @@ const newContext = () => ({
 describe("each load of a partition from the database", () => {
   it("makes waiting callers request their tickets again", async () => {
     const [context, epochs, closed] = [newContext(), [], new AbortController()];
-    const send = (_, { waits, reign }) => {
-      if (waits.length > 0) epochs.push(reign);
+    const send = (_, { waits, epoch }) => {
+      if (waits.length > 0) epochs.push(epoch);
       return Promise.resolve(true);
     };
     const client = new LockClient({ context, send, partition: 0, signal: closed.signal });

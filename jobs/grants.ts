@@ -16,13 +16,14 @@ export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = Object.fr
 
 /** Identifies a partition's data. Changes whenever stored data may have been lost. */
 export function dataGenerationOf({ state }: MemberContext, partition: number): string {
-  return `${state.cluster} ${state.partitions[partition]?.lost}`;
+  return `${state.cluster} ${state.partitions[partition]?.lossVersion}`;
 }
 
 /** Identifies a partition's latest load from a database, which may have lost tickets and grants unnoticed. */
 export function latestLoadOf({ state }: MemberContext, partition: number): number | undefined {
-  const { stored, persisted = stored } = state.partitions[partition] ?? {};
-  return stored === persisted ? undefined : stored;
+  const { storeGeneration, persistedGeneration = storeGeneration } = state.partitions[partition] ??
+    {};
+  return storeGeneration === persistedGeneration ? undefined : storeGeneration;
 }
 
 /** `signal` is an own property, so that it can be spread. A getter in an object literal would give each object its own shape. */

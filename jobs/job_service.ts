@@ -12,6 +12,7 @@ import { upgradePending } from "../coordination/protocol.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { pauseAtMost, within } from "../kit/pause.ts";
+import { REQUEST } from "./codec.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import { Schedulers } from "./schedulers.ts";
 import { watchClockSkew } from "./clock_skew.ts";
@@ -27,7 +28,6 @@ import { LockWaits } from "./lock_waits.ts";
 import {
   backoffMs,
   type HeldLocksRequest,
-  type JobsRequest,
   LEADER_TIMEOUT_MS,
   type LeaderRequest,
   leaderTimeoutError,
@@ -108,10 +108,10 @@ export class JobService {
 
   /** Handles a request from any member, including this one. `null` means retry. */
   async handle(received: unknown): Promise<unknown> {
-    const message = received as JobsRequest;
+    const message = REQUEST.decode(received);
     if (this.#closed.signal.aborted) return null;
-    if ("turn" in message) {
-      return await this.#offered(message.partition, message.turn, message.type === "poll");
+    if ("grant" in message) {
+      return await this.#offered(message.partition, message.grant, message.type === "poll");
     }
     if (message.type === "heldLocks") return await this.#heldLocks(message);
     if (message.type !== "clock") return await this.#schedulers.handle(message);
@@ -217,7 +217,7 @@ export class JobService {
     for (let failures = 0; !signal.aborted && context.clock.now() < untilMs; failures++) {
       const leader = context.state.partitions[partition]?.leader;
       if (leader !== undefined) {
-        const message = { ...request, partition, reign: leader.token };
+        const message = { ...request, partition, epoch: leader.epoch };
         const response = await this.#sessions.send<T>(leader.session, message);
         if (response !== null && context.clock.now() < untilMs) return response;
       }
@@ -256,7 +256,7 @@ export class JobService {
     const { state, local } = this.#context;
     if (relay) return this.#sessions.send(session, { ...request, relay: false });
     // Until it knows of this leader, the member could still get grants from an earlier one.
-    if (session !== local.session || state.partitions[partition]?.leader?.token !== epoch) {
+    if (session !== local.session || state.partitions[partition]?.leader?.epoch !== epoch) {
       return null;
     }
     this.#clients.get(partition)?.discardResponse();

@@ -135,7 +135,7 @@ export class LockClient {
       const leader = state.partitions[partition]?.leader;
       if (leader === undefined || leader.session === session) return;
       if (memberOf(state, leader.member)?.leaving !== undefined) return;
-      const message = { type: "reliesOn", partition, reign: leader.token, session } as const;
+      const message = { type: "reliesOn", partition, epoch: leader.epoch, session } as const;
       if (await send<boolean>(leader.session, message) === false) return;
       await pauseAtMost(context.clock, backoffMs(tries), signal);
     }
@@ -147,7 +147,7 @@ export class LockClient {
     const { state, local: { member } } = context;
     if (state === this.#seen?.state && member === this.#seen.member) return;
     this.#seen = { state, member };
-    const epoch = state.partitions[partition]?.leader?.token;
+    const epoch = state.partitions[partition]?.leader?.epoch;
     const load = latestLoadOf(context, partition);
     const queueGeneration = `${this.#session} ${dataGenerationOf(context, partition)} ${load}`;
     if (epoch === this.#epoch && queueGeneration === this.#queueGeneration) return;
@@ -228,7 +228,7 @@ export class LockClient {
     const response = await send<UpdateResponse>(leader.session, {
       type: "wishes",
       partition,
-      reign: leader.token,
+      epoch: leader.epoch,
       session,
       number: ++this.#sequence,
       declarations: declares ? [...this.#declarations] : undefined,

@@ -1,6 +1,6 @@
 /**
  * The requests between members about locks, singleton tasks and jobs. They are sent as JSON, so
- * their tags and field names are fixed; `reign` is the leader epoch.
+ * a renamed tag or field needs an entry in `codec.ts`.
  *
  * @module
  */
@@ -40,7 +40,7 @@ export type LeaderRequest =
 
 export type PartitionRequest = LeaderRequest & {
   readonly partition: number;
-  readonly reign: number;
+  readonly epoch: number;
 };
 
 /** Protocol level 2: a new leader asks a session for the locks that it holds. */
@@ -57,7 +57,7 @@ export type JobsRequest =
   | PartitionRequest
   | HeldLocksRequest
   /** `poll`, from protocol level 2, is an offer of a lock whose reply does not wait for the release. */
-  | { readonly type: "offer" | "poll"; readonly partition: number; readonly turn: AnyGrant }
+  | { readonly type: "offer" | "poll"; readonly partition: number; readonly grant: AnyGrant }
   | { readonly type: "clock" };
 
 /**

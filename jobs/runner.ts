@@ -90,7 +90,7 @@ export class Runner {
     const key = keyOf(grant);
     let execution = this.#executions.get(key);
     const newer = execution?.grant.session === grant.session
-      ? grant.reign - execution.grant.reign || grant.token - execution.grant.token
+      ? grant.epoch - execution.grant.epoch || grant.token - execution.grant.token
       : 1;
     if (newer < 0) return { outcome: "lost" };
     if (execution === undefined || newer !== 0) {

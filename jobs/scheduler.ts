@@ -136,7 +136,7 @@ export class Scheduler {
       const polled = sessions.send<Reply>(holder.session, {
         type: "poll",
         partition,
-        turn: holder,
+        grant: holder,
       });
       const reply =
         await within(context.clock, POLL_TIMEOUT_LEASES * context.local.leaseMs, polled) ??
@@ -198,7 +198,7 @@ export class Scheduler {
       const reply = await sessions.send<Reply>(grant.session, {
         type: "offer",
         partition,
-        turn: grant,
+        grant,
       });
       if (reply?.outcome === "declined") {
         await pauseAtMost(context.clock, DECLINED_PAUSE_MS, signal);

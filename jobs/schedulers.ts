@@ -24,7 +24,7 @@ export interface SchedulersOptions extends Pick<SchedulerOptions, "context" | "s
 
 /** One leader epoch. It outlives its schedulers, as members declare only once for each epoch. */
 interface LedPartition {
-  readonly token: number;
+  readonly epoch: number;
   readonly declared: Map<
     number,
     { readonly number: number; readonly declarations: readonly Declaration[] }
@@ -57,9 +57,9 @@ export class Schedulers {
   /** Handles a request to a leader. `null` means retry, perhaps at another member. */
   handle(message: PartitionRequest): Promise<unknown> | null {
     const { context, timeouts } = this.#options;
-    const token = context.leaderships.of(message.partition)?.token;
-    if (token !== message.reign) return null;
-    const led = this.#ledPartition(message.partition, token);
+    const epoch = context.leaderships.of(message.partition)?.token;
+    if (epoch !== message.epoch) return null;
+    const led = this.#ledPartition(message.partition, epoch);
     if (message.type === "wishes") this.#declare(led, message);
     if (led.scheduler === undefined) return null;
     const { promise, resolve, reject } = Promise.withResolvers();
@@ -72,7 +72,7 @@ export class Schedulers {
   update(): void {
     const { context, sessions } = this.#options;
     for (const [partition, led] of this.#led) {
-      if (context.state.partitions[partition]?.leader?.token !== led.token) {
+      if (context.state.partitions[partition]?.leader?.epoch !== led.epoch) {
         this.#led.delete(partition);
       }
       const expired = [...led.declared.keys()].filter((session) => sessions.hasEnded(session));
@@ -86,9 +86,9 @@ export class Schedulers {
     for (const { store } of [...this.#led.values()]) await store?.committed();
   }
 
-  #ledPartition(partition: number, token: number): LedPartition {
-    if (this.#led.get(partition)?.token !== token) {
-      this.#led.set(partition, { token, declared: new Map() });
+  #ledPartition(partition: number, epoch: number): LedPartition {
+    if (this.#led.get(partition)?.epoch !== epoch) {
+      this.#led.set(partition, { epoch, declared: new Map() });
     }
     return this.#led.get(partition)!;
   }
@@ -157,8 +157,8 @@ export class Schedulers {
     };
     const onLeadershipEnd = () => {
       // Without a successor, only this member can store the end of a run.
-      const isLast = context.leaderships.tokenOf(partition) === held.token &&
-        context.state.partitions[partition]!.next === undefined;
+      const isLast = context.leaderships.epochOf(partition) === held.token &&
+        context.state.partitions[partition]!.nextLeader === undefined;
       if (isLast) void finish().then(end);
       else end();
     };

@@ -1,5 +1,6 @@
 import { hasSessionEnded, memberWithSession } from "../coordination/core/state.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
+import { REQUEST } from "./codec.ts";
 import type { JobsRequest, SendRequest } from "./messages.ts";
 import { JOBS } from "./method.ts";
 
@@ -31,7 +32,7 @@ export class SessionRpc {
         inFlight.delete(resolve);
         resolve(response as T | null);
       };
-      rpc.request(addr, JOBS, message).then(settle, () => settle(null));
+      rpc.request(addr, JOBS, REQUEST.encode(message)).then(settle, () => settle(null));
     });
 
   /** Call when the cluster state has changed. */

@@ -1,5 +1,6 @@
 import type { DataContext } from "../store/partition_data.ts";
 import { groupOf, type PartitionData } from "../store/partition_data.ts";
+import { RECORD } from "./codec.ts";
 import type { Saved } from "./core/grant.ts";
 
 const GROUP = groupOf("jobs");
@@ -48,7 +49,9 @@ export class StateStore {
     if (!context.data.isStored(partition)) return new Map();
     const data = this.#data = await context.data.lead(partition, epoch);
     if (data === undefined || !await data.settled()) return undefined;
-    return new Map(data.entries(GROUP).map(([key, text]) => [key, JSON.parse(text)]));
+    return new Map(
+      data.entries(GROUP).map(([key, text]) => [key, RECORD.decode(JSON.parse(text))]),
+    );
   }
 
   /** `undefined` deletes. */
@@ -96,7 +99,7 @@ export class StateStore {
     this.#batch = undefined;
     if (this.#isClosed) return false;
     const appended = this.#data?.append(
-      [...batch].map(([key, value]) => [GROUP + key, JSON.stringify(value) ?? null]),
+      [...batch].map(([key, value]) => [GROUP + key, JSON.stringify(RECORD.encode(value)) ?? null]),
     ) ?? "elsewhere";
     if (typeof appended === "string" || !await appended) {
       this.close();

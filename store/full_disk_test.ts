@@ -50,7 +50,7 @@ describe("reads with full disks", () => {
     await world.advance(3_000);
     world.split();
     await world.advance(3_000);
-    assertEquals([before.core.isClosed, runtimeOf(a).data.epochOf(0)], [true, before.token]);
+    assertEquals([before.core.isClosed, runtimeOf(a).data.epochOf(0)], [true, before.epoch]);
     for (const one of members) assertEquals(await reads(one.store("busy")), [1, 1, 2]);
   });
 

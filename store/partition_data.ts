@@ -22,7 +22,7 @@ export type Refusal =
 /** One leader epoch of one partition. A key is `groupOf(…) + name`. Reads show committed data only. */
 export interface PartitionData {
   /** The leader epoch. */
-  readonly token: number;
+  readonly epoch: number;
   /** Whether this member leads at this moment, by its clock. */
   readonly ready: boolean;
   /** Whether changes that add data to a group are refused. */
@@ -48,6 +48,6 @@ export interface DataContext extends MemberContext {
     /** Whether the partition has ever been written to. */
     isStored(partition: number): boolean;
     /** Waits until the partition can be read and written here. `undefined`: that leadership has ended. */
-    lead(partition: number, token: number): Promise<PartitionData | undefined>;
+    lead(partition: number, epoch: number): Promise<PartitionData | undefined>;
   };
 }

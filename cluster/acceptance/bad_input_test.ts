@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { MESSAGES } from "../../coordination/codec.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "../../raft/wal/_harness_files.ts";
 import { SimDisk } from "../../sim/disk/disk.ts";
@@ -20,7 +21,12 @@ function outsider(machines: Machines) {
   const transport = new Protocols(
     secured(machines.network.transport(addrOf("z"), sim), { secret: undefined, refused: () => {} }),
   ).transport("cluster");
-  const rpc = new JsonRpc({ transport, clock: sim.clock, handle: () => Promise.resolve() });
+  const rpc = new JsonRpc({
+    transport,
+    clock: sim.clock,
+    codec: MESSAGES,
+    handle: () => Promise.resolve(),
+  });
   const ask = (question: unknown) =>
     machines.time.during(rpc.request(addrOf("a"), question, { timeoutMs: 500 }))
       .then((answer) => (answer as { readonly type: string }).type, () => "no answer");
@@ -43,7 +49,7 @@ describe("bad input", () => {
     const commands = [
       null,
       { type: "toString" },
-      { type: "found", cluster: "other.1", base: 2 ** 52, partitions: 1, hash: "md5" },
+      { type: "bootstrap", cluster: "other.1", baseVersion: 2 ** 52, partitions: 1, hash: "md5" },
       { type: "update", name: "b", profile: { addr: addrOf("z") } },
       { type: "update", name: "b", profile: { weight: -1 } },
       { type: "set", name: "x", text: {} },
@@ -56,7 +62,7 @@ describe("bad input", () => {
         [],
         { type: "join" },
         { type: "renew", cluster },
-        { type: "bye", cluster },
+        { type: "depart", cluster },
         ...profiles.map((wrong) => ({
           type: "join",
           member: "z~1",

@@ -23,7 +23,7 @@ describe("an announced exit", () => {
       await write();
       assert(staying.clock.now() - sinceMs < 300, `${staying.clock.now() - sinceMs} virtual ms`);
       assertEquals(staying.state.members.length, 3);
-      assert(staying.state.partitions.every(({ floor }) => floor === 2));
+      assert(staying.state.partitions.every(({ minInSync }) => minInSync === 2));
     });
   }
 

@@ -30,7 +30,12 @@ describe("the directory of a cluster that no longer responds", () => {
   it("is reported by its evicted member, and the others name that member", async () => {
     const machines = new Machines({ disk: true });
     const stores = new PersistentStorage();
-    await stores.save({ name: "c", clusterName: "default", life: 1, only: "7f3a.1" });
+    await stores.save({
+      name: "c",
+      clusterName: "default",
+      incarnation: 1,
+      formerCluster: "7f3a.1",
+    });
     for (const name of "ab") machines.start(name);
     machines.start("c", { raft: { stores } });
     await machines.advance(3_000);

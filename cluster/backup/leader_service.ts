@@ -132,7 +132,7 @@ export class LeaderService {
   async #handle(request: LeaderRequest): Promise<unknown> {
     const { data, leaderships } = this.#context;
     const { partition } = request;
-    const epoch = leaderships.tokenOf(partition);
+    const epoch = leaderships.epochOf(partition);
     const isCurrent = () =>
       this.#context.state.restore?.id === (request.type === "read" ? undefined : request.restore);
     if (epoch === undefined || !isCurrent()) return null;

@@ -8,7 +8,7 @@ import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import type { Copied } from "../../coordination/core/commands.ts";
+import type { MarkInSync } from "../../coordination/core/commands.ts";
 import { type HookEffect, HookQueue, type Task } from "../core/hook_queue.ts";
 import type { MemberId, State } from "../../coordination/core/state.ts";
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
@@ -49,7 +49,7 @@ export interface HandoffCoordinatorOptions {
   /** Runs a task. */
   readonly call: (partition: number, task: AssignmentCall) => unknown;
   /** Commits that these replicas are complete. */
-  readonly copied: (copies: Copied["copies"]) => void;
+  readonly copied: (copies: MarkInSync["replicas"]) => void;
 }
 
 /** A hook that takes longer is named in the log. */
@@ -65,7 +65,7 @@ export class HandoffCoordinator {
   readonly #sources = new Map<number, Sources>();
   /** Complete replicas that are not yet committed as in sync. */
   readonly #complete = new Map<number, { readonly added: number; readonly begun: boolean }>();
-  #copied: Copied["copies"][number][] = [];
+  #copied: MarkInSync["replicas"][number][] = [];
   readonly #slowTimers = new Set<() => void>();
   #state: State | undefined;
   #closed = false;
@@ -99,28 +99,32 @@ export class HandoffCoordinator {
     new Set([...changed, ...this.#sources.keys()]).forEach((partition) => {
       const record = state.partitions[partition];
       if (record === undefined) return;
-      const { synced, behind, leader } = record;
-      const replica = behind.find(({ member }) => member === own);
+      const { inSync, lagging, leader } = record;
+      const replica = lagging.find(({ member }) => member === own);
       const complete = this.#complete.get(partition);
       // If several replicas started empty concurrently, the first to commit wins.
-      const isLate = complete?.begun === true && synced.length > 0;
+      const isLate = complete?.begun === true && inSync.length > 0;
       // The state without in-sync replicas may have been skipped.
-      const isOld = record.stored !== undefined && record.lost !== before[partition]?.lost;
-      if (replica?.added !== complete?.added || isLate || isOld) this.#complete.delete(partition);
-      // All in-sync replicas are gone, and another member may start empty before this replica is committed.
-      else if (complete && synced.length === 0) {
+      const isOld = record.storeGeneration !== undefined &&
+        record.lossVersion !== before[partition]?.lossVersion;
+      if (replica?.addedVersion !== complete?.added || isLate || isOld) {
+        this.#complete.delete(partition);
+      } // All in-sync replicas are gone, and another member may start empty before this replica is committed.
+      else if (complete && inSync.length === 0) {
         this.#complete.set(partition, { ...complete, begun: true });
       }
       if (replica !== undefined) {
         this.#assigned.add(partition);
         if (this.#complete.has(partition)) return;
-        const now = synced.flatMap(({ member }) => live.has(member) ? member : [])
+        const now = inSync.flatMap(({ member }) => live.has(member) ? member : [])
           .sort((a, b) => Number(b === leader?.member) - Number(a === leader?.member));
-        const { added } = replica;
-        const lost = this.#updateSources(partition, now, synced.length === 0);
-        const key = `assigned ${added} ${lost} ${record.lost}`;
-        this.#applyEffects(this.#queue.want(partition, { type: "assigned", key, added }));
-      } else if (synced.some(({ member }) => member === own)) {
+        const { addedVersion } = replica;
+        const lost = this.#updateSources(partition, now, inSync.length === 0);
+        const key = `assigned ${addedVersion} ${lost} ${record.lossVersion}`;
+        this.#applyEffects(
+          this.#queue.want(partition, { type: "assigned", key, added: addedVersion }),
+        );
+      } else if (inSync.some(({ member }) => member === own)) {
         this.#assigned.add(partition);
         this.#sources.delete(partition);
         this.#applyEffects(this.#queue.want(partition, undefined));

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { systemClock } from "../../kit/clock.ts";
 import { Log } from "../../coordination/core/_harness.ts";
-import type { Copied, PartitionChange } from "../../coordination/core/commands.ts";
+import type { MarkInSync, PartitionChange } from "../../coordination/core/commands.ts";
 import { memberOf } from "../../coordination/core/state.ts";
 import { HandoffCoordinator } from "./assignments.ts";
 
@@ -13,20 +13,20 @@ class Scene {
   readonly log: Log = new Log().bootstrap(1);
   /** The sources of each call of b's hook. */
   readonly calls: string[] = [];
-  readonly reports: Copied[] = [];
+  readonly reports: MarkInSync[] = [];
   readonly #holdings = new HandoffCoordinator({
     clock: systemClock(),
     logger: silent,
     member: () => "b~1",
     call: (_partition, { from }) => this.calls.push(from.join()),
-    copied: (copies) => this.reports.push({ type: "copied", member: "b~1", copies }),
+    copied: (replicas) => this.reports.push({ type: "markInSync", member: "b~1", replicas }),
   });
 
   constructor() {
-    for (const id of ["a~1", "b~1", "c~1"]) this.log.join(id, { copies: true });
-    this.assign({ behind: ["a~1"] });
+    for (const id of ["a~1", "b~1", "c~1"]) this.log.join(id, { hasAppData: true });
+    this.assign({ lagging: ["a~1"] });
     this.begin("a~1");
-    this.assign({ behind: ["b~1"], lead: "a~1" });
+    this.assign({ lagging: ["b~1"], lead: "a~1" });
   }
 
   get record() {
@@ -34,17 +34,19 @@ class Scene {
   }
 
   assign(change: Partial<PartitionChange>): void {
-    const changes = [{ partition: 0, on: this.record.number, ...change }];
+    const changes = [{ partition: 0, expectedVersion: this.record.version, ...change }];
     assert(this.log.do({ type: "assign", atMs: 0, changes }).done);
   }
 
   begin(member: string): void {
-    const { added } = this.record.behind.find((one) => one.member === member)!;
-    assert(this.log.do({ type: "copied", member, copies: [[0, added, "begun"]] }).done);
+    const { addedVersion } = this.record.lagging.find((one) => one.member === member)!;
+    assert(
+      this.log.do({ type: "markInSync", member, replicas: [[0, addedVersion, "begun"]] }).done,
+    );
   }
 
   store(): void {
-    assert(this.log.do({ type: "store", partition: 0, token: this.record.leader!.token }).done);
+    assert(this.log.do({ type: "store", partition: 0, epoch: this.record.leader!.epoch }).done);
   }
 
   silence(member: string): void {
@@ -74,7 +76,7 @@ describe("HandoffCoordinator", () => {
     scene.silence("a~1");
     await scene.hear();
     assertEquals(scene.calls, []);
-    scene.log.join("a~1", { copies: true });
+    scene.log.join("a~1", { hasAppData: true });
     await scene.hear();
     assertEquals(scene.calls, ["a~1"]);
   });
@@ -87,7 +89,7 @@ describe("HandoffCoordinator", () => {
       await scene.hear();
       scene.evict("a~1");
       if (hearsLoss) await scene.hear();
-      scene.assign({ behind: ["b~1", "c~1"] });
+      scene.assign({ lagging: ["b~1", "c~1"] });
       scene.begin("c~1");
       await scene.hear();
       assertEquals(scene.calls, ["a~1", "c~1"]);
@@ -100,7 +102,7 @@ describe("HandoffCoordinator", () => {
       await scene.hear();
       scene.evict("a~1");
       if (hearsLoss) await scene.hear();
-      scene.assign({ chosen: true, lost: true, synced: ["c~1"] });
+      scene.assign({ recovered: true, lost: true, inSync: ["c~1"] });
       await scene.hear();
       assertEquals(scene.calls, ["a~1", "c~1"]);
     });
@@ -110,7 +112,7 @@ describe("HandoffCoordinator", () => {
     using scene = new Scene();
     scene.store();
     await scene.hear();
-    scene.assign({ chosen: true, empty: true, lost: true });
+    scene.assign({ recovered: true, empty: true, lost: true });
     await scene.hear();
     assertEquals(scene.reports.map((one) => scene.log.do(one).done), [false, true]);
   });

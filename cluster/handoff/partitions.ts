@@ -21,11 +21,11 @@ export async function handOffPartitions(
   const { member } = strategy;
   const staying = () => stayingMembers(runtime);
   const { durable, disk } = persistence.profile;
-  const holds = ({ synced, loading }: PartitionRecord) =>
-    !loading && synced.some((one) => one.member === member);
+  const holds = ({ inSync, loading }: PartitionRecord) =>
+    !loading && inSync.some((one) => one.member === member);
   const wouldBeLost = (partition: PartitionRecord) =>
-    ((partition.stored !== undefined && !disk) || (provide !== undefined && !durable)) &&
-    partition.synced.length === 1 && holds(partition);
+    ((partition.storeGeneration !== undefined && !disk) || (provide !== undefined && !durable)) &&
+    partition.inSync.length === 1 && holds(partition);
   // The planner moves a last replica only for a member that leaves permanently.
   let movesReplicas = permanent || runtime.state.partitions.some(wouldBeLost);
   let isAnnounced = false;
@@ -37,12 +37,12 @@ export async function handOffPartitions(
   const isNeeded = () => {
     const targets = new Set(staying().flatMap(({ id, weight }) => weight > 0 ? id : []));
     const own = runtime.state.partitions.filter(holds);
-    const left = ({ synced }: PartitionRecord) =>
-      synced.filter((one) => targets.has(one.member)).length;
+    const left = ({ inSync }: PartitionRecord) =>
+      inSync.filter((one) => targets.has(one.member)).length;
     // When many members stop at once, the rest need enough replicas to keep accepting writes.
     const short = own.filter((one) => {
-      const { floor = 1 } = one;
-      return floor > 1 && floor <= targets.size && left(one) < floor;
+      const { minInSync = 1 } = one;
+      return minInSync > 1 && minInSync <= targets.size && left(one) < minInSync;
     });
     if (!movesReplicas && short.some((one) => left(one) === 0)) {
       movesReplicas = true;
@@ -69,7 +69,7 @@ export async function handOffPartitions(
     (canHandOff() && (!isAnnounced || isNeeded() || strategy.hasVote)) || expectsSuccessor()
   );
   const remaining = staying().filter(({ weight }) => weight > 0).length;
-  const blocks = (one: PartitionRecord) => holds(one) && (one.floor ?? 1) > remaining;
+  const blocks = (one: PartitionRecord) => holds(one) && (one.minInSync ?? 1) > remaining;
   if (!movesReplicas && remaining > 0 && runtime.state.partitions.some(blocks)) {
     runtime.logger.warn(
       "fewer than minReplicas members remain, so writes wait until this member returns or is evicted: use leave() if it will not return, add a member, or set minReplicas: 1",

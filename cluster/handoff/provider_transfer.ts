@@ -39,7 +39,7 @@ export function createSender(runtime: RuntimeContext, soleReplicas: SoleReplicas
     logger,
     leaseMs: strategy.leaseMs,
     holds: (partition) =>
-      runtime.state.partitions[partition]?.synced
+      runtime.state.partitions[partition]?.inSync
         .some(({ member }) => member === strategy.member) === true,
     mayBegin: (partition, version) =>
       runtime.state.version >= version && soleReplicas.isQuiesced(partition),
@@ -61,7 +61,7 @@ export async function applyProviderAssignment(
   const find = (id: string): Source | undefined => {
     const { state } = runtime;
     const member = memberOf(state, id);
-    const isComplete = state.partitions[partition]!.synced.some((one) => one.member === id);
+    const isComplete = state.partitions[partition]!.inSync.some((one) => one.member === id);
     return member === undefined || !isComplete
       ? undefined
       : { addr: member.addr, live: member.session !== undefined };

@@ -208,9 +208,9 @@ export class Shutdown {
 /** Releases the leaderships that no member took over, so that their services can save their state. */
 async function stopLeading(runtime: MemberRuntime, wait: Wait): Promise<void> {
   const { strategy, leaderships } = runtime;
-  const tokens = runtime.state.partitions.map((_, id) => leaderships.tokenOf(id));
+  const tokens = runtime.state.partitions.map((_, id) => leaderships.epochOf(id));
   const leads = () =>
-    tokens.some((one, id) => one !== undefined && one === leaderships.tokenOf(id));
+    tokens.some((one, id) => one !== undefined && one === leaderships.epochOf(id));
   if (!leads()) return;
   strategy.propose({ type: "leave", member: strategy.member, returns: true }).catch(() => {});
   leaderships.releaseAll();
@@ -219,8 +219,8 @@ async function stopLeading(runtime: MemberRuntime, wait: Wait): Promise<void> {
 }
 
 function describeUnfinished({ state, strategy: { member } }: MemberRuntime): string {
-  const { length } = state.partitions.filter(({ data, synced }) =>
-    data === true && synced.length === 1 && synced[0]!.member === member
+  const { length } = state.partitions.filter(({ hasData, inSync }) =>
+    hasData === true && inSync.length === 1 && inSync[0]!.member === member
   );
   return length === 0
     ? "a hook had not ended, or the others had not taken over everything"

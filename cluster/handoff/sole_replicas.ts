@@ -29,19 +29,22 @@ export class SoleReplicas {
   forLeaderships(state: State): State {
     return this.#mapSuspended(
       state,
-      (record) => record.next ? record : { ...record, leader: { ...record.leader!, session: -1 } },
+      (record) =>
+        record.nextLeader ? record : { ...record, leader: { ...record.leader!, session: -1 } },
     );
   }
 
   /** The fencing token with which the store keeps serving a suspended partition. */
-  tokenOf(partition: number): number | undefined {
+  epochOf(partition: number): number | undefined {
     const { state, strategy } = this.#runtime;
     const record = state.partitions[partition];
-    if (record === undefined || record.next || !this.#applies(state) || !isSuspended(record)) {
+    if (
+      record === undefined || record.nextLeader || !this.#applies(state) || !isSuspended(record)
+    ) {
       return;
     }
-    const { session, token } = record.leader!;
-    return session === strategy.session && strategy.holdsLease ? token : undefined;
+    const { session, epoch } = record.leader!;
+    return session === strategy.session && strategy.holdsLease ? epoch : undefined;
   }
 
   /** Whether the application has stopped writing to a partition, if an export requires that. */
@@ -73,18 +76,21 @@ export class SoleReplicas {
     const own = strategy.member;
     const isPaused = wallMs() < (state.pausedUntilMs ?? 0);
     return state.partitions.flatMap((record, partition): PartitionChange | [] => {
-      const { number: on, leader, synced, behind, next } = record;
-      if (leader?.member !== own || !isSuspended(record) || this.#proposed.get(partition) === on) {
+      const { version: expectedVersion, leader, inSync, lagging, nextLeader } = record;
+      if (
+        leader?.member !== own || !isSuspended(record) ||
+        this.#proposed.get(partition) === expectedVersion
+      ) {
         return [];
       }
-      const isAlone = [...synced, ...behind]
+      const isAlone = [...inSync, ...lagging]
         .every(({ member }) => member === own || memberOf(state, member)?.session === undefined);
-      const isStuck = isPaused && synced.length > 1 && !next && synced[0]!.member === own;
+      const isStuck = isPaused && inSync.length > 1 && !nextLeader && inSync[0]!.member === own;
       if (!isAlone && !isStuck) return [];
-      this.#proposed.set(partition, on);
+      this.#proposed.set(partition, expectedVersion);
       return isAlone
-        ? { partition, on, synced: [own], behind: [] }
-        : { partition, on, next: synced[1]!.member };
+        ? { partition, expectedVersion, inSync: [own], lagging: [] }
+        : { partition, expectedVersion, nextLeader: inSync[1]!.member };
     });
   }
 
@@ -102,6 +108,6 @@ export class SoleReplicas {
   }
 }
 
-function isSuspended({ leader, synced, behind }: PartitionRecord): boolean {
-  return leader !== undefined && synced.length + behind.length > 1;
+function isSuspended({ leader, inSync, lagging }: PartitionRecord): boolean {
+  return leader !== undefined && inSync.length + lagging.length > 1;
 }

@@ -26,18 +26,18 @@ export function stayingMembers({ state, local }: RuntimeContext): readonly Membe
 }
 
 export function hasData({ settings, partitions }: State): boolean {
-  return settings.length > 0 || partitions.some(({ data }) => data);
+  return settings.length > 0 || partitions.some(({ hasData }) => hasData);
 }
 
 /** Counts this member's partitions with data that neither a staying member nor the database has. */
 export function lastReplicaCount(context: RuntimeContext): number {
   const staying = new Set(stayingMembers(context).map(({ id }) => id));
-  const hasOwnData = context.state.members.some(({ copies }) => copies);
-  return context.state.partitions.filter(({ data, synced, persisted }) =>
-    data && (persisted === undefined || hasOwnData) && synced.some(({ member }) =>
+  const hasOwnData = context.state.members.some(({ hasAppData }) => hasAppData);
+  return context.state.partitions.filter(({ hasData, inSync, persistedGeneration }) =>
+    hasData && (persistedGeneration === undefined || hasOwnData) && inSync.some(({ member }) =>
       member === context.local.member
     ) &&
-    !synced.some(({ member }) => staying.has(member))
+    !inSync.some(({ member }) => staying.has(member))
   ).length;
 }
 

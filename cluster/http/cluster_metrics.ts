@@ -89,7 +89,7 @@ function gauges(context: HttpContext): Table<PulledOptions["read"]> {
     ],
     partitions_under_replicated: ["Partitions with too few replicas on live members", () => {
       const holders = runtime()?.state.members
-        .filter(({ weight, isNew, leaving }) => weight > 0 && !isNew && leaving !== "for-good");
+        .filter(({ weight, isNew, leaving }) => weight > 0 && !isNew && leaving !== "permanently");
       const wanted = Math.min(wantedReplicas(context), holders?.length ?? 0);
       return partitions(({ replicas }) => replicas.filter(({ live }) => live).length < wanted);
     }],

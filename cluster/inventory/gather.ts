@@ -69,9 +69,9 @@ async function askOthers<Req, Res>(
   const valid = responses.map((response) => isValid(response) ? response : undefined);
   const live = new Set(state.members.flatMap(({ id, session }) => session ? id : []));
   // Nobody may report a partition that has no leader, or whose new leader cannot commit.
-  const down = state.partitions.flatMap(({ synced, leader, floor = 1 }) => {
-    const absent = synced.filter(({ member }) => !live.has(member));
-    const isServed = leader !== undefined && synced.length - absent.length >= floor;
+  const down = state.partitions.flatMap(({ inSync, leader, minInSync = 1 }) => {
+    const absent = inSync.filter(({ member }) => !live.has(member));
+    const isServed = leader !== undefined && inSync.length - absent.length >= minInSync;
     return isServed ? [] : absent.map(({ member }) => nameOf(member));
   });
   const silent = others.flatMap(({ name }, index) => valid[index] === undefined ? name : []);

@@ -52,7 +52,7 @@ export class ClusterWarnings {
     const before = this.#partitions ?? after;
     this.#partitions = after;
     const partitions = changedPartitions(before, after).filter((id) =>
-      after[id]!.lost !== undefined && after[id]!.lost !== before[id]?.lost
+      after[id]!.lossVersion !== undefined && after[id]!.lossVersion !== before[id]?.lossVersion
     );
     if (partitions.length === 0) return;
     this.#context.logger.error(

@@ -100,7 +100,7 @@ export class EventFeed {
       });
       this.#running = undefined;
     };
-    const isOther = old?.number !== now?.number;
+    const isOther = old?.version !== now?.version;
     // Its end was skipped; it was over when the next one started.
     if (old && isOther) complete(old.moves, Math.max(0, (now?.startedMs ?? 0) - old.startedMs));
     if (now && this.#running === undefined && (isOther || now.durationMs === undefined)) {
@@ -121,8 +121,8 @@ export class EventFeed {
         partition === before.view.partitions[id]
       ) return;
       const old = before.view.partitions[id];
-      const lost = after.state.partitions[id]!.lost;
-      if (lost !== undefined && lost !== before.state.partitions[id]?.lost) {
+      const lost = after.state.partitions[id]!.lossVersion;
+      if (lost !== undefined && lost !== before.state.partitions[id]?.lossVersion) {
         emit("partitionLost", { partition: partition.id });
       }
       if (old !== undefined && hasMoved(old, partition)) {

@@ -24,7 +24,7 @@ describe("EventFeed, when a snapshot skips states", () => {
       next({
         ...log.state,
         version: ++version,
-        rebalance: { number, moves: [], startedMs: 0, ...end },
+        rebalance: { version: number, moves: [], startedMs: 0, ...end },
       });
     const done = { durationMs: 1 };
     assertEquals(at(1, done), "join");

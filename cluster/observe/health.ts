@@ -62,17 +62,17 @@ export function healthOf(
   );
   const live =
     members.filter(({ session, weight, leaving }) =>
-      session !== undefined && weight > 0 && leaving !== "for-good"
+      session !== undefined && weight > 0 && leaving !== "permanently"
     ).length;
   const targetReplicas = Math.min(live, Math.max(1, ...members.map(({ replicas }) => replicas)));
   const own = memberOf(state, member);
   let [leaderless, underReplicated, receiving] = [0, 0, 0];
   // One plain loop: this runs for every commit, and methods of frozen arrays are slow.
   for (let id = 0; id < partitions.length; id++) {
-    const { leader, synced, behind } = partitions[id]!;
+    const { leader, inSync, lagging } = partitions[id]!;
     if (leader === undefined) leaderless++;
-    if (synced.length < targetReplicas) underReplicated++;
-    if (behind.length > 0 && behind.some((replica) => replica.member === member)) receiving++;
+    if (inSync.length < targetReplicas) underReplicated++;
+    if (lagging.length > 0 && lagging.some((replica) => replica.member === member)) receiving++;
   }
   const unwritable = describeUnwritable(state);
   const critical = [
@@ -92,7 +92,7 @@ export function healthOf(
   // A serving member stays ready while it receives more replicas, because after a failure all members do so at once.
   const isEmpty = own?.awaitsShare === true ||
     (receiving > 0 &&
-      !partitions.some(({ synced }) => synced.some((one) => one.member === member)));
+      !partitions.some(({ inSync }) => inSync.some((one) => one.member === member)));
   const notReady = [
     ...!isEmpty ? [] : [
       receiving === 0 ? "waits for its share of the data" : `is receiving ${count(receiving)}`,

@@ -46,9 +46,9 @@ export class EventHistory {
     if (state.pinned?.length && String(state.pinned) !== String(before.pinned)) {
       this.#latestCause = cause("manual"); // `transferLeadership()`
     }
-    if (rebalance === undefined || rebalance.number === before.rebalance?.number) return;
+    if (rebalance === undefined || rebalance.version === before.rebalance?.version) return;
     const { session } = memberNamed(state, this.#latestCause.triggerMember ?? "") ?? {};
-    const joinedLater = session !== undefined && session.number > rebalance.number;
+    const joinedLater = session !== undefined && session.number > rebalance.version;
     this.rebalanceCause = joinedLater ? earlierCause : this.#latestCause;
   }
 
@@ -67,22 +67,23 @@ export class EventHistory {
   /** Why a partition's leader or replicas differ between two states. */
   partitionCause(id: number, before: State, after: State): ChangeCause {
     const [old, now] = [before.partitions[id]!, after.partitions[id]!];
-    const isFirst = old.synced.length === 0 && old.data === undefined;
+    const isFirst = old.inSync.length === 0 && old.hasData === undefined;
     if (isFirst && after.departed.length === 0) return cause("bootstrap");
     const hasOtherLeader = old.leader?.member !== now.leader?.member;
-    const replaced = old.synced.filter(({ member }) =>
-      !includes(now.synced, member) || (hasOtherLeader && member === old.leader?.member)
+    const replaced = old.inSync.filter(({ member }) =>
+      !includes(now.inSync, member) || (hasOtherLeader && member === old.leader?.member)
     );
     for (const { member } of replaced) {
       const name = nameOf(member);
       const absence = absenceCause(after, name);
       if (absence !== undefined) return absence;
-      if (includes(now.behind, member)) return cause("failure", name);
+      if (includes(now.lagging, member)) return cause("failure", name);
     }
-    const added = now.synced.find(({ member }) => !includes(old.synced, member));
+    const added = now.inSync.find(({ member }) => !includes(old.inSync, member));
     if (added === undefined) return this.#latestCause;
-    const hasCaughtUp = after.rebalance === undefined || added.added < after.rebalance.number ||
-      (before.rebalance?.number === after.rebalance.number &&
+    const hasCaughtUp = after.rebalance === undefined ||
+      added.addedVersion < after.rebalance.version ||
+      (before.rebalance?.version === after.rebalance.version &&
         before.rebalance.durationMs !== undefined);
     return hasCaughtUp ? cause("repair", nameOf(added.member)) : this.#latestCause;
   }
@@ -116,8 +117,8 @@ export class EventHistory {
   }
 
   #remember({ id, name }: MemberRecord, { partitions }: State): void {
-    const held = partitions.flatMap(({ synced }, one) =>
-      includes(synced, id) ? one as PartitionId : []
+    const held = partitions.flatMap(({ inSync }, one) =>
+      includes(inSync, id) ? one as PartitionId : []
     );
     const led = held.filter((one) => partitions[one]!.leader?.member === id);
     this.#partitions.delete(name);

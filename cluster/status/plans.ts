@@ -74,14 +74,22 @@ function hypotheticalState(
   const members = state.members.map((member): MemberRecord =>
     drained.includes(member.name) ? { ...member, weight: 0 } : member
   );
-  const { replicas, minReplicas, copies, durable } = members[0]!;
-  const usual = { replicas, minReplicas, copies, durable, weight: 1, services: {}, metadata: {} };
+  const { replicas, minReplicas, hasAppData, durable } = members[0]!;
+  const usual = {
+    replicas,
+    minReplicas,
+    hasAppData,
+    durable,
+    weight: 1,
+    services: {},
+    metadata: {},
+  };
   for (const text of added) {
     const [, name, zone] = /^([^@]+)(?:@(.+))?$/.exec(text) ?? [];
     if (name === undefined || members.some((member) => member.name === name)) {
       throw new RangeError(`${shown(text)} must be NAME or NAME@ZONE, with a name that is free`);
     }
-    const session = { number: 0, start: "" };
+    const session = { number: 0, processId: "" };
     members.push({
       ...usual,
       id: memberId(name, 0),
@@ -110,8 +118,8 @@ function droppedOf(
 ): Planned["dropped"] {
   const drained = new Set(members.flatMap(({ name, weight }) => weight === 0 ? name : []));
   const moved = new Set(moves.map(({ partition, from }) => `${partition} ${from}`));
-  return partitions.flatMap(({ synced }, partition) =>
-    synced.map(({ member }) => ({ partition, from: nameOf(member) }))
+  return partitions.flatMap(({ inSync }, partition) =>
+    inSync.map(({ member }) => ({ partition, from: nameOf(member) }))
       .filter(({ from }) => drained.has(from) && !moved.has(`${partition} ${from}`))
   );
 }
@@ -121,7 +129,7 @@ function computedMoves({ members, partitions }: State): readonly MoveStatus[] {
   const targets = members.filter(canHold)
     .map(({ name, zone, weight, replicas }) => ({ name, zone, weight, replicas }));
   return tableOf(targets, partitions.length).flatMap((row, partition) => {
-    const today = partitions[partition]!.synced.map(({ member }) => nameOf(member));
+    const today = partitions[partition]!.inSync.map(({ member }) => nameOf(member));
     const sources = today.filter((name) => !row.includes(name));
     return row.filter((name) => !today.includes(name))
       .map((to, i) => ({ partition, from: sources[i], to }));

@@ -28,15 +28,15 @@ type Tables =
 
 /** Builds the status tables from a state and the members' reports. */
 export function tablesOf(state: State, found: Observations): Tables {
-  const partitions = state.partitions.map(({ leader, synced, behind }, id): PartitionStatus => {
+  const partitions = state.partitions.map(({ leader, inSync, lagging }, id): PartitionStatus => {
     const first = leader && nameOf(leader.member);
     return {
       id,
       leader: first,
-      token: leader?.token,
-      replicas: synced.map(({ member }) => nameOf(member))
+      token: leader?.epoch,
+      replicas: inSync.map(({ member }) => nameOf(member))
         .sort((a, b) => Number(b === first) - Number(a === first)),
-      behind: behind.map(({ member }) => nameOf(member)),
+      behind: lagging.map(({ member }) => nameOf(member)),
     };
   });
   const holders = state.members.filter(({ weight, isNew }) => weight > 0 && !isNew);
@@ -98,8 +98,8 @@ function movesOf({ members, partitions, rebalance }: State, { reports }: Round):
     reports.flatMap(({ moves }) => moves).map((move) => [`${move.partition} ${move.to}`, move]),
   );
   const live = new Set(members.flatMap(({ id, session }) => session === undefined ? [] : id));
-  const moves = partitions.flatMap(({ behind }, partition) =>
-    behind.filter(({ member }) => live.has(member)).map(({ member }) => {
+  const moves = partitions.flatMap(({ lagging }, partition) =>
+    lagging.filter(({ member }) => live.has(member)).map(({ member }) => {
       const to = nameOf(member);
       const from = sources.get(`${partition} ${member}`);
       const { bytes, progress } = transfers.get(`${partition} ${to}`) ?? {};
@@ -108,7 +108,7 @@ function movesOf({ members, partitions, rebalance }: State, { reports }: Round):
   );
   const done =
     planned.filter(({ partition, to }) =>
-      partitions[partition]?.synced.some(({ member }) => member === to)
+      partitions[partition]?.inSync.some(({ member }) => member === to)
     ).length;
   return { moves, rebalance: planned.length > 0 ? { done, total: planned.length } : undefined };
 }

@@ -133,7 +133,7 @@ export class Controller {
         this.#term.exited(this.#options.state(), request.session, this.#options.clock.now());
         this.changed();
         return { type: "wait" };
-      case "bye":
+      case "depart":
         return await this.#depart(request);
     }
   }
@@ -202,14 +202,14 @@ export class Controller {
     return await this.#options.log.verifyLeader().catch(() => false) && this.#term === term;
   }
 
-  async #openSession({ member, start, profile }: RenewRequest): Promise<ControllerResponse> {
+  async #openSession({ member, processId, profile }: RenewRequest): Promise<ControllerResponse> {
     const { state, clock, wallMs } = this.#options;
     const atMs = wallMs();
     const quarantine = this.#term?.admit(state(), member, clock.now());
     const outcome = await this.#propose({
       type: "open",
       member,
-      start,
+      processId,
       profile,
       atMs,
       ...(quarantine !== undefined && { quarantine }),
@@ -217,7 +217,7 @@ export class Controller {
     if (outcome === undefined) return this.#redirect();
     // An earlier request may have opened the session, and it may already be expiring.
     if (outcome.done) {
-      return this.#term?.renewed(state(), { member, start, profile }, clock.now()) ??
+      return this.#term?.renewed(state(), { member, processId, profile }, clock.now()) ??
         { type: "wait" };
     }
     return outcome.reason === "gone" ? { type: "gone" } : { type: "wait" };

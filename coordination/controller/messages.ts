@@ -23,7 +23,7 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly type: "renew";
   readonly cluster: string;
   readonly member: MemberId;
-  readonly start: string;
+  readonly processId: string;
   /** The previous renewal got no response, so this one must not wait for a batch. */
   readonly urgent?: true;
   /** Live members that do not respond to this one. Needs level 2. */
@@ -42,7 +42,7 @@ export interface CommandRequest {
 
 /** Sent by a member that shuts down, after its handoff. */
 export interface DepartRequest {
-  readonly type: "bye";
+  readonly type: "depart";
   readonly cluster: string;
   readonly member: MemberId;
   readonly session: number;
@@ -65,13 +65,28 @@ export type ControllerRequest =
   | DepartRequest
   | ExitReport;
 
+/**
+ * With etcd or PostgreSQL: a request addressed to one term, since the address may by now
+ * belong to another cluster's controller.
+ */
+export interface TermRequest {
+  readonly type: "controller";
+  readonly holder: string;
+  readonly request: ControllerRequest;
+}
+
+/** A request for the layers above the strategy. */
+export interface MemberRequest {
+  readonly type: "member";
+  readonly request: unknown;
+}
+
 /** All requests between members of `raft()`. */
 export type PeerRequest =
   | { readonly type: "hello"; readonly hello: Hello }
   /** Returns the process id, or with `member` its whereabouts. */
   | { readonly type: "who"; readonly member?: MemberId }
-  /** A request for the layers above the strategy. */
-  | { readonly type: "member"; readonly question: unknown }
+  | MemberRequest
   | ControllerRequest;
 
 /** Responses of the controller. */

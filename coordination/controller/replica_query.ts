@@ -7,16 +7,16 @@ import type { ConfirmationQuery, LogReport } from "../core/replicas/replica_rete
 
 /** Asks for the surviving replicas of partitions. */
 export interface ReplicaQuery {
-  readonly type: "copies";
+  readonly type: "replicas";
   readonly partitions: readonly number[];
   /** Leader epochs up to this one are fenced from now on. */
-  readonly reign: number;
+  readonly epoch: number;
 }
 
 /** A member's complete replica of a partition. */
 export interface ReplicaReport extends LogReport {
   /** Whether the member also has the application-managed data. */
-  readonly isCarried: boolean;
+  readonly hasAppData: boolean;
 }
 
 /** It fences no leader, and only a process that has never had a session refuses it. */
@@ -28,7 +28,7 @@ export async function readLogEnds(
   ask: (addr: string, request: ReplicaQuery) => Promise<unknown>,
 ): Promise<readonly LogReport[] | undefined> {
   try {
-    const reports = await ask(addr, { type: "copies", partitions, reign: LOWEST_EPOCH });
+    const reports = await ask(addr, { type: "replicas", partitions, epoch: LOWEST_EPOCH });
     return Array.isArray(reports) && reports.every((one) => Array.isArray(one?.last))
       ? reports
       : undefined;

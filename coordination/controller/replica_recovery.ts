@@ -22,40 +22,45 @@ export async function recoverReplicas(
   ask: QueryReplicas,
 ): Promise<readonly PartitionChange[]> {
   const partitions = partitionsInRecovery(state);
-  const { members, version, anew } = state;
-  if (partitions.length === 0 || anew === true) return [];
+  const { members, version, rebootstrapped } = state;
+  if (partitions.length === 0 || rebootstrapped === true) return [];
   if (members.some(({ session }) => session === undefined)) return [];
-  const request: ReplicaQuery = { type: "copies", partitions, reign: version };
+  const request: ReplicaQuery = { type: "replicas", partitions, epoch: version };
   const responses = await Promise.all(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly ReplicaReport[] }[];
   return partitions.flatMap((partition): PartitionChange | [] => {
-    const { number: on, synced, behind, persisted } = state.partitions[partition]!;
-    const isKnown = ({ copy }: ReplicaReport) =>
-      synced.some(({ member, added }) => copy === `${member}#${added}`);
+    const { version: expectedVersion, inSync, lagging, persistedGeneration } = state
+      .partitions[partition]!;
+    const isKnown = ({ replicaId }: ReplicaReport) =>
+      inSync.some(({ member, addedVersion }) => replicaId === `${member}#${addedVersion}`);
     const copies = responses.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
     const [newest, ...others] = copies;
     // An outdated replica never continues a partition that can be loaded.
-    if (persisted !== undefined && !copies.some(isKnown)) {
-      return { partition, on, chosen: true, synced: [], behind: [] };
+    if (persistedGeneration !== undefined && !copies.some(isKnown)) {
+      return { partition, expectedVersion, recovered: true, inSync: [], lagging: [] };
     }
-    if (newest === undefined) return { partition, on, chosen: true, empty: true, lost: true };
-    if (!newest.isCarried) { // transfer the application-managed data first
-      const placed = behind.map(({ member }) => member);
-      return placed.includes(newest.id) ? [] : { partition, on, behind: [...placed, newest.id] };
+    if (newest === undefined) {
+      return { partition, expectedVersion, recovered: true, empty: true, lost: true };
+    }
+    if (!newest.hasAppData) { // transfer the application-managed data first
+      const placed = lagging.map(({ member }) => member);
+      return placed.includes(newest.id)
+        ? []
+        : { partition, expectedVersion, lagging: [...placed, newest.id] };
     }
     // Until the database is repaired, the crash of one member must not cause a load.
     const equal = others.filter((one) =>
-      persisted !== undefined && isKnown(one) && one.last.join() === newest.last.join()
+      persistedGeneration !== undefined && isKnown(one) && one.last.join() === newest.last.join()
     );
     return {
       partition,
-      on,
-      chosen: true,
-      synced: [newest, ...equal].map(({ id }) => id),
-      behind: others.filter((one) => !equal.includes(one)).map(({ id }) => id),
+      expectedVersion,
+      recovered: true,
+      inSync: [newest, ...equal].map(({ id }) => id),
+      lagging: others.filter((one) => !equal.includes(one)).map(({ id }) => id),
       ...(!isKnown(newest) && { lost: true }),
     };
   });

@@ -52,7 +52,7 @@ const isProfile = shape({
   addr: isString,
   replicas: isReplicas,
   minReplicas: isReplicas,
-  copies: isFlag,
+  hasAppData: isFlag,
   leaseMs: optional(within(1, 60_000)),
   protocols: isProtocolRange,
   persists: optional((value) => value === true),
@@ -70,13 +70,15 @@ const members = optional(listOf(isMember));
 
 /** Commands that members may send. Only the controller issues the others. */
 const isCommand = byType({
-  release: shape({ member: isMember, tokens: listOf(pairOf(isCount, isCount)) }),
-  copied: shape({ member: isMember, copies: listOf(pairOf(isCount, isCount)) }),
+  release: shape({ member: isMember, epochs: listOf(pairOf(isCount, isCount)) }),
+  markInSync: shape({ member: isMember, replicas: listOf(pairOf(isCount, isCount)) }),
   assign: shape({
-    changes: listOf(shape({ partition: isCount, on: isCount, synced: members, behind: members })),
+    changes: listOf(
+      shape({ partition: isCount, expectedVersion: isCount, inSync: members, lagging: members }),
+    ),
     pin: optional(pairOf(isCount, isMember)),
     moves: absent,
-    calm: absent,
+    allowsLeaders: absent,
   }),
   update: shape({ name: isString, profile: isChange }),
   leave: shape({ member: isMember, returns: isFlag }),
@@ -86,8 +88,8 @@ const isCommand = byType({
     atMs: isCount,
   }),
   pause: shape({ forMs: within(0, 86_400_000), atMs: isCount }),
-  store: shape({ partition: isCount, token: isCount }),
-  storeMany: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
+  store: shape({ partition: isCount, epoch: isCount }),
+  storeMany: shape({ epochs: listOf(pairOf(isCount, isCount)) }),
   configureStore: shape({
     name: isString,
     evict: isFlag,
@@ -99,7 +101,7 @@ const isCommand = byType({
     policy: optional(isQueuePolicy),
     paused: optional(isFlag),
   }),
-  persisted: shape({ tokens: listOf(pairOf(isCount, isCount)) }),
+  persisted: shape({ epochs: listOf(pairOf(isCount, isCount)) }),
   advance: shape({ past: (value) => isCount(value) && (value as number) < 2 ** 52 }),
   revoked: shape({ session: isCount, through: isCount }),
   restore: shape({
@@ -110,7 +112,7 @@ const isCommand = byType({
   set: shape({
     name: isString,
     text: (value) => value === null || (typeof value === "string" && value.length <= 2 ** 21),
-    on: optional(isCount),
+    expectedVersion: optional(isCount),
     id: optional(pairOf(isString, isCount)),
   }),
 });
@@ -128,11 +130,11 @@ export const isControllerRequest: Check = byType({
   renew: shape({
     ...REQUESTER,
     cluster: isString,
-    start: isString,
+    processId: isString,
     unreachable: members,
     staleVersion: optional(isCount),
   }),
   command: shape({ cluster: isString, command: isCommand }),
   exited: shape({ cluster: isString, session: isCount }),
-  bye: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),
+  depart: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),
 });

@@ -28,7 +28,7 @@ export interface Membership {
   /** Called when a cluster has admitted the member. */
   enter(cluster: string): Promise<void>;
   /** Chooses an incarnation above the given one, which used the same name. */
-  advanceIncarnation(life: number): void;
+  advanceIncarnation(incarnation: number): void;
   /** Called when the member was evicted from that cluster. */
   forget(cluster: string): Promise<void>;
 }
@@ -50,7 +50,7 @@ export class MemberSession {
   readonly #lease: SessionLease;
   readonly #started = Promise.withResolvers<void>();
   /** Random id of this process. */
-  readonly start: string;
+  readonly processId: string;
   /** Why this member gets no session, until it has one again. */
   refusal: string | undefined;
   readonly #throttle = new LogThrottle(WARN_INTERVAL_MS);
@@ -72,7 +72,7 @@ export class MemberSession {
     this.#options = options;
     this.#identity = identity;
     this.#controller = controller;
-    this.start = Math.floor(options.random() * 2 ** 52).toString(36);
+    this.processId = Math.floor(options.random() * 2 ** 52).toString(36);
     this.#lease = new SessionLease(options.leaseMs);
     this.#stateWatchdog = new StateWatchdog(options.leaseMs, options.clock.now());
     this.#started.promise.catch(() => {});
@@ -165,7 +165,7 @@ export class MemberSession {
     const { session } = this.#lease;
     if (session === 0) return true;
     const response = await this.#controller.request({
-      type: "bye",
+      type: "depart",
       cluster,
       member,
       session,
@@ -238,7 +238,7 @@ export class MemberSession {
           if (response.addr !== undefined) tries = [response.addr, ...tries];
           break;
         case "older":
-          this.#identity.advanceIncarnation(response.life);
+          this.#identity.advanceIncarnation(response.incarnation);
           tries = [...addrs];
           break;
         case "refused":
@@ -294,7 +294,7 @@ export class MemberSession {
       type: "renew",
       cluster,
       ...this.#requester(),
-      start: this.start,
+      processId: this.processId,
       ...((!this.holdsLease || this.#lapsed) && { urgent: true }),
       ...(unreachable.length > 0 && { unreachable }),
       ...(isStale && { staleVersion: version }),

@@ -11,7 +11,7 @@ export function profile(addr: string, changes: Partial<Profile> = {}): Profile {
     metadata: {},
     replicas: 3,
     minReplicas: 2,
-    copies: false,
+    hasAppData: false,
     durable: false,
     ...changes,
   };
@@ -31,15 +31,27 @@ export class Log {
 
   /** Bootstraps a cluster. */
   bootstrap(partitions = 8): this {
-    this.do({ type: "found", cluster: "c0ffee.1", base: 1_000, partitions, hash: "xxh64" });
+    this.do({
+      type: "bootstrap",
+      cluster: "c0ffee.1",
+      baseVersion: 1_000,
+      partitions,
+      hash: "xxh64",
+    });
     return this;
   }
 
   /** A member joins and opens its session. @returns The session. */
-  join(id: MemberId, changes: Partial<Profile> = {}, start = `start of ${id}`): number {
+  join(id: MemberId, changes: Partial<Profile> = {}, processId = `start of ${id}`): number {
     const member = profile(`${id}:1`, changes);
     this.do({ type: "join", member: id, profile: member });
-    const outcome = this.do({ type: "open", member: id, start, profile: member, atMs: this.index });
+    const outcome = this.do({
+      type: "open",
+      member: id,
+      processId,
+      profile: member,
+      atMs: this.index,
+    });
     if (!outcome.done) throw new Error(`${id} was not admitted: ${outcome.reason}`);
     return outcome.number;
   }

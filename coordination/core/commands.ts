@@ -14,9 +14,9 @@ export type Lead = readonly [partition: number, member: MemberId];
 
 /** Bootstraps or re-bootstraps a cluster. */
 export interface BootstrapCommand {
-  readonly type: "found";
+  readonly type: "bootstrap";
   readonly cluster: string;
-  readonly base: number;
+  readonly baseVersion: number;
   readonly partitions: number;
   readonly hash: string;
 }
@@ -32,7 +32,7 @@ export interface Join {
 export interface Open {
   readonly type: "open";
   readonly member: MemberId;
-  readonly start: string;
+  readonly processId: string;
   readonly profile: Profile;
   readonly atMs: number;
   /** Needs level 2. */
@@ -52,30 +52,30 @@ export interface End {
 export interface Release {
   readonly type: "release";
   readonly member: MemberId;
-  readonly tokens: readonly (readonly [partition: number, token: number])[];
+  readonly epochs: readonly (readonly [partition: number, epoch: number])[];
 }
 
 /** A new assignment for a partition. Omitted fields are unchanged. */
 export interface PartitionChange {
   readonly partition: number;
-  /** The `number` of the record that this was decided on. */
-  readonly on: number;
-  readonly synced?: readonly MemberId[];
-  readonly behind?: readonly MemberId[];
+  /** The `version` of the record that this was decided on. */
+  readonly expectedVersion: number;
+  readonly inSync?: readonly MemberId[];
+  readonly lagging?: readonly MemberId[];
   /** The next leader; `null` cancels a handoff. */
-  readonly next?: MemberId | null;
+  readonly nextLeader?: MemberId | null;
   /** Becomes the leader if there is none. */
   readonly lead?: MemberId;
   /** Continues without a replica that is known to be complete. */
   readonly lost?: true;
-  /** Recovery compared the surviving replicas: the one in `synced` is the newest. */
-  readonly chosen?: true;
+  /** Recovery compared the surviving replicas: the one in `inSync` is the newest. */
+  readonly recovered?: true;
   /** No replica survived: the partition's stores restart empty. */
   readonly empty?: true;
   /** Demotes an unreachable replica, provided that enough others stay in sync. */
-  readonly silent?: true;
+  readonly unreachable?: true;
   /** A live member lost its replica, so nothing waits for it. */
-  readonly gone?: true;
+  readonly replicaLost?: true;
   /** Replaces all replicas by one on this member, which loads it from the database. Needs level 3. */
   readonly load?: MemberId;
 }
@@ -87,9 +87,9 @@ export interface Assign {
   /** Replica moves that start. */
   readonly moves?: readonly Move[];
   /** The rebalance is complete. */
-  readonly settled?: true;
+  readonly endsRebalance?: true;
   /** One lease has passed since the re-bootstrap. */
-  readonly calm?: true;
+  readonly allowsLeaders?: true;
   /** Members that hold their share by now. */
   readonly placed?: readonly MemberId[];
   /** A leader chosen by an operator. */
@@ -98,20 +98,20 @@ export interface Assign {
 }
 
 /** Marks a member's replicas as in sync. */
-export interface Copied {
-  readonly type: "copied";
+export interface MarkInSync {
+  readonly type: "markInSync";
   readonly member: MemberId;
   /** `begun`: the replica started empty for lack of a source. Ignored if one exists by now. */
-  readonly copies: readonly (readonly [partition: number, added: number, how?: "begun"])[];
-  /** For stores, the leader reports: the `number` of the record that it saw. */
-  readonly on?: number;
+  readonly replicas: readonly (readonly [partition: number, addedVersion: number, how?: "begun"])[];
+  /** For stores, the leader reports: the `version` of the record that it saw. */
+  readonly expectedVersion?: number;
 }
 
 /** The leader of a partition is about to write the first entry of a store. */
 export interface BeginStore {
   readonly type: "store";
   readonly partition: number;
-  readonly token: number;
+  readonly epoch: number;
 }
 
 /** Updates a member's profile, for example to drain it. */
@@ -148,8 +148,8 @@ export interface SetSetting {
   readonly type: "set";
   readonly name: string;
   readonly text: string | null;
-  /** The expected `number` of the record, or 0 for none. If absent, the write is unconditional. */
-  readonly on?: number;
+  /** The expected `version` of the record, or 0 for none. If absent, the write is unconditional. */
+  readonly expectedVersion?: number;
   /** The writing process and its sequence number, for deduplication. */
   readonly id?: readonly [writer: string, sequence: number];
 }
@@ -163,7 +163,7 @@ export interface Upgrade {
 /** The batch form of {@link BeginStore}. Needs level 2. */
 export interface BeginStores {
   readonly type: "storeMany";
-  readonly tokens: readonly (readonly [partition: number, token: number])[];
+  readonly epochs: readonly (readonly [partition: number, epoch: number])[];
 }
 
 /** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. Needs level 2. */
@@ -191,7 +191,7 @@ export interface BeginPersistence {
 /** These leaders have written a complete copy to the database, or loaded one. Needs level 3. */
 export interface MarkPersisted {
   readonly type: "persisted";
-  readonly tokens: BeginStores["tokens"];
+  readonly epochs: BeginStores["epochs"];
 }
 
 /** Starts or changes a member's quarantine; without `quarantine`, ends it. Needs level 2. */
@@ -202,7 +202,7 @@ export interface SetQuarantine {
   readonly quarantine?: Quarantine;
 }
 
-/** Makes all later command numbers, and so epochs and fencing tokens, exceed a number. Needs level 2. */
+/** Makes all later versions, and so epochs and fencing tokens, exceed a number. Needs level 2. */
 export interface Advance {
   readonly type: "advance";
   readonly past: number;
@@ -218,7 +218,7 @@ export interface SetRestore {
   readonly replaces?: string;
 }
 
-/** Ends a session's revocations up to a command number: it no longer reads those replicas. Needs level 3. */
+/** Ends a session's revocations up to a version: it no longer reads those replicas. Needs level 3. */
 export interface Revoked {
   readonly type: "revoked";
   readonly session: number;
@@ -226,9 +226,9 @@ export interface Revoked {
 }
 
 /** Commands that members send for individual partitions. Their only failure is `outdated`. */
-export type BatchedCommand = Copied | Release | BeginStore | BeginStores;
+export type BatchedCommand = MarkInSync | Release | BeginStore | BeginStores;
 
-/** Independent commands that share one log entry and number. Needs level 2. */
+/** Independent commands that share one log entry and version. Needs level 2. */
 export interface Batch {
   readonly type: "batch";
   readonly commands: readonly BatchedCommand[];
@@ -242,7 +242,7 @@ export type Command =
   | End
   | Release
   | Assign
-  | Copied
+  | MarkInSync
   | Update
   | Leave
   | Evict
@@ -263,7 +263,7 @@ export type Command =
 
 /** The result of applying a command. */
 export type Outcome =
-  /** `number`: that of the session that `open` opened or found, else that of the command. */
+  /** `number`: that of the session that `open` opened or found, else the new version. */
   | {
     readonly done: true;
     readonly number: number;
@@ -281,23 +281,3 @@ export const gone: Outcome = Object.freeze({ done: false, reason: "gone" });
 export const alive: Outcome = Object.freeze({ done: false, reason: "alive" });
 export const tooLarge: Outcome = Object.freeze({ done: false, reason: "tooLarge" });
 export const nameTaken: Outcome = Object.freeze({ done: false, reason: "nameTaken" });
-
-const encoder = new TextEncoder();
-const decoder = new TextDecoder("utf-8", { fatal: true });
-
-/** Serializes a command. */
-export function encodeCommand(command: Command): Uint8Array {
-  return encoder.encode(JSON.stringify(command));
-}
-
-/** Parses a command. Returns `undefined` if the bytes are malformed. */
-export function decodeCommand(bytes: Uint8Array): Command | undefined {
-  try {
-    const value: unknown = JSON.parse(decoder.decode(bytes));
-    return typeof value === "object" && value !== null && "type" in value
-      ? value as Command
-      : undefined;
-  } catch {
-    return undefined;
-  }
-}

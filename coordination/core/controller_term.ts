@@ -32,7 +32,7 @@ export type Verdict =
   | { readonly type: "wait" }
   | { readonly type: "refused"; readonly reason: string; readonly detail: string }
   /** The incarnation must be above this one. */
-  | { readonly type: "older"; readonly life: number }
+  | { readonly type: "older"; readonly incarnation: number }
   /** With `readsFrom`, it is also a read lease for states from that version on. */
   | { readonly type: "session"; readonly number: number; readonly readsFrom?: number }
   /** The requester is not a member. */
@@ -93,7 +93,7 @@ export class ControllerTerm {
   renewed(
     state: State,
     requester: Requester & {
-      readonly start: string;
+      readonly processId: string;
       readonly unreachable?: readonly MemberId[];
       readonly staleVersion?: number;
     },
@@ -104,13 +104,13 @@ export class ControllerTerm {
     if (record === undefined) return { type: "gone" };
     const refusal = otherProtocol(state, requester);
     if (refusal !== undefined) return refusal;
-    if (this.#departed.has(requester.start)) return { type: "wait" };
-    if (nowMs < (this.#exited.get(requester.start) ?? -Infinity)) return { type: "wait" };
+    if (this.#departed.has(requester.processId)) return { type: "wait" };
+    if (nowMs < (this.#exited.get(requester.processId) ?? -Infinity)) return { type: "wait" };
     // A member that receives no state could not hand off, so its session must expire.
     if ((requester.staleVersion ?? Infinity) < state.version) return { type: "wait" };
     if (record.session === undefined) return otherSettings(state, requester);
-    if (record.session.start !== requester.start) {
-      return this.#nameConflict(record, requester.start, nowMs);
+    if (record.session.processId !== requester.processId) {
+      return this.#nameConflict(record, requester.processId, nowMs);
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
     const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
@@ -138,7 +138,7 @@ export class ControllerTerm {
     const other = otherProtocol(state, requester) ?? otherSettings(state, requester);
     if (other !== undefined || known === undefined) return other;
     if (known.id !== member && incarnationOf(member) <= incarnationOf(known.id)) {
-      return { type: "older", life: incarnationOf(known.id) };
+      return { type: "older", incarnation: incarnationOf(known.id) };
     }
     const isSame = known.id === member && known.addr === addr;
     return isSame || known.session === undefined
@@ -148,16 +148,16 @@ export class ControllerTerm {
 
   /** Ends a closing member's session. A renewal that is still under way must not open another. */
   depart(state: State, what: Pick<End, "member" | "session" | "atMs">, nowMs: number): End {
-    const start = memberWithSession(state, what.session)?.session?.start;
-    if (start !== undefined) trimOldest(this.#departed.add(start), MAX_REMEMBERED);
+    const processId = memberWithSession(state, what.session)?.session?.processId;
+    if (processId !== undefined) trimOldest(this.#departed.add(processId), MAX_REMEMBERED);
     return this.#end(state, what, nowMs);
   }
 
   /** Expires the session of a process that has announced its exit. It counts as a crash. */
   exited(state: State, session: number, nowMs: number): void {
-    const start = memberWithSession(state, session)?.session?.start;
-    if (start === undefined) return;
-    trimOldest(this.#exited.set(start, nowMs + this.#leaseMs), MAX_REMEMBERED);
+    const processId = memberWithSession(state, session)?.session?.processId;
+    if (processId === undefined) return;
+    trimOldest(this.#exited.set(processId, nowMs + this.#leaseMs), MAX_REMEMBERED);
     this.#sessions.end(session, nowMs);
   }
 
@@ -196,10 +196,10 @@ export class ControllerTerm {
 
   /** For a member that renews its session, but does not receive the state. */
   #expiredRevocation(state: State, nowMs: number): Command | undefined {
-    const all = new Map(state.revocations?.map((one) => [`${one.session} ${one.number}`, one]));
+    const all = new Map(state.revocations?.map((one) => [`${one.session} ${one.version}`, one]));
     const leaseOf = (key: string) => memberWithSession(state, all.get(key)!.session)?.leaseMs;
     const expired = all.get(this.#revocations.tick(all.keys(), nowMs, leaseOf).at(-1) ?? "");
-    return expired && { type: "revoked", session: expired.session, through: expired.number };
+    return expired && { type: "revoked", session: expired.session, through: expired.version };
   }
 
   /**

@@ -10,7 +10,8 @@ describe("ControllerTerm", () => {
     const session = log.join(member, {}, "first");
     const term = new ControllerTerm(log.state, { leaseMs: 1_000, evictAfterMs: 60_000 }, 0);
     log.do(term.depart(log.state, { member, session, atMs: 1 }, 1));
-    const renew = (start) => term.renewed(log.state, { member, start, profile: profile("a:1") }, 2);
+    const renew = (processId) =>
+      term.renewed(log.state, { member, processId, profile: profile("a:1") }, 2);
     assertEquals([renew("first"), renew("second")], [{ type: "wait" }, undefined]);
   });
 });

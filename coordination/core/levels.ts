@@ -15,13 +15,13 @@ export const MAX_PROTOCOL = 4;
 type Announcer = Pick<Profile, "protocols" | "persists">;
 
 const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = Object.freeze({
-  found: "base",
+  bootstrap: "base",
   join: "base",
   open: "base",
   end: "base",
   release: "base",
   assign: "base",
-  copied: "base",
+  markInSync: "base",
   update: "base",
   leave: "base",
   evict: "base",

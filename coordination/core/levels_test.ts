@@ -27,10 +27,10 @@ describe("reduce() with protocol levels", () => {
 
   it("skips stale tokens, and reports each command of a batch", () => {
     const log = upgraded();
-    const changes = log.state.partitions.map(({ number: on }, partition) => ({
+    const changes = log.state.partitions.map(({ version: expectedVersion }, partition) => ({
       partition,
-      on,
-      synced: ["a~1"],
+      expectedVersion,
+      inSync: ["a~1"],
       lead: "a~1",
     }));
     log.do({ type: "assign", changes, atMs: 0 });
@@ -38,12 +38,15 @@ describe("reduce() with protocol levels", () => {
     const outcome = log.do({
       type: "batch",
       commands: [
-        { type: "storeMany", tokens: [[3, 1]] },
-        { type: "storeMany", tokens: [[0, token], [1, 1], [99, token], [2, token]] },
+        { type: "storeMany", epochs: [[3, 1]] },
+        { type: "storeMany", epochs: [[0, token], [1, 1], [99, token], [2, token]] },
       ],
     });
     assertEquals(outcome.done && outcome.applied, [false, true]);
-    assertEquals(log.state.partitions.flatMap(({ stored }, id) => stored ? id : []), [0, 2]);
+    assertEquals(
+      log.state.partitions.flatMap(({ storeGeneration }, id) => storeGeneration ? id : []),
+      [0, 2],
+    );
   });
 
   it("keeps up to 1,024 store policies, in the same array while unchanged", () => {

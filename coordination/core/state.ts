@@ -1,6 +1,6 @@
 /**
- * The replicated cluster state: frozen plain data that only {@link reduce} changes. Its field names
- * are part of the disk and wire formats.
+ * The replicated cluster state: frozen plain data that only {@link reduce} changes. Each command
+ * that applies creates a version. A renamed field needs an entry in `../codec.ts`.
  *
  * @module
  */
@@ -24,7 +24,7 @@ export interface Profile {
   readonly replicas: number;
   readonly minReplicas: number;
   /** Whether it has application-managed data to transfer before a new replica is in sync. */
-  readonly copies: boolean;
+  readonly hasAppData: boolean;
   /** Whether its replicas survive a restart. */
   readonly durable: boolean;
   /** Its lease, which may differ from that of the controller. */
@@ -45,7 +45,7 @@ export interface Session {
   /** Unique and increasing across the cluster. */
   readonly number: number;
   /** Random id of the process that opened it. */
-  readonly start: string;
+  readonly processId: string;
 }
 
 /** Why a member must hold no partitions for now. Needs level 2. */
@@ -64,7 +64,7 @@ export interface MemberRecord extends Profile {
   /** While it is down: its last contact, in the controller's wall time. */
   readonly lastSeenMs?: number;
   /** While it is down: which process had the last session. */
-  readonly lastStart?: string;
+  readonly lastProcessId?: string;
   /** How long it was offline before this session, if it has returned. */
   readonly offlineMs?: number;
   /** No member of this name has had a session yet, so the application does not see it. */
@@ -72,10 +72,10 @@ export interface MemberRecord extends Profile {
   /** It has started, and does not hold its share of the data yet. */
   readonly awaitsShare?: true;
   /**
-   * It is shutting down and gets no assignments. `for-good` hands off its replicas, `returns` only
+   * It is shutting down and gets no assignments. `permanently` hands off its replicas, `temporarily` only
    * its leaderships.
    */
-  readonly leaving?: "for-good" | "returns";
+  readonly leaving?: "permanently" | "temporarily";
   /** It is drained by the controller, and is not ready. */
   readonly quarantine?: Quarantine;
 }
@@ -85,42 +85,42 @@ export interface Leadership {
   readonly member: MemberId;
   /** The number of the session that holds it. */
   readonly session: number;
-  /** Fencing token: larger than that of every earlier leader of the partition. */
-  readonly token: number;
+  /** The leader epoch: the version that made it leader. Applications see it as their fencing token. */
+  readonly epoch: number;
 }
 
 /** A replica. One that is removed and assigned again is a different replica. */
 export interface Replica {
   readonly member: MemberId;
-  /** Number of the command that assigned it. */
-  readonly added: number;
+  /** The version that assigned it. */
+  readonly addedVersion: number;
 }
 
 /** A partition's assignment. */
 export interface PartitionRecord {
-  /** Number of the last command that changed it. A change names the one that it is based on. */
-  readonly number: number;
+  /** The last version that changed it. A change names the one that it is based on. */
+  readonly version: number;
   /** In-sync replicas. Only they may lead. */
-  readonly synced: readonly Replica[];
+  readonly inSync: readonly Replica[];
   /** Replicas that are new or lagging. */
-  readonly behind: readonly Replica[];
+  readonly lagging: readonly Replica[];
   readonly leader?: Leadership;
   /** The successor in a pending leader handoff. */
-  readonly next?: MemberId;
+  readonly nextLeader?: MemberId;
   /** Whether a new replica has data to transfer. */
-  readonly data?: true;
-  /** Number of the command since which there are entries in a store. */
-  readonly stored?: number;
+  readonly hasData?: true;
+  /** The version at which its stores began, or were last loaded. Data of another generation is dropped. */
+  readonly storeGeneration?: number;
   /** Minimum in-sync replicas for committing a store write. */
-  readonly floor?: number;
+  readonly minInSync?: number;
   /** In recovery: this record may be older than the replicas, which must be compared. */
-  readonly doubt?: true;
-  /** Number of the last command that completed a recovery. */
-  readonly chosen?: number;
-  /** Number of the last command that continued without a complete replica. */
-  readonly lost?: number;
-  /** Set once it can be loaded from the database: its `stored` at that time, which loads do not change. */
-  readonly persisted?: number;
+  readonly recovering?: true;
+  /** The last version that completed a recovery. */
+  readonly recoveryVersion?: number;
+  /** The last version that continued without a complete replica. */
+  readonly lossVersion?: number;
+  /** Set once it can be loaded from the database: its `storeGeneration` at that time, which loads do not change. */
+  readonly persistedGeneration?: number;
   /** The database may have no copy yet, so a load that finds none has lost nothing. Needs level 4. */
   readonly unwritten?: true;
   /** Its only replica is being loaded from the database. */
@@ -136,8 +136,8 @@ export interface Move {
 
 /** The current or latest rebalance. */
 export interface RebalanceRecord {
-  /** Number of the command that began it. */
-  readonly number: number;
+  /** The version that began it. */
+  readonly version: number;
   readonly moves: readonly Move[];
   readonly startedMs: number;
   /** `undefined` while in progress. */
@@ -157,8 +157,8 @@ export interface SettingRecord {
   readonly name: string;
   /** The encoded value. */
   readonly text: string;
-  /** Number of the command that set it. */
-  readonly number: number;
+  /** The version that set it. */
+  readonly version: number;
 }
 
 /** A store's memory policy. */
@@ -199,8 +199,8 @@ export interface QueueRecord {
  */
 export interface Revocation {
   readonly session: number;
-  /** Number of the command that removed them. */
-  readonly number: number;
+  /** The version that removed them. */
+  readonly version: number;
   readonly partitions: readonly number[];
 }
 
@@ -208,9 +208,9 @@ export interface Revocation {
 export interface State {
   /** The cluster id, which changes at a re-bootstrap. Empty before the first command. */
   readonly cluster: string;
-  /** A command's number is this plus its log index, so numbers increase across re-bootstraps and restores. */
-  readonly base: number;
-  /** Number of the last command that changed anything. */
+  /** A command's version is this plus its log index, so versions increase across re-bootstraps and restores. */
+  readonly baseVersion: number;
+  /** Increases with each command that applies. */
   readonly version: number;
   readonly hash: string;
   /** Sorted by name. */
@@ -219,7 +219,7 @@ export interface State {
   readonly partitions: readonly PartitionRecord[];
   readonly rebalance?: RebalanceRecord;
   /** Just re-bootstrapped: earlier leases may still be valid, so no member leads for one lease. */
-  readonly anew?: true;
+  readonly rebootstrapped?: true;
   /** Only repairs run until then, in the controller's wall time. */
   readonly pausedUntilMs?: number;
   /**
@@ -227,7 +227,7 @@ export interface State {
    */
   readonly pinned?: readonly (readonly [partition: number, member: MemberId])[];
   /** Bounded deduplication table: each process's last write of a setting. */
-  readonly writers?: readonly (readonly [writer: string, sequence: number])[];
+  readonly deduplication?: readonly (readonly [writer: string, sequence: number])[];
   /** Bounded, oldest first. */
   readonly departed: readonly Departed[];
   /** Sorted by name. */
@@ -243,14 +243,14 @@ export interface State {
   /** Stores with a policy other than the default. The array keeps its identity while unchanged. */
   readonly stores?: readonly StoreRecord[];
   readonly queues?: readonly QueueRecord[];
-  /** Set once data is persisted in the database: the last command that changed which stores are. */
+  /** Set once data is persisted in the database: the last version that changed which stores are. */
   readonly persistence?: number;
 }
 
 /** Before the first command. */
 export const NO_STATE: State = Object.freeze({
   cluster: "",
-  base: 0,
+  baseVersion: 0,
   version: 0,
   hash: "",
   members: Object.freeze([]),
@@ -293,16 +293,16 @@ export function hasOnlyDurableReplica(state: State, id: MemberId): boolean {
   const isOther = ({ member }: Replica) =>
     member !== id && memberOf(state, member)?.session !== undefined;
   return disk !== undefined &&
-    state.partitions.some(({ data, stored, synced }) =>
-      (stored !== undefined || (durable && data === true)) &&
-      synced.some(({ member }) => member === id) && !synced.some(isOther)
+    state.partitions.some(({ hasData, storeGeneration, inSync }) =>
+      (storeGeneration !== undefined || (durable && hasData === true)) &&
+      inSync.some(({ member }) => member === id) && !inSync.some(isOther)
     );
 }
 
-/** Whether a member is leaving for good and holds no replica any more, so that its end costs nothing. */
+/** Whether a member is leaving permanently and holds no replica any more, so that its end costs nothing. */
 export function hasHandedOff({ partitions }: State, { id, leaving }: MemberRecord): boolean {
-  return leaving === "for-good" &&
-    !partitions.some(({ synced }) => synced.some(({ member }) => member === id));
+  return leaving === "permanently" &&
+    !partitions.some(({ inSync }) => inSync.some(({ member }) => member === id));
 }
 
 /** Whether one of two members is quarantined because it cannot exchange messages with the other. */

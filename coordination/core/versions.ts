@@ -33,7 +33,7 @@ export function skippedVersions(state: State, command: Command, next: number): n
   let minimum = next;
   for (const { partition, load } of command.changes) {
     if (load === undefined) continue;
-    const latest = Math.max(state.partitions[partition]?.number ?? 0, versionAt(command.atMs));
+    const latest = Math.max(state.partitions[partition]?.version ?? 0, versionAt(command.atMs));
     minimum = Math.max(minimum, latest + VERSIONS_PER_SECOND);
   }
   // Whole seconds keep the random offset that tells apart the histories of two controllers.

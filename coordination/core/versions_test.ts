@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { skippedVersions, VERSIONS_PER_SECOND as SECOND } from "./versions.ts";
 
 describe("the versions that a command skips", () => {
-  const state = { partitions: [{ number: 100 * SECOND + 5 }, { number: 3 }] };
+  const state = { partitions: [{ version: 100 * SECOND + 5 }, { version: 3 }] };
   const skippedSeconds = (changes, clockSeconds) => {
     const atMs = Date.UTC(2020, 0, 1) + clockSeconds * 1_000;
     return skippedVersions(state, { type: "assign", changes, atMs }, 100 * SECOND + 9) / SECOND;

@@ -5,20 +5,10 @@
  */
 import { within } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
-import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
+import type { ControllerRequest, ControllerResponse, TermRequest } from "../controller/messages.ts";
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Holder } from "./controller_key.ts";
 import type { Election } from "./election.ts";
-
-/**
- * A request addressed to one term, since the address may by now belong to another cluster's
- * controller.
- */
-export interface TermRequest {
-  readonly type: "controller";
-  readonly holder: string;
-  readonly question: ControllerRequest;
-}
 
 /** Options of {@link ExternalControllerClient}. */
 export interface ExternalControllerClientOptions {
@@ -55,7 +45,7 @@ export class ExternalControllerClient {
   async request(request: ControllerRequest): Promise<ControllerResponse | undefined> {
     const { rpc, election: { holder, term }, clock, leaseMs } = this.#options;
     if (holder === undefined) return undefined;
-    const sent: TermRequest = { type: "controller", holder: holder.id, question: request };
+    const sent: TermRequest = { type: "controller", holder: holder.id, request };
     const timeoutMs = request.type === "command" ? leaseMs : leaseMs / 2;
     try {
       const response = holder.id === term?.key.holder.id
@@ -79,7 +69,7 @@ export class ExternalControllerClient {
 
   /** Returns `undefined` if the request is for another term. */
   async handle(
-    { holder, question: request }: TermRequest,
+    { holder, request }: TermRequest,
   ): Promise<ControllerResponse | undefined> {
     const { term } = this.#options.election;
     return term?.key.holder.id === holder ? await term?.handle(request) : undefined;

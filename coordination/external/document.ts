@@ -1,11 +1,12 @@
 /**
- * The layout in the service: `controller` is JSON; `state` and each setting, keyed by its number, are
- * gzipped JSON. A setting is visible once `state` lists its number, so changes that span
+ * The layout in the service: `controller` is JSON; `state` and each setting, keyed by its version, are
+ * gzipped JSON. A setting is visible once `state` lists its version, so changes that span
  * transactions stay atomic.
  *
  * @module
  */
 import { gunzipSync, gzipSync } from "node:zlib";
+import { SETTING, STATE } from "../codec.ts";
 import type { Change, Service } from "./key_value.ts";
 import { NO_STATE, type SettingRecord, type State } from "../core/state.ts";
 import type { Document } from "./core/history.ts";
@@ -59,10 +60,15 @@ const MAX_UNPACKED_BYTES = 64 * 1024 * 1024;
 export function changesOf(keys: Keys, before: State, document: Document): readonly Change[] {
   const { settings } = document.state;
   const [old, kept] = [new Set(before.settings), new Set(settings)];
-  const state = { ...document.state, settings: settings.map(({ number }) => number) };
-  const keyOf = ({ number }: SettingRecord) => keys.settings + number;
+  const state = {
+    ...STATE.encode({ ...document.state, settings: [] }) as object,
+    settings: settings.map(({ version }) => version),
+  };
+  const keyOf = ({ version }: SettingRecord) => keys.settings + version;
   return [
-    ...settings.filter((one) => !old.has(one)).map((one): Change => [keyOf(one), packed(one)]),
+    ...settings.filter((one) => !old.has(one)).map((
+      one,
+    ): Change => [keyOf(one), packed(SETTING.encode(one))]),
     [keys.state, packed({ format: FORMAT, ...document, state })],
     ...before.settings.filter((one) => !kept.has(one)).map((
       one,
@@ -93,9 +99,12 @@ export class DocumentReader {
     try {
       const { format, ...document } = JSON.parse(unpacked(bytes));
       if (format !== FORMAT) return format > FORMAT ? "later" : "damaged";
-      document.state.settings = document.state.settings.map((number: number) => {
-        const value = entries.get(this.#keys.settings + number)!;
-        if (!this.#settings.has(value)) this.#settings.set(value, JSON.parse(unpacked(value)));
+      document.state = STATE.decode(document.state);
+      document.state.settings = document.state.settings.map((version: number) => {
+        const value = entries.get(this.#keys.settings + version)!;
+        if (!this.#settings.has(value)) {
+          this.#settings.set(value, SETTING.decode(JSON.parse(unpacked(value))));
+        }
         return this.#settings.get(value);
       });
       return isDocument(document) ? document : "damaged";
@@ -109,7 +118,7 @@ export class DocumentReader {
 export function withoutSettings(bytes: Uint8Array | undefined): Document | undefined {
   try {
     const document = JSON.parse(unpacked(bytes!));
-    document.state.settings = [];
+    document.state = { ...STATE.decode(document.state), settings: [] };
     return isDocument(document) ? document : undefined;
   } catch {
     return undefined;
@@ -122,13 +131,13 @@ function isDocument({ state, gaps }: Document): boolean {
 
 /** Whether a parsed value has the shape of a state. */
 export function isState(value: unknown): value is State {
-  const { cluster, base, version, members, partitions, settings, departed } = Object(
+  const { cluster, baseVersion, version, members, partitions, settings, departed } = Object(
     value,
   ) as State;
-  return typeof cluster === "string" && [base, version].every(Number.isSafeInteger) &&
+  return typeof cluster === "string" && [baseVersion, version].every(Number.isSafeInteger) &&
     [members, partitions, settings, departed].every(Array.isArray) && partitions.length > 0 &&
     members.every((one) => typeof one?.id === "string" && typeof one.addr === "string") &&
-    partitions.every((one) => Array.isArray(one?.synced) && Array.isArray(one.behind)) &&
+    partitions.every((one) => Array.isArray(one?.inSync) && Array.isArray(one.lagging)) &&
     settings.every((one) => typeof one?.name === "string" && typeof one.text === "string");
 }
 
@@ -150,7 +159,9 @@ export function shareUnchanged(state: State, before: State = NO_STATE): State {
       ...state,
       members,
       settings,
-      partitions: state.partitions.map((one, at) => one.number === old[at]?.number ? old[at] : one),
+      partitions: state.partitions.map((one, at) =>
+        one.version === old[at]?.version ? old[at] : one
+      ),
     }, before),
     members: byName(state.members, before.members),
     settings: byName(state.settings, before.settings),

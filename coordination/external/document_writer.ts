@@ -129,7 +129,7 @@ export class DocumentWriter {
     const outcomes = commands.map((command): Outcome => {
       try {
         const { state } = document;
-        const reduced = reduce(state, command, state.version + 1 - state.base);
+        const reduced = reduce(state, command, state.version + 1 - state.baseVersion);
         document = withState(document, reduced.state);
         return reduced.outcome;
       } catch {

@@ -9,10 +9,12 @@ import { abortable } from "@std/async";
 import { pause, within } from "../../kit/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
+import { MESSAGES } from "../codec.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Instant } from "../core/sessions/lease.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
+import type { MemberRequest, TermRequest } from "../controller/messages.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { ControllerInfo, Durability, Strategy } from "../strategy.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
@@ -22,7 +24,7 @@ import { compareHistory } from "./core/history.ts";
 import { withoutSettings } from "./document.ts";
 import { Election } from "./election.ts";
 import { LocalState } from "./local_state.ts";
-import { ExternalControllerClient, type TermRequest } from "./controller_client.ts";
+import { ExternalControllerClient } from "./controller_client.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
@@ -30,7 +32,7 @@ import { type Problem, ProblemWarnings } from "./warnings.ts";
 type PeerRequest =
   | TermRequest
   | SurveyRequest
-  | { readonly type: "member"; readonly question: unknown };
+  | MemberRequest;
 
 /** One member of a cluster whose state is in an external service. */
 export class ExternalStrategy implements Strategy {
@@ -67,7 +69,7 @@ export class ExternalStrategy implements Strategy {
     this.protocols = new Protocols(options.transport);
     const transport = this.protocols.transport(service.strategy);
     const response = (request: unknown) => this.#handle(request as PeerRequest);
-    const rpc = this.#rpc = new JsonRpc({ transport, clock, handle: response });
+    const rpc = this.#rpc = new JsonRpc({ transport, clock, codec: MESSAGES, handle: response });
     transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
     const localState = this.#localState = new LocalState(options, () => this.#session.forget());
     const election = this.#election = new Election({
@@ -161,7 +163,9 @@ export class ExternalStrategy implements Strategy {
     const stored = withoutSettings(found.value);
     if (compareHistory(state, stored) !== "follows" || obstacle !== undefined) return "lost";
     // Without a session it could not hand off, and the others would wait for its eviction.
-    return problem === undefined && (stored?.state.anew || state.anew) ? "lost" : "stored";
+    return problem === undefined && (stored?.state.rebootstrapped || state.rebootstrapped)
+      ? "lost"
+      : "stored";
   }
 
   forfeit(): void {
@@ -177,7 +181,7 @@ export class ExternalStrategy implements Strategy {
   }
 
   request(addr: string, request: unknown): Promise<unknown> {
-    return this.#rpc.request(addr, { type: "member", question: request }, {
+    return this.#rpc.request(addr, { type: "member", request }, {
       timeoutMs: 2 * this.leaseMs,
     });
   }
@@ -299,7 +303,7 @@ export class ExternalStrategy implements Strategy {
     const { state } = this.#localState;
     switch (request.type) {
       case "member":
-        return await this.#options.handleRequest(request.question);
+        return await this.#options.handleRequest(request.request);
       case "controller":
         return await this.#controller.handle(request);
       case "position":

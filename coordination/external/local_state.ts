@@ -71,7 +71,7 @@ export class LocalState implements Membership {
         }: give ${this.#options.keyValue.service.strategy}() an empty directory`,
       );
     }
-    this.#incarnation = kept.life;
+    this.#incarnation = kept.incarnation;
     this.#state = shareUnchanged(kept.state);
   }
 
@@ -139,12 +139,12 @@ export class LocalState implements Membership {
     const done = this.#saving.then(async () => {
       const state = this.#state;
       await stores?.requireLevel?.(levelOf(state));
-      // `only` prevents raft() from bootstrapping a cluster over this directory's data.
+      // `formerCluster` prevents raft() from bootstrapping a cluster over this directory's data.
       const kept: Saved = {
         name,
         clusterName,
-        life: this.#incarnation,
-        only: state.cluster,
+        incarnation: this.#incarnation,
+        formerCluster: state.cluster,
         state,
       };
       return stores?.save(kept);

@@ -133,7 +133,7 @@ export class Term {
       wallMs: wallMs(),
       draw: random(),
     });
-    const listed = new Set(first.state.settings.map(({ number }) => keys.settings + number));
+    const listed = new Set(first.state.settings.map(({ version }) => keys.settings + version));
     const strays = [...entries.keys()]
       .filter((key) => key.startsWith(keys.settings) && !listed.has(key));
     await this.key.write([

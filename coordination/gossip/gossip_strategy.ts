@@ -6,6 +6,7 @@
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { Node } from "../../membership/node.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
+import { ANNOUNCEMENT } from "../codec.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { MemberId, Profile, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
@@ -117,8 +118,8 @@ export class GossipStrategy implements Strategy {
     if (command.type === "leave") this.#leaving = true;
     else if (command.type === "update" && command.name === this.#options.name) {
       this.#changes = { ...this.#changes, ...command.profile };
-    } else if (command.type === "copied") {
-      for (const [partition] of command.copies) this.#whole.add(partition);
+    } else if (command.type === "markInSync") {
+      for (const [partition] of command.replicas) this.#whole.add(partition);
     } else return { done: false, reason: "outdated" };
     this.#announce();
     return { done: true, number: this.#recompute().version };
@@ -179,9 +180,9 @@ export class GossipStrategy implements Strategy {
       ...this.#changes,
       ...this.#layout,
       leaving: this.#leaving,
-      whole: encodeBitmap(this.#whole, this.#layout.partitions),
+      completeReplicas: encodeBitmap(this.#whole, this.#layout.partitions),
     };
-    this.#node!.keys.set(KEY, JSON.stringify(announcement));
+    this.#node!.keys.set(KEY, JSON.stringify(ANNOUNCEMENT.encode(announcement)));
   }
 
   async #follow(node: Node): Promise<void> {
@@ -219,9 +220,9 @@ export class GossipStrategy implements Strategy {
   #forget({ partitions }: State): void {
     const before = this.#whole.size;
     for (const partition of [...this.#whole]) {
-      const { synced, behind } = partitions[partition]!;
+      const { inSync, lagging } = partitions[partition]!;
       const isOwn = ({ member }: { readonly member: MemberId }) => member === this.member;
-      if (!synced.some(isOwn) && !behind.some(isOwn)) this.#whole.delete(partition);
+      if (!inSync.some(isOwn) && !lagging.some(isOwn)) this.#whole.delete(partition);
     }
     if (this.#whole.size < before) this.#announce();
   }

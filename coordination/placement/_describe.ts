@@ -25,7 +25,7 @@ export function describe(
   const lost: PartitionId[] = [];
   const urgency = new Map<Move, number>();
 
-  for (const [id, { synced, all }] of current.entries()) {
+  for (const [id, { inSync, all }] of current.entries()) {
     const partition = id as PartitionId;
     const target = holders[id]!;
     const stay = all.filter((member) => target.includes(member));
@@ -34,7 +34,7 @@ export function describe(
     const rest = [...stay, ...added].filter((member) => member !== leader);
     replicas.push(Object.freeze((leader < 0 ? rest : [leader, ...rest]).map(name)));
 
-    const sources = Object.freeze(synced.filter((member) => members[member]!.live).map(name));
+    const sources = Object.freeze(inSync.filter((member) => members[member]!.live).map(name));
     const gone = all.filter((member) => !target.includes(member))
       .sort((a, b) => rank(members[a]!) - rank(members[b]!));
     const missing = Math.max(0, added.length - gone.length);
@@ -53,7 +53,7 @@ export function describe(
     for (const member of gone.slice(added.length)) {
       surplus.push(Object.freeze({ partition, member: name(member) }));
     }
-    if (synced.length === 0 && (given[id]?.replicas.length ?? 0) > 0) lost.push(partition);
+    if (inSync.length === 0 && (given[id]?.replicas.length ?? 0) > 0) lost.push(partition);
   }
   const byUrgency = (a: Move, b: Move) => urgency.get(a)! - urgency.get(b)!;
   return Object.freeze({

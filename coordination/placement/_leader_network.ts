@@ -11,7 +11,7 @@ export interface Candidates {
   /** The current leader, or -1. */
   readonly leader: number;
   /** The in-sync replicas. */
-  readonly synced: readonly number[];
+  readonly inSync: readonly number[];
 }
 
 /** The flow network that assigns leaders. Its last node is the source of unassigned partitions. */
@@ -105,8 +105,8 @@ export class LeaderNetwork implements Network {
   }
 
   #cost(partition: number, member: number): number {
-    const { leader, synced } = this.#partitions[partition]!;
+    const { leader, inSync } = this.#partitions[partition]!;
     if (member === leader) return 0;
-    return synced.includes(member) ? CHANGE : CHANGE + 1;
+    return inSync.includes(member) ? CHANGE : CHANGE + 1;
   }
 }

@@ -5,7 +5,7 @@ import type { ResolvedMember } from "./member.ts";
 /** A partition's current replicas, as member indexes. */
 export interface CurrentReplicas {
   /** In-sync replicas, leader first. */
-  readonly synced: readonly number[];
+  readonly inSync: readonly number[];
   /** In-sync and lagging replicas. */
   readonly all: readonly number[];
   /** All in-sync replicas are down. The assignment stays until one returns or all are evicted. */
@@ -39,12 +39,12 @@ export function place(
   if (able.length === 0) return { holders: current.map(({ all }) => all), shares: [] };
   const replicaCount = Math.min(replicas, able.length);
   const isLive = (member: number) => members[member]?.live === true;
-  const existing = current.map(({ synced, all, offline }) => {
+  const existing = current.map(({ inSync, all, offline }) => {
     let downAllowed = offline ? replicaCount : replicaCount - Math.min(minReplicas, replicaCount);
     const stay = all.filter((member) =>
       member < able.length && (isLive(member) || downAllowed-- > 0)
     );
-    const leader = synced[0] ?? -1;
+    const leader = inSync[0] ?? -1;
     return { all: stay, leader: leader < able.length && isLive(leader) ? leader : -1 };
   });
   const held = able.map(() => 0);

@@ -22,7 +22,7 @@ export interface ReplicaSet {
   /** In-sync replicas, leader first. */
   readonly replicas: readonly string[];
   /** Lagging replicas. @default {[]} */
-  readonly behind?: readonly string[] | undefined;
+  readonly lagging?: readonly string[] | undefined;
 }
 
 /** A member with defaults applied. */

@@ -79,22 +79,22 @@ export function plan(input: PlanInput): Plan {
   const numbers = new Map(members.map(({ name }, i) => [name, i]));
   const known = (names: readonly string[] = []) => names.flatMap((name) => numbers.get(name) ?? []);
   const now = Array.from({ length: partitions }, (_, partition) => {
-    const { replicas = [], behind } = current[partition] ?? {};
-    const synced = [...new Set(known(replicas))];
+    const { replicas = [], lagging } = current[partition] ?? {};
+    const inSync = [...new Set(known(replicas))];
     return {
-      synced,
-      all: [...new Set([...synced, ...known(behind)])],
-      offline: synced.length > 0 && !synced.some((member) => members[member]!.live),
+      inSync,
+      all: [...new Set([...inSync, ...known(lagging)])],
+      offline: inSync.length > 0 && !inSync.some((member) => members[member]!.live),
     };
   });
 
   const { holders, shares } = place(members, now, { replicas, minReplicas });
   const leaders = new LeaderNetwork(
     members.map(({ live }, i) => live ? shares[i] ?? 0 : 0),
-    now.map(({ synced, offline }, partition) => ({
+    now.map(({ inSync, offline }, partition) => ({
       members: offline ? [] : holders[partition]!.filter((member) => members[member]!.live),
-      leader: synced[0] ?? -1,
-      synced,
+      leader: inSync[0] ?? -1,
+      inSync,
     })),
   ).choose();
   return describe({ members, current: now, holders, leaders }, current);

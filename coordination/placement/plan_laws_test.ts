@@ -151,7 +151,7 @@ describe("plan() on larger clusters", () => {
       current: fc.array(
         fc.record({
           replicas: fc.shuffledSubarray(names, { maxLength: 4 }),
-          behind: fc.shuffledSubarray(names, { maxLength: 1 }),
+          lagging: fc.shuffledSubarray(names, { maxLength: 1 }),
         }),
         { minLength: 1, maxLength: 16 },
       ),
@@ -169,10 +169,10 @@ describe("plan() on larger clusters", () => {
         }
         for (const [partition, names] of result.replicas.entries()) {
           const before = current[partition]!;
-          const here = [...before.replicas, ...before.behind].filter((name) => known.has(name));
+          const here = [...before.replicas, ...before.lagging].filter((name) => known.has(name));
           assertEquals(new Set(names).size, names.length);
-          const synced = before.replicas.filter((name) => known.has(name));
-          if (able.length === 0 || (synced.length > 0 && !synced.some(lives))) {
+          const inSync = before.replicas.filter((name) => known.has(name));
+          if (able.length === 0 || (inSync.length > 0 && !inSync.some(lives))) {
             assertEquals(new Set(names), new Set(here));
             continue;
           }
@@ -180,7 +180,7 @@ describe("plan() on larger clusters", () => {
           assertEquals(names.length, Math.min(replicas, able.length, places.size));
           const living = names.filter(lives).length;
           assert(living >= Math.min(minReplicas, able.filter(({ live }) => live).length));
-          assert(living > 0 || synced.length === 0);
+          assert(living > 0 || inSync.length === 0);
           assert(living === 0 || lives(names[0]!));
         }
       }),

@@ -142,7 +142,7 @@ describe("plan()", () => {
       current: [
         { replicas: ["gone", "b"] },
         { replicas: ["gone"] },
-        { replicas: ["c"], behind: ["a"] },
+        { replicas: ["c"], lagging: ["a"] },
       ],
     });
     const sources = (partition: number) =>
@@ -163,7 +163,7 @@ describe("plan()", () => {
     const begun = first.moves.slice(0, 3);
     const current = carriedOut(before).map(({ replicas }, partition) => ({
       replicas,
-      behind: begun.filter((move) => move.partition === partition).map(({ to }) => to),
+      lagging: begun.filter((move) => move.partition === partition).map(({ to }) => to),
     }));
     const second = plan({ ...input, current });
     assertEquals(second.moves.length, first.moves.length - begun.length);

@@ -32,7 +32,7 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly join: (addrs: readonly string[]) => void;
   readonly observeHello: (hello: Hello) => void;
   readonly bootstrap: () => void;
-  readonly advanceIncarnation: (life: number) => void;
+  readonly advanceIncarnation: (incarnation: number) => void;
   readonly evicted: (cluster: string) => void;
   /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
@@ -204,11 +204,11 @@ export class BootstrapDriver {
         case "join":
           this.#options.join(effect.addrs);
           break;
-        case "found":
+        case "bootstrap":
           this.#options.bootstrap();
           break;
         case "outlive":
-          this.#options.advanceIncarnation(effect.life);
+          this.#options.advanceIncarnation(effect.incarnation);
           break;
         case "out":
           this.#options.evicted(effect.cluster);
@@ -235,12 +235,12 @@ export class BootstrapDriver {
           : `it belongs to the cluster '${hello.clusterName}', not to '${clusterName}'`;
         return this.#feed({ type: "failed", round, addr, refused: false, why });
       }
-      const { cluster, start, name } = this.#options.own();
-      this.#answered ||= hello.start !== start;
+      const { cluster, processId, name } = this.#options.own();
+      this.#answered ||= hello.processId !== processId;
       if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
-      if (hello.cluster?.works && hello.cluster.id === cluster?.id) {
+      if (hello.cluster?.hasLeader && hello.cluster.id === cluster?.id) {
         this.#options.hint(addr);
-        if (cluster.works && !this.#isSeed(name)) this.#watch.add(addr);
+        if (cluster.hasLeader && !this.#isSeed(name)) this.#watch.add(addr);
       }
       this.#feed({ type: "answer", round, addr, hello });
     } catch (error) {

@@ -1,4 +1,5 @@
 import { microtask } from "../../kit/microtask.ts";
+import { COMMAND } from "../codec.ts";
 import { type BatchedCommand, type Command, type Outcome, outdated } from "../core/commands.ts";
 
 /** Keeps a batch far below the size limit of a log entry. */
@@ -10,7 +11,7 @@ interface Pending extends PromiseWithResolvers<Outcome> {
 
 /** Whether a command may share its number with others. */
 export function isBatchable(command: Command): command is BatchedCommand {
-  return ["copied", "release", "store", "storeMany"].includes(command.type);
+  return ["markInSync", "release", "store", "storeMany"].includes(command.type);
 }
 
 /**
@@ -55,7 +56,7 @@ export class CommandBatcher {
     const commands: BatchedCommand[] = [];
     let length = 0;
     for (const { command } of this.#pending) {
-      length += JSON.stringify(command).length;
+      length += JSON.stringify(COMMAND.encode(command)).length;
       if (length > MAX_BATCH_LENGTH && commands.length > 0) break;
       commands.push(command);
     }

@@ -7,7 +7,8 @@ import type { Clock } from "../../kit/clock.ts";
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import { USES_DENO_FETCH } from "../../raft/transport/held_appends.ts";
 import type { Transport } from "../../transport/transport.ts";
-import { encodeCommand, type Outcome } from "../core/commands.ts";
+import { encodeCommand } from "../codec.ts";
+import { type Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
 import { hasFeature } from "../core/features.ts";
 import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
@@ -167,7 +168,7 @@ export class RaftGroup {
   /** The position of the local log. */
   get position(): Position {
     const { lastIndex, lastTerm } = this.node.status;
-    return lastIndex === 0 ? NO_POSITION : [this.state.base, lastTerm, lastIndex];
+    return lastIndex === 0 ? NO_POSITION : [this.state.baseVersion, lastTerm, lastIndex];
   }
 
   /** The voters and their addresses. */
@@ -199,9 +200,9 @@ export class RaftGroup {
   }
 
   /** Persistent members may all restart at new addresses, which only their hellos reveal. */
-  observeHello({ name, life, addr }: Hello): void {
+  observeHello({ name, incarnation, addr }: Hello): void {
     for (const [id, known] of this.node.status.config.addresses) {
-      if (memberOfRaftId(id) === memberId(name, life)) {
+      if (memberOfRaftId(id) === memberId(name, incarnation)) {
         this.node.suggestAddress(id, addr);
         this.#moved.set(id, { from: known, to: addr });
       }
@@ -255,8 +256,10 @@ async function completeBootstrap(
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {
     await node.barrier();
-    const base = Math.max(versionAt(wallMs()), machine.state.version + VERSIONS_PER_SECOND);
-    await node.propose(encodeCommand({ type: "found", cluster, base, partitions, hash }));
+    const baseVersion = Math.max(versionAt(wallMs()), machine.state.version + VERSIONS_PER_SECOND);
+    await node.propose(
+      encodeCommand({ type: "bootstrap", cluster, baseVersion, partitions, hash }),
+    );
   }
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));

@@ -45,7 +45,7 @@ const DUMP_INTERVAL_MS = 1_000;
 export class RaftIdentity {
   readonly #options: RaftIdentityOptions;
   #incarnation: number;
-  #only: string | undefined;
+  #formerCluster: string | undefined;
   #group: RaftGroup | undefined;
   /** The Raft id under which the local log was written. */
   #raftId = "";
@@ -71,8 +71,8 @@ export class RaftIdentity {
   }
 
   /** The cluster that evicted this member, and the only one that it may join. */
-  get only(): string | undefined {
-    return this.#only;
+  get formerCluster(): string | undefined {
+    return this.#formerCluster;
   }
 
   get group(): RaftGroup | undefined {
@@ -84,7 +84,7 @@ export class RaftIdentity {
   }
 
   /** Describes the cluster for hellos. */
-  summary(works: boolean): ClusterSummary | undefined {
+  summary(hasLeader: boolean): ClusterSummary | undefined {
     const group = this.#group;
     return group &&
       {
@@ -92,7 +92,7 @@ export class RaftIdentity {
         voters: group.voters,
         outgoing: group.outgoing,
         position: this.#former?.position ?? group.position,
-        works,
+        hasLeader,
       };
   }
 
@@ -101,8 +101,8 @@ export class RaftIdentity {
     const { stores, logger } = this.#options;
     const identity = await stores.open();
     if (identity === undefined) return;
-    this.#incarnation = identity.life;
-    this.#only = identity.only;
+    this.#incarnation = identity.incarnation;
+    this.#formerCluster = identity.formerCluster;
     if (identity.cluster === undefined) return;
     await this.#open(identity.cluster, { id: identity.raftId!, isResumed: true });
     const group = this.#group!;
@@ -154,7 +154,7 @@ export class RaftIdentity {
       ? this.#former ?? { id: this.#raftId, position: before.position, restore }
       : undefined;
     await before?.close();
-    this.#only = undefined;
+    this.#formerCluster = undefined;
     await this.#open(cluster, {});
     this.#options.logger.info("joined a cluster", { cluster });
   }
@@ -172,7 +172,7 @@ export class RaftIdentity {
     logger.warn(`${why} and is rejoining`, { cluster });
     this.#group = undefined;
     // Without persistence that cluster may disappear permanently, so any other will do.
-    if (stores.durable) this.#only = cluster;
+    if (stores.durable) this.#formerCluster = cluster;
     this.advanceIncarnation(this.#incarnation);
     groupChanged();
     await group.close();
@@ -192,9 +192,9 @@ export class RaftIdentity {
     return {
       name,
       clusterName,
-      life: this.#incarnation,
+      incarnation: this.#incarnation,
       ...(this.#group !== undefined && { cluster: this.#group.cluster, raftId: this.#raftId }),
-      ...(this.#only !== undefined && { only: this.#only }),
+      ...(this.#formerCluster !== undefined && { formerCluster: this.#formerCluster }),
     };
   }
 

@@ -4,7 +4,8 @@
  * @module
  */
 import type { RaftNode } from "../../raft/mod.ts";
-import { type Command, encodeCommand, type Outcome } from "../core/commands.ts";
+import { encodeCommand } from "../codec.ts";
+import { type Command, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import { hasFeature } from "../core/features.ts";
 import { VoterReconciler } from "./voter_changes.ts";

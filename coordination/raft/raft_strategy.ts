@@ -8,6 +8,7 @@ import { Protocols } from "../../transport/protocols/protocols.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
+import { MESSAGES } from "../codec.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Instant } from "../core/sessions/lease.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
@@ -66,6 +67,7 @@ export class RaftStrategy implements Strategy {
     this.#rpc = new JsonRpc({
       transport: rpcTransport,
       clock,
+      codec: MESSAGES,
       handle: (request) => this.#handle(request as PeerRequest),
     });
     rpcTransport.serve({
@@ -123,8 +125,8 @@ export class RaftStrategy implements Strategy {
       join: (addrs) => void this.#session.transition(() => this.#session.join(addrs)),
       observeHello: (hello) => this.#identity.group?.observeHello(hello),
       bootstrap: () => void this.#session.transition(() => this.#bootstrap()),
-      advanceIncarnation: (life) =>
-        void this.#session.transition(() => this.#identity.advanceIncarnation(life)),
+      advanceIncarnation: (incarnation) =>
+        void this.#session.transition(() => this.#identity.advanceIncarnation(incarnation)),
       evicted: (cluster) => void this.#session.transition(() => this.#identity.forget(cluster)),
       addr: options.profile().addr,
       watching: this.protocols.transport("seed-watch"),
@@ -232,9 +234,9 @@ export class RaftStrategy implements Strategy {
   start(signal?: AbortSignal): Promise<void> {
     return this.#session.open(async () => {
       const { clock, newTransport, profile } = this.#options;
-      const { start } = this.#session;
+      const { processId } = this.#session;
       if (newTransport) {
-        const checked = assertOwnAddress(profile().addr, { start, clock, newTransport });
+        const checked = assertOwnAddress(profile().addr, { processId, clock, newTransport });
         await (signal ? abortable(checked, signal) : checked);
       }
       if (!this.#closed) await this.#identity.load();
@@ -275,7 +277,7 @@ export class RaftStrategy implements Strategy {
 
   request(addr: string, request: unknown): Promise<unknown> {
     const timeoutMs = 2 * this.#options.leaseMs;
-    return this.#rpc.request(addr, { type: "member", question: request }, { timeoutMs });
+    return this.#rpc.request(addr, { type: "member", request }, { timeoutMs });
   }
 
   async recover(): Promise<void> {
@@ -304,22 +306,22 @@ export class RaftStrategy implements Strategy {
   }
 
   /** The local part of a hello. */
-  #own(): Omit<Hello, "askers" | "seeds" | "knowsYou"> {
+  #own(): Omit<Hello, "probers" | "seeds" | "isRequesterMember"> {
     const { name, clusterName, profile, minClusterSize = 1, stores } = this.#options;
     const cluster = this.summary;
     const { addr, protocols } = profile();
-    const { only, incarnation: life } = this.#identity;
+    const { formerCluster, incarnation } = this.#identity;
     return {
       name,
-      life,
-      start: this.#session.start,
+      incarnation,
+      processId: this.#session.processId,
       addr,
       ...(protocols !== undefined && { protocols }),
       clusterName,
       minClusterSize,
       disk: stores.durable,
       ...(cluster !== undefined && { cluster }),
-      ...(only !== undefined && { only }),
+      ...(formerCluster !== undefined && { formerCluster }),
     };
   }
 
@@ -340,9 +342,11 @@ export class RaftStrategy implements Strategy {
 
   async #handle(request: PeerRequest): Promise<unknown> {
     const { group, state } = this.#identity;
-    if (request.type === "member") return await this.#options.handleRequest(request.question);
+    if (request.type === "member") return await this.#options.handleRequest(request.request);
     if (request.type === "who") {
-      return request.member === undefined ? this.#session.start : this.#whereabouts(request.member);
+      return request.member === undefined
+        ? this.#session.processId
+        : this.#whereabouts(request.member);
     }
     if (request.type !== "hello") {
       // A member from before a re-bootstrap keeps its incarnation and data. A hello makes it
@@ -352,13 +356,13 @@ export class RaftStrategy implements Strategy {
       }
       return await group?.controller.handle(request) ?? { type: "notController" };
     }
-    const { name, life, cluster } = request.hello;
+    const { name, incarnation, cluster } = request.hello;
     const own = this.#bootstrapDriver.handleHello(request.hello);
     if (own === undefined) throw new NoResponseError("another cluster");
     const isOurs = this.hasQuorum && cluster?.id === group?.cluster;
-    const knowsYou = memberOf(state, memberId(name, life)) !== undefined;
+    const isRequesterMember = memberOf(state, memberId(name, incarnation)) !== undefined;
     // Followers may not have applied a recent join.
-    const isSure = isOurs && (knowsYou || group?.controller.active === true);
-    return { type: "hello", hello: { ...own, ...(isSure && { knowsYou }) } };
+    const isSure = isOurs && (isRequesterMember || group?.controller.active === true);
+    return { type: "hello", hello: { ...own, ...(isSure && { isRequesterMember }) } };
   }
 }

@@ -4,7 +4,8 @@
  * @module
  */
 import type { AppliedCommand, StateMachine } from "../../raft/state_machine.ts";
-import { decodeCommand, type Outcome } from "../core/commands.ts";
+import { decodeCommand, STATE } from "../codec.ts";
+import { type Outcome } from "../core/commands.ts";
 import { reduce, type Reduced } from "../core/reducer/reduce.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { incompatibility, isKnownCommand, MAX_PROTOCOL } from "../core/levels.ts";
@@ -63,14 +64,14 @@ export class ClusterStateMachine implements StateMachine<Outcome> {
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return [encoder.encode(JSON.stringify(this.#state))];
+    return [encoder.encode(JSON.stringify(STATE.encode(this.#state)))];
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const decoder = new TextDecoder();
     let text = "";
     for await (const chunk of chunks) text += decoder.decode(chunk, { stream: true });
-    const state: State = JSON.parse(text + decoder.decode());
+    const state = STATE.decode(JSON.parse(text + decoder.decode()));
     const { stores } = this.#state;
     const hasSameStores = stores && JSON.stringify(stores) === JSON.stringify(state.stores);
     this.#publish(frozen(hasSameStores ? { ...state, stores } : state));

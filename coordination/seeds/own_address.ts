@@ -6,7 +6,7 @@ import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 /** Options of {@link assertOwnAddress}. */
 export interface OwnAddressOptions {
   /** This process's id. */
-  readonly start: string;
+  readonly processId: string;
   readonly clock: Clock;
   readonly newTransport: () => Transport;
 }
@@ -23,7 +23,7 @@ const TIMEOUT_MS = 3_000;
  */
 export async function assertOwnAddress(
   addr: string,
-  { start, clock, newTransport }: OwnAddressOptions,
+  { processId, clock, newTransport }: OwnAddressOptions,
 ): Promise<void> {
   const responses = await Promise.all(Array.from({ length: CONNECTIONS }, async () => {
     const protocols = new Protocols(newTransport());
@@ -33,13 +33,13 @@ export async function assertOwnAddress(
       handle: () => Promise.resolve(),
     });
     const response = await rpc.request(addr, { type: "who" }, { timeoutMs: TIMEOUT_MS }).catch(
-      () => start,
+      () => processId,
     );
     rpc.close();
     protocols.close().catch(() => {});
     return response;
   }));
-  if (responses.every((response) => response === start)) return;
+  if (responses.every((response) => response === processId)) return;
   throw new Error(
     `${addr} is answered by another process: give each worker a port of its own, or correct advertiseAddr`,
   );

@@ -7,6 +7,7 @@ import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock
 import { FileLogStore, FileSnapshotStore } from "../../raft/mod.ts";
 import { type FileSystem, readIfPresent, writeAtomically } from "../../kit/files/file_system.ts";
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
+import { IDENTITY, STATE } from "../codec.ts";
 import type { State } from "../core/state.ts";
 import type { MemberIdentity, MemberStorage, RaftStores } from "./member_storage.ts";
 import { MAX_PROTOCOL } from "../core/levels.ts";
@@ -98,7 +99,7 @@ export class DiskStorage implements MemberStorage {
   }
 
   async dumpState(state: State): Promise<void> {
-    const bytes = new TextEncoder().encode(`${JSON.stringify(state, null, 2)}\n`);
+    const bytes = new TextEncoder().encode(`${JSON.stringify(STATE.encode(state), null, 2)}\n`);
     await writeAtomically(this.#files, this.#options.directory, { name: "state.json", bytes });
   }
 
@@ -125,7 +126,7 @@ export class DiskStorage implements MemberStorage {
       const latest = content ?? this.#file;
       if (latest === undefined) return;
       const file = { ...latest, format: this.#format };
-      const bytes = new TextEncoder().encode(`${JSON.stringify(file, null, 2)}\n`);
+      const bytes = new TextEncoder().encode(`${JSON.stringify(IDENTITY.encode(file), null, 2)}\n`);
       await writeAtomically(this.#files, this.#options.directory, { name: FILE, bytes });
       this.#file = file;
     });
@@ -145,7 +146,7 @@ export class DiskStorage implements MemberStorage {
 function read(bytes: Uint8Array, path: string): MemberFile {
   let file: Partial<MemberFile> | undefined;
   try {
-    file = JSON.parse(new TextDecoder().decode(bytes));
+    file = IDENTITY.decode(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
     // Reported below.
   }
@@ -154,7 +155,7 @@ function read(bytes: Uint8Array, path: string): MemberFile {
       `Cannot read ${path} as its format must be at most ${MAX_PROTOCOL}: current value is ${file.format}, of a later version`,
     );
   }
-  if (typeof file?.life !== "number" || typeof file.name !== "string") {
+  if (typeof file?.incarnation !== "number" || typeof file.name !== "string") {
     throw new Error(
       `Cannot read ${path} as it is damaged: delete the directory to start a new cluster`,
     );

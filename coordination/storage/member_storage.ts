@@ -6,12 +6,12 @@ import type { LogStore, SnapshotStore } from "../../raft/mod.ts";
 export interface MemberIdentity {
   readonly name: string;
   readonly clusterName: string;
-  readonly life: number;
+  readonly incarnation: number;
   /** The cluster that it belongs to, and its name in that Raft group. */
   readonly cluster?: string;
   readonly raftId?: string;
   /** The cluster that evicted it. */
-  readonly only?: string;
+  readonly formerCluster?: string;
 }
 
 /** Stores a member's identity and Raft log. */

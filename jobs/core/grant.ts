@@ -2,7 +2,7 @@
  * The protocol shared by locks, singleton tasks and jobs. The leader of a name stores a grant,
  * offers it to its member, and repeats the offer until the reply is final. A final reply never
  * changes, so a later leader may repeat the offer, and a late offer is harmless. Grants are stored
- * and sent as JSON, so their field names are fixed.
+ * and sent as JSON, so a renamed field needs an entry in `../codec.ts`.
  *
  * @module
  */
@@ -25,7 +25,7 @@ export interface LockGrant extends Grant {
 export interface SingletonGrant extends Grant {
   readonly kind: "duty";
   /** The leader epoch that issued it. Orders grants even after a partition has lost its data. */
-  readonly reign: number;
+  readonly epoch: number;
   /** Asks the holder to stop. */
   readonly stop?: true;
 }
@@ -34,7 +34,7 @@ export interface SingletonGrant extends Grant {
 export interface RunGrant extends Grant {
   readonly kind: "job";
   /** The leader epoch that issued it. */
-  readonly reign: number;
+  readonly epoch: number;
   readonly dueMs: number;
   readonly attempt: number;
 }

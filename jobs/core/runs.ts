@@ -42,13 +42,13 @@ interface Disposal {
   readonly isFinal?: true;
 }
 
-/** The stored state of a job. `turn` is its current grant. */
-interface JobRecord extends History {
+/** The stored state of a job. */
+export interface JobRecord extends History {
   plan: Plan;
   /** Every run up to this instant was granted or counted. Never decreases. */
   handledMs: number;
   token: number;
-  turn?: RunGrant | undefined;
+  grant?: RunGrant | undefined;
   /** A run that must be granted again. */
   again?: Pick<RunGrant, "dueMs" | "attempt"> | undefined;
   disposal?: Disposal | undefined;
@@ -109,14 +109,14 @@ export class Runs {
   }
 
   stats(name: string): JobStats {
-    const { counts = NO_RUNS, turn: grant, again } = this.#records.get(name) ?? {};
+    const { counts = NO_RUNS, grant, again } = this.#records.get(name) ?? {};
     return { ...counts, running: (grant ?? again) === undefined ? 0 : 1 };
   }
 
   /** All jobs, for operators. */
   list(now: number): readonly JobStatus[] {
     return [...this.#records].map(([name, record]) => {
-      const { plan, counts, turn: grant, runs = [], handledMs } = record;
+      const { plan, counts, grant, runs = [], handledMs } = record;
       const nextMs = !this.#assigned.has(name) ? Infinity : this.#nextMs.get(name) ??
         this.#options.scheduleOf(plan)(Math.max(handledMs, now));
       const current = grant && runOf(record, grant);
@@ -143,7 +143,7 @@ export class Runs {
   /** The jobs that a member declares. One that none does may have been removed from the program. */
   progress(now: number): readonly JobProgress[] {
     return [...this.#assigned.keys()].map((name) => {
-      const { plan, turn: grant, again, handledMs, doneMs = 0 } = this.#records.get(name)!;
+      const { plan, grant, again, handledMs, doneMs = 0 } = this.#records.get(name)!;
       const dueMs = again?.dueMs ?? this.#nextMs.get(name) ??
         this.#options.scheduleOf(plan)(grant?.dueMs ?? handledMs);
       return { name, stats: this.stats(name), doneMs, overdueMs: Math.max(0, now - dueMs) };
@@ -152,7 +152,7 @@ export class Runs {
 
   /** Whether a session has a run, or may be given one. */
   reliesOn(session: number): boolean {
-    return [...this.#records].some(([name, { turn: grant }]) =>
+    return [...this.#records].some(([name, { grant }]) =>
       grant?.session === session || this.#assigned.get(name)?.session === session
     );
   }
@@ -161,7 +161,7 @@ export class Runs {
     this.#effects = [];
     switch (input.type) {
       case "begin":
-        for (const { turn: grant } of this.#records.values()) {
+        for (const { grant } of this.#records.values()) {
           if (grant !== undefined) this.#offer(grant);
         }
         this.#settleDisposals(now);
@@ -192,7 +192,7 @@ export class Runs {
     if (this.manualRun(name, by) !== "running") return;
     this.#schedule(name, now);
     const record = this.#records.get(name)!;
-    if (record.turn !== undefined) return;
+    if (record.grant !== undefined) return;
     // `due` names a run, so it differs from the last manual one, and from planned ones, which are whole seconds.
     let dueMs = Math.max(now, (record.manual?.dueMs ?? 0) + 1);
     if (dueMs % 1_000 === 0) dueMs++;
@@ -262,7 +262,7 @@ export class Runs {
     const record = this.#records.get(name)!;
     const known = this.#nextMs.get(name);
     this.#nextMs.delete(name);
-    if (record.turn !== undefined || !this.#assigned.has(name)) return;
+    if (record.grant !== undefined || !this.#assigned.has(name)) return;
     if (record.again !== undefined) return this.#issue(name, record.again, now);
     const { scheduleOf, graceMs } = this.#options;
     const next = scheduleOf(record.plan);
@@ -290,10 +290,10 @@ export class Runs {
     const { session } = this.#assigned.get(name)!;
     const token = record.token = Math.max(record.token + 1, epoch);
     record.again = undefined;
-    record.turn = { kind: "job", name, session, reign: epoch, token, ...run };
+    record.grant = { kind: "job", name, session, epoch, token, ...run };
     record.issued = { token, member: this.#options.memberNameOf(session), atMs: now };
     this.#save(name);
-    this.#offer(record.turn);
+    this.#offer(record.grant);
   }
 
   #replied(reply: Replied<RunGrant>, now: number): void {
@@ -304,7 +304,7 @@ export class Runs {
       this.#skip(grant, now - agoMs - tookMs, tookMs);
     }
     if (outcome === "busy") return this.#offer(grant);
-    record.turn = undefined;
+    record.grant = undefined;
     if (outcome === "done") record.doneMs = now - agoMs;
     if (outcome !== "declined") {
       const run = { ...runOf(record, grant), outcome, durationMs: reply.tookMs, error };

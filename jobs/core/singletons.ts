@@ -47,7 +47,7 @@ export class Singletons {
         if (outcome === "busy") return [this.#offer(grant)];
         this.#grants.delete(grant.name);
         const deletion: Effect = { type: "save", key: PREFIX + grant.name, value: undefined };
-        return [...grant.token === grant.reign ? [] : [deletion], ...this.#issue(grant.name)];
+        return [...grant.token === grant.epoch ? [] : [deletion], ...this.#issue(grant.name)];
       }
     }
   }
@@ -61,7 +61,7 @@ export class Singletons {
     if (needsNoWrite) this.#usedEpochToken.add(name);
     else this.#lastToken = Math.max(this.#lastToken, epoch) + 1;
     const token = needsNoWrite ? epoch : this.#lastToken;
-    const grant: SingletonGrant = { kind: "duty", name, session, reign: epoch, token };
+    const grant: SingletonGrant = { kind: "duty", name, session, epoch, token };
     this.#grants.set(name, grant);
     if (needsNoWrite) return [this.#offer(grant)];
     return [

@@ -135,12 +135,12 @@ class Leader implements QueueLeader {
   async #load(led: Led): Promise<void> {
     const { partition, leader } = led;
     const context = this.#context;
-    while (await context.data.lead(partition, leader.token) !== leader) {
+    while (await context.data.lead(partition, leader.epoch) !== leader) {
       if (!this.#isCurrent(led)) return;
       await pauseAtMost(context.clock, RETRY_MS, this.#closed.signal);
     }
     const queues = new PartitionQueues(
-      leader.token,
+      leader.epoch,
       (key) => leader.core.tail.get(key).text,
       policiesOf(context).recordOf,
     );

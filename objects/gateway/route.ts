@@ -103,12 +103,12 @@ export class Route implements RouteListener, SocketRoute {
    */
   update(isUrgent = false): void {
     const leader = this.#context.state.partitions[this.partition]?.leader;
-    const hasNewLeader = leader?.token !== this.#token;
+    const hasNewLeader = leader?.epoch !== this.#token;
     if (hasNewLeader) {
       this.#epochCount = this.#context.leaderships.countOf(this.partition);
       if (this.#mayHaveMissedEpoch) this.#loseSockets();
       this.#detach(false);
-      this.#token = leader?.token;
+      this.#token = leader?.epoch;
       this.#retryMs = FIRST_RETRY_MS;
     }
     if (hasNewLeader || isUrgent) this.#stopRetry();
@@ -120,7 +120,7 @@ export class Route implements RouteListener, SocketRoute {
       link.send({ type: "socket", socket: id, kind, key, resends, data });
     }
     const { partition } = this;
-    link.send({ type: "attach", partition, attempt: ++this.#attempt, token: leader.token });
+    link.send({ type: "attach", partition, attempt: ++this.#attempt, token: leader.epoch });
   }
 
   receive(
@@ -157,7 +157,7 @@ export class Route implements RouteListener, SocketRoute {
     this.#retry();
     const { state, monitor } = this.#context;
     const leader = state.partitions[this.partition]?.leader;
-    if (!hasNoObjects || leader === undefined || leader.token !== this.#token) return;
+    if (!hasNoObjects || leader === undefined || leader.epoch !== this.#token) return;
     if (monitor.reportOf(leader.member)?.isStarting !== false) return;
     for (const pending of this.waiting.take()) this.failed(pending, "unknownKind");
   }

@@ -128,7 +128,7 @@ describe("exclusive()", () => {
     const first = await members.finish(exclusive(cluster, "x", (lock) => lock));
     assert(first.signal.aborted, "a signal that is first read after the work is aborted");
     const { data, leaderships } = internalsOf(cluster, "test").running("test");
-    const partition = (await data.lead(0, leaderships.tokenOf(0)!))!;
+    const partition = (await data.lead(0, leaderships.epochOf(0)!))!;
     const append = partition.append.bind(partition);
     let writes = 0;
     partition.append = (sets) => (writes++, append(sets));

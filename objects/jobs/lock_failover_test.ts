@@ -21,7 +21,7 @@ async function start() {
   const [leader, holder, next] = members.around("x");
   await members.finish(exclusive(holder, "x", () => {}));
   const { data, leaderships } = contextOf(leader);
-  const partition = await data.lead(0, leaderships.tokenOf(0));
+  const partition = await data.lead(0, leaderships.epochOf(0));
   const append = partition.append.bind(partition);
   partition.append = (writes) => append(writes.filter(([key]) => !/lock[ -]/.test(key)));
   const moveLeader = () => members.finish(leader.transferLeadership("x", next.self.name));

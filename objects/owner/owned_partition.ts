@@ -89,7 +89,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
 
   checkLease(): boolean {
     if (this.phase === "ended") return false;
-    if (this.#options.leaderships.tokenOf(this.partition) === this.token) return true;
+    if (this.#options.leaderships.epochOf(this.partition) === this.token) return true;
     this.drop();
     return false;
   }

@@ -8,7 +8,7 @@ import { assertFails, never, TestCluster } from "./_harness.ts";
 
 /** The lease is over by the clock, and no timer has noticed yet: as right after a pause. */
 function expireLease({ owner }: Pick<TestCluster<object>, "owner">): void {
-  owner.runtime.leaderships.tokenOf = () => undefined;
+  owner.runtime.leaderships.epochOf = () => undefined;
 }
 
 function dataOf({ owner }: Pick<TestCluster<object>, "owner">) {

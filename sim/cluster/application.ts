@@ -162,7 +162,7 @@ export class Application implements Workload {
 
 /** A member must not start a partition empty while its own table lists an in-sync replica. */
 function checkEmptyStart({ name, cluster, state }: Process, partition: number): string | undefined {
-  const [holder] = state?.version === cluster.version ? state.partitions[partition]!.synced : [];
+  const [holder] = state?.version === cluster.version ? state.partitions[partition]!.inSync : [];
   return holder && `${name} starts ${partition} empty, and knows that ${holder.member} has it`;
 }
 
@@ -172,7 +172,7 @@ function checkEmptyStart({ name, cluster, state }: Process, partition: number): 
  */
 function oneLags({ state: a }: Process, { state: b }: Process, partition: number): boolean {
   return a?.cluster === b?.cluster &&
-    a?.partitions[partition]?.number !== b?.partitions[partition]?.number;
+    a?.partitions[partition]?.version !== b?.partitions[partition]?.version;
 }
 
 /** Checks that data is stored where the table says, and that all replicas have the same generation. */

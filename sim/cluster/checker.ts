@@ -95,9 +95,9 @@ export class Checker {
     if (this.#failure !== undefined) throw new Error(this.#failure);
   }
 
-  #bootstrapped({ sim, state: before }: Process, { cluster, anew }: State): void {
+  #bootstrapped({ sim, state: before }: Process, { cluster, rebootstrapped }: State): void {
     const wallMs = sim.wallMs();
-    const isUnbroken = anew && before?.cluster === [...this.#clusters].at(-1);
+    const isUnbroken = rebootstrapped && before?.cluster === [...this.#clusters].at(-1);
     this.#clusters.add(cluster);
     // A drain that the bootstrapping member never saw is lost with the majority.
     for (const one of this.#options.living()) {

@@ -10,7 +10,7 @@ import type { ModelStorage } from "./database/model.ts";
 export class Losses {
   readonly #living: ReadonlyMap<string, Process>;
   readonly #clusters = new Set<string>();
-  /** The last record of each partition that was not in doubt. */
+  /** The last record of each partition that was not in recovery. */
   readonly #records: PartitionRecord[] = [];
   /** The lost partitions that have no new leader yet. */
   readonly #pending = new Set<number>();
@@ -22,7 +22,7 @@ export class Losses {
 
   /** The token of a partition's leader in the latest state. */
   token(partition: number): number | undefined {
-    return this.#latest?.partitions[partition]?.leader?.token;
+    return this.#latest?.partitions[partition]?.leader?.epoch;
   }
 
   /** @returns The lost partitions that get a leader again with this state. All responses before it must be correct. */
@@ -34,7 +34,7 @@ export class Losses {
     this.#clusters.add(cluster);
     this.#latest = state;
     return partitions.flatMap((record, partition) => {
-      if (record.doubt === true) return [];
+      if (record.recovering === true) return [];
       if (this.#isLost(partition, state)) this.#pending.add(partition);
       this.#records[partition] = record;
       return record.leader !== undefined && this.#pending.delete(partition) ? partition : [];
@@ -43,15 +43,16 @@ export class Losses {
 
   #isLost(partition: number, state: State): boolean {
     const before = this.#records[partition];
-    const { stored, chosen, persisted } = state.partitions[partition]!;
-    if (before?.stored === undefined) return false;
+    const { storeGeneration, recoveryVersion, persistedGeneration } = state.partitions[partition]!;
+    if (before?.storeGeneration === undefined) return false;
     // A load loses only the writes that the database itself had lost.
-    if (persisted === (before.persisted ?? before.stored)) {
-      return stored !== before.stored && isLossyLoad(this.#living, partition, stored);
+    if (persistedGeneration === (before.persistedGeneration ?? before.storeGeneration)) {
+      return storeGeneration !== before.storeGeneration &&
+        isLossyLoad(this.#living, partition, storeGeneration);
     }
-    if (stored !== before.stored) return true;
-    if (chosen === before.chosen) return false;
-    return !before.synced.some((place) =>
+    if (storeGeneration !== before.storeGeneration) return true;
+    if (recoveryVersion === before.recoveryVersion) return false;
+    return !before.inSync.some((place) =>
       memberOf(state, place.member) !== undefined &&
       this.#living.values().some((process) =>
         replicaOf(process, partition)?.id === replicaId(place)
@@ -75,10 +76,13 @@ export function isLossyLoad(
 export function loadsErasedCopy(
   living: readonly Process[],
   partition: number,
-  { loading, persisted }: PartitionRecord,
+  { loading, persistedGeneration }: PartitionRecord,
 ): boolean {
   return loading === true &&
     living.some(({ strategy }) =>
-      (strategy?.storage as ModelStorage | undefined)?.model.hasErased(partition, persisted!)
+      (strategy?.storage as ModelStorage | undefined)?.model.hasErased(
+        partition,
+        persistedGeneration!,
+      )
     );
 }

@@ -13,7 +13,7 @@ export class StateChecker {
   readonly #twins = new Map<Process, State>();
   /** The latest state of each cluster. */
   readonly #latest = new Map<string, State>();
-  /** The complete replicas that members had while their partitions were in doubt. */
+  /** The complete replicas that members had while their partitions were in recovery. */
   readonly #copies = new Set<string>();
   readonly #living: () => readonly Process[];
   /** The latest version when disks were restored, if any were. */
@@ -75,9 +75,11 @@ export class StateChecker {
   }
 
   #recordReplicas(process: Process, { cluster, partitions }: State): void {
-    partitions.forEach(({ doubt, stored }, partition) => {
-      if (doubt === undefined || replicaOf(process, partition)?.storedSince !== stored) return;
-      this.#copies.add(`${cluster} ${partition} ${stored} ${process.strategy?.member}`);
+    partitions.forEach(({ recovering, storeGeneration }, partition) => {
+      if (
+        recovering === undefined || replicaOf(process, partition)?.storedSince !== storeGeneration
+      ) return;
+      this.#copies.add(`${cluster} ${partition} ${storeGeneration} ${process.strategy?.member}`);
     });
   }
 
@@ -86,12 +88,12 @@ export class StateChecker {
     const markOf = (member: string, end: "lastIndex" | "commitIndex") => {
       const process = this.#living().find(({ strategy }) => strategy?.member === member);
       const held = process && replicaOf(process, partition);
-      return held?.storedSince === before.stored
+      return held?.storedSince === before.storeGeneration
         ? held?.replica.log.markAt(held.replica.log[end])
         : undefined;
     };
     const last = markOf(chosen, "lastIndex");
-    const newer = last && [...before.synced, ...before.behind].find(({ member }) => {
+    const newer = last && [...before.inSync, ...before.lagging].find(({ member }) => {
       const done = markOf(member, "commitIndex");
       return done !== undefined && (done.epoch - last.epoch || done.position - last.position) > 0;
     });
@@ -103,30 +105,31 @@ export class StateChecker {
     const before = partitions[partition];
     if (before === undefined || before === after) return undefined;
     const { leader } = before;
-    if (leader !== undefined && after.leader?.token !== leader.token) {
-      if (after.leader !== undefined && after.leader.token < leader.token) {
-        return `the token decreased from ${leader.token} to ${after.leader.token}`;
+    if (leader !== undefined && after.leader?.epoch !== leader.epoch) {
+      if (after.leader !== undefined && after.leader.epoch < leader.epoch) {
+        return `the token decreased from ${leader.epoch} to ${after.leader.epoch}`;
       }
       const leaseHolder = this.#living().find(({ sim, cluster }) =>
-        sim.awake && cluster.leadership(partition as never)?.token === leader.token
+        sim.awake && cluster.leadership(partition as never)?.token === leader.epoch
       );
       if (leaseHolder !== undefined) {
         return `it is released while ${leaseHolder.name} still acts as leader`;
       }
     }
     // After a re-bootstrap the table may be older than the replicas, which take precedence.
-    if (before.doubt && after.chosen === after.number && after.synced.length > 0) {
-      return this.#checkChoice(partition, before, after.synced[0]!.member);
+    if (before.recovering && after.recoveryVersion === after.version && after.inSync.length > 0) {
+      return this.#checkChoice(partition, before, after.inSync[0]!.member);
     }
     // The table may also list a member that never learned of the store in the lost cluster, and so has no replica.
-    const holders = before.synced.map(({ member }) => member).filter((member) =>
-      !before.doubt || this.#copies.has(`${cluster} ${partition} ${before.stored} ${member}`)
+    const holders = before.inSync.map(({ member }) => member).filter((member) =>
+      !before.recovering ||
+      this.#copies.has(`${cluster} ${partition} ${before.storeGeneration} ${member}`)
     );
     // The replica of a load is empty, so the database decides whether the partition is lost.
     const isLostInDatabase = loadsErasedCopy(this.#living(), partition, before);
-    if (after.lost !== before.lost && holders.length > 0 && !isLostInDatabase) {
+    if (after.lossVersion !== before.lossVersion && holders.length > 0 && !isLostInDatabase) {
       return `it is declared lost${
-        before.doubt ? " after a re-bootstrap" : ""
+        before.recovering ? " after a re-bootstrap" : ""
       } despite in-sync replicas on ${holders}`;
     }
     // With etcd one step may hold several commands, such as the end of a session and the eviction.
@@ -135,16 +138,16 @@ export class StateChecker {
         session !== undefined && session.number === memberOf(next, id)?.session?.number ? id : []
       ),
     );
-    const whole = before.synced.filter((place) =>
+    const whole = before.inSync.filter((place) =>
       live.has(place.member) &&
       !(this.#restoredVersion !== undefined && this.#living().some((process) =>
         process.strategy?.member === place.member &&
         replicaOf(process, partition)?.id !== replicaId(place)
       ))
     );
-    if (before.data !== true || whole.length === 0) return undefined;
-    return after.synced.some(({ added, member }) =>
-        whole.some((one) => one.added === added && one.member === member)
+    if (before.hasData !== true || whole.length === 0) return undefined;
+    return after.inSync.some(({ addedVersion, member }) =>
+        whole.some((one) => one.addedVersion === addedVersion && one.member === member)
       )
       ? undefined
       : `all live in-sync replicas were dropped: ${whole.map(({ member }) => member)}`;

@@ -9,7 +9,7 @@ export const objectBugs: readonly ClusterBug[] = [
   ]),
   bug("lease-unchecked", "An owner runs events without checking its lease.", [
     "objects/owner/owned_partition.ts",
-    "this.#options.leaderships.tokenOf(this.partition) === this.token",
+    "this.#options.leaderships.epochOf(this.partition) === this.token",
     "true",
   ]),
   bug("unknown-counts-as-saved", "A change whose leader epoch ended counts as committed.", [

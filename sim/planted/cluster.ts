@@ -87,7 +87,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A restarted process inherits its predecessor's session.",
     patches: [{
       file: "coordination/core/controller_term.ts",
-      search: "record.session.start !== requester.start",
+      search: "record.session.processId !== requester.processId",
       replace: "false",
     }],
   },
@@ -105,8 +105,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A process that starts without its data counts as in sync.",
     patches: [{
       file: "coordination/core/reducer/members.ts",
-      search: "before.lastStart !== undefined && before.lastStart !== start",
-      replace: "before.lastStart === start",
+      search: "before.lastProcessId !== undefined && before.lastProcessId !== processId",
+      replace: "before.lastProcessId === processId",
     }],
   },
   {
@@ -146,8 +146,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "The release of a single leadership is never sent.",
     patches: [{
       file: "coordination/leaderships.ts",
-      search: "if (tokens.length > 0) this.#options.release(tokens);",
-      replace: "if (tokens.length > 1) this.#options.release(tokens);",
+      search: "if (epochs.length > 0) this.#options.release(epochs);",
+      replace: "if (epochs.length > 1) this.#options.release(epochs);",
     }],
   },
   // Bootstrap
@@ -186,7 +186,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       file: "coordination/core/bootstrap/bootstrap.ts",
       search: "const before = hellos.find((one) => isBefore(one, own));",
       replace:
-        "const before = hellos.find((one) => isBefore(one, own) && one.start === own.start);",
+        "const before = hellos.find((one) => isBefore(one, own) && one.processId === own.processId);",
     }],
   },
   {
@@ -194,9 +194,9 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A survivor re-bootstraps a lost cluster although another one has done so.",
     patches: [{
       file: "coordination/core/bootstrap/bootstrap.ts",
-      search: "      .filter(({ start }) => start !== own.start);\n" +
+      search: "      .filter(({ processId }) => processId !== own.processId);\n" +
         "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);",
-      replace: "      .filter(({ start }) => start !== own.start).map(hide);\n" +
+      replace: "      .filter(({ processId }) => processId !== own.processId).map(hide);\n" +
         "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs).map(hide);\n" +
         "    function hide(one: Hello): Hello {\n" +
         "      const isNew = one.cluster && own.cluster && isAfter(one.cluster.id, own.cluster.id);\n" +
@@ -232,7 +232,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       replace: "const behind = begins === undefined",
     }, {
       file: "coordination/core/reducer/reduce.ts",
-      search: 'if (how === "begun" && record.synced.length > 0) continue;',
+      search: 'if (how === "begun" && record.inSync.length > 0) continue;',
       replace: "void how;",
     }],
   },
@@ -245,7 +245,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       replace: "from === undefined;",
     }, {
       file: "coordination/core/reducer/reduce.ts",
-      search: 'if (how === "begun" && record.synced.length > 0) continue;',
+      search: 'if (how === "begun" && record.inSync.length > 0) continue;',
       replace: "void how;",
     }],
   },
@@ -274,8 +274,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     trips: "was drained",
     patches: [{
       file: "coordination/core/reducer/members.ts",
-      search: "(before.lastStart ?? start) === start && { weight }",
-      replace: "before.lastStart === undefined && { weight }",
+      search: "(before.lastProcessId ?? processId) === processId && { weight }",
+      replace: "before.lastProcessId === undefined && { weight }",
     }],
   },
   {
@@ -286,8 +286,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       file: "coordination/core/replicas/rebalancer.ts",
       search: "for (const partition of lost) {",
       replace: "const live = new Set(holders.map(({ id }) => id));\n" +
-        "    const gone = state.partitions.flatMap(({ synced }, id) =>\n" +
-        "      synced.some(({ member }) => live.has(member)) ? [] : id);\n" +
+        "    const gone = state.partitions.flatMap(({ inSync }, id) =>\n" +
+        "      inSync.some(({ member }) => live.has(member)) ? [] : id);\n" +
         "    for (const partition of [...lost, ...gone]) {",
     }],
   },
@@ -297,8 +297,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     trips: "all live in-sync replicas were dropped",
     patches: [{
       file: "coordination/core/reducer/draft.ts",
-      search: "this.setPartition(partition, { synced, behind });",
-      replace: "this.setPartition(partition, { synced: record.data ? [] : synced, behind });",
+      search: "this.setPartition(partition, { inSync, lagging });",
+      replace: "this.setPartition(partition, { inSync: record.hasData ? [] : inSync, lagging });",
     }],
   },
   // Settings
@@ -316,8 +316,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A setting update overwrites a concurrent one.",
     patches: [{
       file: "coordination/core/reducer/reduce.ts",
-      search: "on !== (before?.number ?? 0)",
-      replace: "on < 0",
+      search: "expectedVersion !== (before?.version ?? 0)",
+      replace: "expectedVersion < 0",
     }],
   },
   // Events

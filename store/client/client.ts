@@ -151,8 +151,8 @@ export class StoreClient {
     this.#state = state;
     if (previous === state.partitions || this.size === 0) return;
     for (let partition = 0; partition < state.partitions.length; partition++) {
-      const epoch = state.partitions[partition]!.leader?.token;
-      if (epoch === undefined || epoch === previous[partition]?.leader?.token) continue;
+      const epoch = state.partitions[partition]!.leader?.epoch;
+      if (epoch === undefined || epoch === previous[partition]?.leader?.epoch) continue;
       for (const window of [this.#writes, this.#reads, this.#claims]) {
         for (const call of window.inFlight(partition)) this.#attempt(call);
       }
@@ -201,7 +201,7 @@ export class StoreClient {
   #stampOf({ partition, sequence, previous }: Call): Operation["stamp"] {
     return {
       client: this.#id,
-      epoch: this.#state.partitions[partition]?.leader?.token ?? 0,
+      epoch: this.#state.partitions[partition]?.leader?.epoch ?? 0,
       generation: this.#generations.get(partition) ?? 0,
       sequence,
       after: previous?.sequence ?? 0,

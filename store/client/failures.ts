@@ -55,8 +55,8 @@ function causeOfTimeout(
     }
     return ["noMajority", "this member cannot reach a majority. See cluster.health"];
   }
-  const { leader, synced = [], loading } = state.partitions[call.partition] ?? {};
-  const members = synced.flatMap(({ member }) => memberOf(state, member) ?? []);
+  const { leader, inSync = [], loading } = state.partitions[call.partition] ?? {};
+  const members = inSync.flatMap(({ member }) => memberOf(state, member) ?? []);
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
   if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
   const tooFew = tooFewReplicas(state, call.partition);

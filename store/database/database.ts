@@ -128,14 +128,15 @@ export class Database implements DatabaseAccess {
     const canRecover = state.members.every(({ session }) => session !== undefined);
     let isKnown = this.writer.verified >= verification;
     for (const [partition, { isInSync }] of replicas.all) {
-      const { persisted, unwritten, doubt, loading, leader } = state.partitions[partition] ?? {};
-      if (persisted === undefined || loading) continue;
-      if (doubt && canRecover) return "lost";
-      if (leader === undefined) isKnown &&= !doubt && !isInSync;
+      const { persistedGeneration, unwritten, recovering, loading, leader } =
+        state.partitions[partition] ?? {};
+      if (persistedGeneration === undefined || loading) continue;
+      if (recovering && canRecover) return "lost";
+      if (leader === undefined) isKnown &&= !recovering && !isInSync;
       if (leader?.member !== local.member) continue;
       const one = this.writer.replicas.get(partition);
-      if (one?.epoch === leader.token && one.needsRepair) return "lost";
-      isKnown &&= one?.epoch === leader.token && one.status === "appending" && !unwritten;
+      if (one?.epoch === leader.epoch && one.needsRepair) return "lost";
+      isKnown &&= one?.epoch === leader.epoch && one.status === "appending" && !unwritten;
     }
     return isKnown ? "stored" : "unknown";
   }
@@ -165,7 +166,7 @@ export class Database implements DatabaseAccess {
     if (epoch === undefined) return;
     leaderships.abandon(partition);
     void this.#propose({ type: "advance", past: storedEpoch })
-      .then(() => this.#propose({ type: "release", member, tokens: [[partition, epoch]] }));
+      .then(() => this.#propose({ type: "release", member, epochs: [[partition, epoch]] }));
   }
 
   announce(): void {
@@ -173,14 +174,14 @@ export class Database implements DatabaseAccess {
     this.#isAnnouncing = true;
     this.host.context.defer(async () => {
       const { partitions } = this.host.assignments.state;
-      const tokens = [...this.writer.replicas.values()].filter(
+      const epochs = [...this.writer.replicas.values()].filter(
         ({ partition, epoch, isRequired, hasCopy }) => {
-          const { persisted, unwritten, loading, leader } = partitions[partition] ?? {};
-          return isRequired && leader?.token === epoch &&
-            (persisted === undefined || loading || (unwritten && hasCopy));
+          const { persistedGeneration, unwritten, loading, leader } = partitions[partition] ?? {};
+          return isRequired && leader?.epoch === epoch &&
+            (persistedGeneration === undefined || loading || (unwritten && hasCopy));
         },
       ).map(({ partition, epoch }) => [partition, epoch] as const);
-      const isDone = tokens.length > 0 && await this.#propose({ type: "persisted", tokens });
+      const isDone = epochs.length > 0 && await this.#propose({ type: "persisted", epochs });
       this.#isAnnouncing = false;
       if (isDone) this.announce();
     });
@@ -203,11 +204,18 @@ export class Database implements DatabaseAccess {
   }
 
   #proposeReload(partition: number): void {
-    const { leader, number: on = 0 } = this.host.assignments.state.partitions[partition] ?? {};
+    const { leader, version: expectedVersion = 0 } =
+      this.host.assignments.state.partitions[partition] ?? {};
     const epoch = this.#reloading.get(partition)!;
     this.#reloading.delete(partition);
-    if (leader?.token !== epoch) return;
-    const changes = [{ partition, on, synced: [], behind: [], gone: true as const }];
+    if (leader?.epoch !== epoch) return;
+    const changes = [{
+      partition,
+      expectedVersion,
+      inSync: [],
+      lagging: [],
+      replicaLost: true as const,
+    }];
     void this.#propose({ type: "assign", changes, atMs: 0 })
       .then((isDone) => isDone || this.#reloading.set(partition, epoch));
   }

@@ -16,7 +16,9 @@ export function persistenceProgress(
   for (let id = 0; id < partitions.length; id++) {
     const record = partitions[id]!;
     if (record.loading) loading++;
-    if (record.stored !== undefined && record.persisted === undefined) unpersisted++;
+    if (record.storeGeneration !== undefined && record.persistedGeneration === undefined) {
+      unpersisted++;
+    }
   }
   return { loading, unpersisted };
 }

@@ -71,7 +71,11 @@ export class DatabaseLoader {
   async #reportLosses(heads: readonly Head[]): Promise<void> {
     const { assignments, context } = this.#access.host;
     const changes = heads.filter((head) => this.#isUnreportedLoss(head)).map(({ partition }) => (
-      { partition, on: assignments.state.partitions[partition]!.number, lost: true as const }
+      {
+        partition,
+        expectedVersion: assignments.state.partitions[partition]!.version,
+        lost: true as const,
+      }
     ));
     if (changes.length === 0) return;
     if (!(await context.propose({ type: "assign", changes, atMs: 0 })).done) return;
@@ -83,10 +87,12 @@ export class DatabaseLoader {
 
   #isUnreportedLoss({ partition, epoch, header }: Head): boolean {
     if (epoch !== this.epochOf(partition)) return false;
-    const { persisted, unwritten, stored, lost = 0 } = this.#access.host.assignments.state
+    const { persistedGeneration, unwritten, storeGeneration, lossVersion = 0 } = this.#access.host
+      .assignments.state
       .partitions[partition]!;
     const origin = decodeHeader(header)?.origin;
-    return origin !== undefined && origin !== persisted && !unwritten && lost < stored!;
+    return origin !== undefined && origin !== persistedGeneration && !unwritten &&
+      lossVersion < storeGeneration!;
   }
 
   #nextGroup(): number[] {
@@ -114,10 +120,11 @@ export class DatabaseLoader {
     if (header === undefined) {
       return void this.damagedUntilMs.set(partition, context.clock.now() + context.local.leaseMs);
     }
-    const { synced, stored, persisted } = assignments.state.partitions[partition]!;
-    replicas.apply(["make", partition, replicaId(synced[0]!), stored!, false]);
+    const { inSync, storeGeneration, persistedGeneration } = assignments.state
+      .partitions[partition]!;
+    replicas.apply(["make", partition, replicaId(inSync[0]!), storeGeneration!, false]);
     const { replica } = replicas.get(partition)!;
-    const load = new Load(replica, head, header, persisted!);
+    const load = new Load(replica, head, header, persistedGeneration!);
     for (let cursor: string | undefined = ""; cursor !== undefined;) {
       const page = await storage.read(lineage, load.source, cursor);
       if (page === undefined || epoch !== this.epochOf(partition)) return undefined;

@@ -42,14 +42,14 @@ export class DatabaseWriter {
     const known = this.replicas.get(partition);
     if (known?.epoch === epoch && known.replica === replica) return this.#schedule(known);
     const { host, policy } = this.#access;
-    const { persisted, stored } = host.assignments.state.partitions[partition]!;
+    const { persistedGeneration, storeGeneration } = host.assignments.state.partitions[partition]!;
     const one: DatabaseReplica = new DatabaseReplica({
       partition,
       epoch,
       replica,
       policy,
-      origin: persisted ?? stored!,
-      isPersisted: persisted !== undefined,
+      origin: persistedGeneration ?? storeGeneration!,
+      isPersisted: persistedGeneration !== undefined,
       onDue: () => this.#schedule(one),
     });
     this.replicas.set(partition, replica.database = one);
@@ -66,7 +66,7 @@ export class DatabaseWriter {
   review(): void {
     const { host, policy } = this.#access;
     for (const [partition, one] of this.replicas) {
-      if (host.assignments.state.partitions[partition]?.leader?.token !== one.epoch) {
+      if (host.assignments.state.partitions[partition]?.leader?.epoch !== one.epoch) {
         this.replicas.delete(partition);
         continue;
       }
@@ -86,7 +86,7 @@ export class DatabaseWriter {
   /** Once a later leader has reached the replica, the log is that leader's. */
   #leaderOf({ partition, epoch, replica }: DatabaseReplica): PartitionLeader | undefined {
     const leader = this.#access.host.leaderOf(partition);
-    const isCurrent = leader?.token === epoch && leader.replica === replica &&
+    const isCurrent = leader?.epoch === epoch && leader.replica === replica &&
       !leader.core.isClosed && replica.epoch === epoch && replica.isComplete;
     return isCurrent ? leader : undefined;
   }

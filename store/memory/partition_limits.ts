@@ -68,7 +68,7 @@ export class PartitionLimits implements Limits {
     const throttles = ({ throttled }: Pressure) =>
       throttled.includes(namespace) || throttled.includes(ALL_DATA);
     if (refuses(own)) return REFUSED.full;
-    const reports = this.#record().synced.flatMap(({ member }) => pressures.get(member) ?? []);
+    const reports = this.#record().inSync.flatMap(({ member }) => pressures.get(member) ?? []);
     if (reports.some(refuses)) return REFUSED.followerFull;
     return !isGrouped(key) && reports.some(throttles) ? REFUSED.busy : undefined;
   }

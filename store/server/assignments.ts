@@ -14,13 +14,13 @@ import {
 import type { Clock } from "../../kit/clock.ts";
 import type { Assignment, ReplicaId } from "../core/messages.ts";
 
-export function replicaId({ member, added }: ReplicaRecord): ReplicaId {
-  return `${member}#${added}`;
+export function replicaId({ member, addedVersion }: ReplicaRecord): ReplicaId {
+  return `${member}#${addedVersion}`;
 }
 
 export function parseReplicaId(id: ReplicaId): ReplicaRecord {
   const at = id.lastIndexOf("#");
-  return { member: id.slice(0, at), added: Number(id.slice(at + 1)) };
+  return { member: id.slice(0, at), addedVersion: Number(id.slice(at + 1)) };
 }
 
 /** The part of a cluster's id that survives a re-bootstrap. */
@@ -61,23 +61,23 @@ export class Assignments {
 
   /** The assignment of a partition that has a leader. */
   of(partition: number): Assignment {
-    const { number, synced, behind, leader, floor = 1 } = this.state.partitions[partition]!;
+    const { version, inSync, lagging, leader, minInSync = 1 } = this.state.partitions[partition]!;
     const isDown = ({ member }: ReplicaRecord) =>
       !this.member(member)?.session ||
       isLinkBroken(this.member(member), this.member(leader!.member));
     return {
-      version: number,
-      leader: replicaId(synced.find(({ member }) => member === leader!.member)!),
-      epoch: leader!.token,
-      inSync: synced.map(replicaId),
-      lagging: behind.map(replicaId),
-      down: [...synced, ...behind].filter(isDown).map(replicaId),
-      minInSync: floor,
+      version,
+      leader: replicaId(inSync.find(({ member }) => member === leader!.member)!),
+      epoch: leader!.epoch,
+      inSync: inSync.map(replicaId),
+      lagging: lagging.map(replicaId),
+      down: [...inSync, ...lagging].filter(isDown).map(replicaId),
+      minInSync,
     };
   }
 
   has(partition: number, version: number): boolean {
-    return (this.state.partitions[partition]?.number ?? 0) >= version;
+    return (this.state.partitions[partition]?.version ?? 0) >= version;
   }
 
   /** Calls back when that version is known, or after the timeout. */

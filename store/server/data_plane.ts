@@ -203,7 +203,7 @@ export class DataPlane implements LeaderHost {
 
   /** Whether the partition has ever been written to. If not, it moves without a snapshot. */
   hasData(partition: number): boolean {
-    return this.assignments.state.partitions[partition]?.stored !== undefined;
+    return this.assignments.state.partitions[partition]?.storeGeneration !== undefined;
   }
 
   /** True during a restore, so that objects and jobs wait in {@link lead}. */
@@ -228,7 +228,7 @@ export class DataPlane implements LeaderHost {
     if (!this.hasData(partition)) await this.proposals.markStored(partition, epoch);
     if (this.database !== undefined) await this.database.loaded(partition);
     const leader = this.#leaders.get(partition);
-    if (leader?.token !== epoch) return undefined;
+    if (leader?.epoch !== epoch) return undefined;
     await leader.settled(); // also when it is ready: earlier work in this epoch may have left changes
     return leader.ready ? leader : undefined;
   }
@@ -243,7 +243,7 @@ export class DataPlane implements LeaderHost {
     ) {
       return this.#execute(partition, body, callback);
     }
-    const version = this.assignments.state.partitions[partition]!.number;
+    const version = this.assignments.state.partitions[partition]!.version;
     this.peers.execute(leader.addr, { partition, version, body }, callback);
   }
 
@@ -260,7 +260,7 @@ export class DataPlane implements LeaderHost {
         state.members !== previous.members;
       if (!hasChanged && state !== previous) continue;
       if (
-        record.stored === undefined && !this.replicas.get(partition) &&
+        record.storeGeneration === undefined && !this.replicas.get(partition) &&
         !this.#leaders.has(partition)
       ) continue;
       if (hasChanged) this.#follower.reconcile(partition);
@@ -276,7 +276,7 @@ export class DataPlane implements LeaderHost {
 
   /** Tells the controller which replicas are left of some partitions. */
   async report(query: ReplicaQuery): Promise<readonly ReplicaReport[]> {
-    if (this.assignments.state.version < query.reign) {
+    if (this.assignments.state.version < query.epoch) {
       throw new NoResponseError("This member's state lags behind");
     }
     const reports = this.#follower.report(query);
@@ -370,13 +370,13 @@ export class DataPlane implements LeaderHost {
     const local = this.replicas.get(partition);
     const current = this.#leaders.get(partition);
     const mayLead = epoch !== undefined &&
-      epoch === this.assignments.state.partitions[partition]!.leader?.token &&
+      epoch === this.assignments.state.partitions[partition]!.leader?.epoch &&
       local?.isInSync === true && local.replica.epoch <= epoch;
     if (mayLead && this.assignments.state.persistence !== undefined) {
       this.database!.writer.attach(partition, epoch, local.replica);
     }
     if (
-      mayLead && current?.token === epoch && current.replica === local.replica &&
+      mayLead && current?.epoch === epoch && current.replica === local.replica &&
       !current.core.isClosed
     ) {
       return hasChanged ? current.reassign() : undefined;
@@ -425,7 +425,7 @@ export class DataPlane implements LeaderHost {
       commitSum += local.replica.log.commitIndex;
     }
     this.isBusy = commitSum !== this.#commitSum &&
-      !this.assignments.state.members.some(({ leaving }) => leaving === "for-good");
+      !this.assignments.state.members.some(({ leaving }) => leaving === "permanently");
     this.#commitSum = commitSum;
     this.#sweeper.start();
     this.#measure();

@@ -34,18 +34,20 @@ export class Follower {
   reconcile(partition: number): void {
     const { replicas } = this.#options;
     const record = this.#record(partition);
-    const { stored, synced, behind, doubt, leader } = record;
-    if (replicas.get(partition)?.storedSince !== stored) replicas.apply(["drop", partition]);
-    const own = this.#own(synced);
-    if (stored !== undefined && doubt === undefined) {
+    const { storeGeneration, inSync, lagging, recovering, leader } = record;
+    if (replicas.get(partition)?.storedSince !== storeGeneration) {
+      replicas.apply(["drop", partition]);
+    }
+    const own = this.#own(inSync);
+    if (storeGeneration !== undefined && recovering === undefined) {
       if (own !== undefined) this.#ensure(partition, own, record);
       // While the partition has no leader, an old replica may be the best that is left.
-      else if (leader !== undefined && !this.#own(behind)) replicas.apply(["drop", partition]);
+      else if (leader !== undefined && !this.#own(lagging)) replicas.apply(["drop", partition]);
     }
     const local = replicas.get(partition);
     if (local === undefined) return;
     local.isInSync = own !== undefined && replicaId(own) === local.id && local.replica.isComplete;
-    local.hasLaggingPeer = behind.length > 0;
+    local.hasLaggingPeer = lagging.length > 0;
   }
 
   /** Handles a leader's request. `undefined`: the snapshot does not fit into the memory budget. */
@@ -62,12 +64,12 @@ export class Follower {
     if (response.type !== "ack" || request.inSync) return response;
     return {
       ...response,
-      handoffVersion: this.#isHandedOff(partition) ? this.#record(partition).number : 0,
+      handoffVersion: this.#isHandedOff(partition) ? this.#record(partition).version : 0,
     };
   }
 
   /** Reports complete replicas to the controller, and fences all earlier leaders. */
-  report({ partitions, reign: epoch }: ReplicaQuery): readonly ReplicaReport[] {
+  report({ partitions, epoch }: ReplicaQuery): readonly ReplicaReport[] {
     return partitions.flatMap((partition) => {
       const local = this.#options.replicas.get(partition);
       local?.replica.fence(epoch);
@@ -75,28 +77,28 @@ export class Follower {
       const last = local.replica.log.markAt(local.replica.log.lastIndex);
       return {
         partition,
-        copy: local.id,
+        replicaId: local.id,
         last: [last.epoch, last.position],
-        isCarried: this.#isHandedOff(partition),
+        hasAppData: this.#isHandedOff(partition),
       };
     });
   }
 
   #ensure(partition: number, own: ReplicaRecord, record: PartitionRecord): void {
     const { replicas, proposals } = this.#options;
-    const { number: version, stored = 0, chosen = 0, synced } = record;
+    const { version, storeGeneration = 0, recoveryVersion = 0, inSync } = record;
     const id = replicaId(own);
     const local = replicas.get(partition);
     if (local?.id === id && local.replica.isComplete) return;
     if (record.loading) return;
-    if (local?.replica.isComplete === true && own.added <= chosen) {
+    if (local?.replica.isComplete === true && own.addedVersion <= recoveryVersion) {
       replicas.apply(["rename", partition, id]);
     } // A replica that was assigned before the first write is complete while it is empty.
-    else if (local === undefined && own.added < stored) {
-      replicas.apply(["make", partition, id, stored, true]);
+    else if (local === undefined && own.addedVersion < storeGeneration) {
+      replicas.apply(["make", partition, id, storeGeneration, true]);
     } else {
       this.#options.abandonLeadership(partition);
-      const assignment = { inSync: synced.map(replicaId), lagging: [] };
+      const assignment = { inSync: inSync.map(replicaId), lagging: [] };
       proposals.add(partition, { type: "lost", replica: id, version }, assignment);
     }
   }
@@ -104,14 +106,17 @@ export class Follower {
   /** Once a partition has data, only a leader's snapshot creates a replica, never an assignment. */
   #startSnapshot(partition: number, start: SnapshotStart): ReplicaResponse | undefined {
     const { replicas, budget } = this.#options;
-    const { stored, behind } = this.#record(partition);
+    const { storeGeneration, lagging } = this.#record(partition);
     const local = replicas.get(partition);
     if (local !== undefined && local.replica.epoch > start.epoch) return local.replica.step(start);
-    const own = this.#own(behind);
-    const isAssigned = stored !== undefined && own !== undefined && replicaId(own) === start.to;
+    const own = this.#own(lagging);
+    const isAssigned = storeGeneration !== undefined && own !== undefined &&
+      replicaId(own) === start.to;
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
     if (!budget.admitSnapshot(partition, start.bytes, this.#isUrgent(partition))) return undefined;
-    if (local?.id !== start.to) replicas.apply(["make", partition, start.to, stored!, false]);
+    if (local?.id !== start.to) {
+      replicas.apply(["make", partition, start.to, storeGeneration!, false]);
+    }
     const target = replicas.get(partition)!;
     const response = target.replica.step(start);
     // This member's state may lag, and still list the emptied replica as in sync.
@@ -122,7 +127,7 @@ export class Follower {
   /** Whether a new replica repairs `minReplicas`, or replaces one on a member that is leaving. */
   #isUrgent(partition: number): boolean {
     const { assignments } = this.#options;
-    const live = this.#record(partition).synced.map(({ member }) => assignments.member(member)!)
+    const live = this.#record(partition).inSync.map(({ member }) => assignments.member(member)!)
       .filter((member) => member?.session !== undefined);
     return live.some(({ leaving, weight, minReplicas }) =>
       leaving || weight === 0 || live.length < minReplicas
@@ -130,13 +135,13 @@ export class Follower {
   }
 
   #missing(partition: number): ReplicaResponse {
-    return { type: "missing", version: this.#record(partition).number };
+    return { type: "missing", version: this.#record(partition).version };
   }
 
   #isHandedOff(partition: number): boolean {
-    const { synced, behind } = this.#record(partition);
-    return this.#own(synced) !== undefined ||
-      this.#options.isHandedOff(partition, this.#own(behind)?.added ?? 0);
+    const { inSync, lagging } = this.#record(partition);
+    return this.#own(inSync) !== undefined ||
+      this.#options.isHandedOff(partition, this.#own(lagging)?.addedVersion ?? 0);
   }
 
   #record(partition: number): PartitionRecord {

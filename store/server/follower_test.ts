@@ -5,15 +5,15 @@ import { Follower } from "./follower.ts";
 import { Replicas } from "./replicas.ts";
 
 /** What the leader proposes after b's response. In its assignment 7 b lags; b has all entries, and another version. */
-function wanted(number, list, isHandedOff = true) {
+function wanted(version, list, isHandedOff = true) {
   const [id, replicas] = ["b~1#3", new Replicas()];
   replicas.apply(["make", 0, id, 2, true]);
   const record = {
-    number,
-    stored: 2,
-    synced: [],
-    behind: [],
-    [list]: [{ member: "b~1", added: 3 }],
+    version,
+    storeGeneration: 2,
+    inSync: [],
+    lagging: [],
+    [list]: [{ member: "b~1", addedVersion: 3 }],
   };
   const assignments = { state: { partitions: [record] } };
   const follower = new Follower({
@@ -29,22 +29,27 @@ function wanted(number, list, isHandedOff = true) {
 
 describe("a replica that has caught up", () => {
   it("is promoted once the application has its own data", () => {
-    assertEquals([wanted(7, "behind", false), wanted(7, "behind")], [[], ["promote"]]);
+    assertEquals([wanted(7, "lagging", false), wanted(7, "lagging")], [[], ["promote"]]);
   });
 
   it("is not promoted while its member has not heard that it fell behind", () => {
-    assertEquals(wanted(6, "synced"), []);
+    assertEquals(wanted(6, "inSync"), []);
   });
 
   it("is not promoted by what the application copied for an older assignment", () => {
-    assertEquals([wanted(4, "behind"), wanted(6, "behind")], [[], []]);
+    assertEquals([wanted(4, "lagging"), wanted(6, "lagging")], [[], []]);
   });
 });
 
 describe("a replica that a snapshot transfer empties", () => {
   it("is not read, although its member has not heard that it fell behind", () => {
     const replicas = new Replicas();
-    const record = { number: 3, stored: 2, synced: [{ member: "b~1", added: 1 }], behind: [] };
+    const record = {
+      version: 3,
+      storeGeneration: 2,
+      inSync: [{ member: "b~1", addedVersion: 1 }],
+      lagging: [],
+    };
     const follower = new Follower({
       replicas,
       assignments: { state: { partitions: [record] }, member() {} },

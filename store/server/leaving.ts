@@ -25,8 +25,10 @@ export async function awaitOtherReplicas(
 ): Promise<void> {
   const { clock, rpc, local: { member, leaseMs } } = context;
   const groups = context.state.partitions
-    .filter(({ stored, synced }) => stored && synced.some((one) => one.member === member))
-    .map(({ synced }) => synced.flatMap((one) => one.member === member ? [] : nameOf(one.member)));
+    .filter(({ storeGeneration, inSync }) =>
+      storeGeneration && inSync.some((one) => one.member === member)
+    )
+    .map(({ inSync }) => inSync.flatMap((one) => one.member === member ? [] : nameOf(one.member)));
   const names = [...new Set(groups.flat())];
   const untilMs = clock.now() + Math.min(MAX_LEASES * leaseMs, options.drainTimeoutMs / 2);
   const recordOf = (name: string) => memberNamed(context.state, name);

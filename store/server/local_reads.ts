@@ -40,7 +40,7 @@ export class LocalReads {
     const { local, wallMs } = this.#context;
     const { partitions, version, restore } = this.#state;
     const held = this.#replicas.get(partition);
-    const epoch = partitions[partition]?.leader?.token;
+    const epoch = partitions[partition]?.leader?.epoch;
     if (held === undefined || epoch === undefined || restore !== undefined) return undefined;
     const { replica, isInSync } = held;
     if (!isInSync || !replica.isConfirmedIn(epoch)) return undefined;

@@ -63,7 +63,7 @@ export interface LeaderHost {
 export class PartitionLeader implements PartitionData {
   readonly core: Leader<Caller>;
   readonly replica: Replica;
-  readonly token: number;
+  readonly epoch: number;
   readonly #host: LeaderHost;
   readonly #partition: number;
   readonly #local: LocalReplica;
@@ -81,7 +81,7 @@ export class PartitionLeader implements PartitionData {
       replica,
       () => assignments.state.partitions[partition]!,
     );
-    this.token = assignment.epoch;
+    this.epoch = assignment.epoch;
     this.#host = host;
     this.#partition = partition;
     this.#local = local;
@@ -92,7 +92,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   get ready(): boolean {
-    return this.core.isReady && this.#host.epochOf(this.#partition) === this.token;
+    return this.core.isReady && this.#host.epochOf(this.#partition) === this.epoch;
   }
 
   isFull(group: string): boolean {
@@ -152,8 +152,8 @@ export class PartitionLeader implements PartitionData {
   reassign(): void {
     const { assignments } = this.#host;
     const assignment = assignmentOf(this.#host, this.#partition);
-    const { next } = assignments.state.partitions[this.#partition]!;
-    this.core.executor.isHandingOff = next !== undefined;
+    const { nextLeader } = assignments.state.partitions[this.#partition]!;
+    this.core.executor.isHandingOff = nextLeader !== undefined;
     for (const follower of this.replica.followers!.all) {
       follower.observeSession(
         assignments.member(parseReplicaId(follower.id).member)?.session?.number,
@@ -225,7 +225,7 @@ export class PartitionLeader implements PartitionData {
   };
 
   #now(): LeaderTime {
-    return this.#host.expiryClock.now(this.#host.epochOf(this.#partition) === this.token);
+    return this.#host.expiryClock.now(this.#host.epochOf(this.#partition) === this.epoch);
   }
 
   #perform(effect: LeaderEffect<Caller>): void {

@@ -13,7 +13,7 @@ export class Proposals {
   readonly #inFlight = new Set<string>();
   readonly #changes = new Map<string, PartitionChange>();
   readonly #storing = new Map<number, Promise<unknown>>();
-  #batch: { tokens: [number, number][]; committed: Promise<unknown> } | undefined;
+  #batch: { epochs: [number, number][]; committed: Promise<unknown> } | undefined;
 
   constructor(context: MemberContext) {
     this.#context = context;
@@ -21,32 +21,46 @@ export class Proposals {
 
   add(
     partition: number,
-    { type, replica, version: on }: Proposal,
+    { type, replica, version: expectedVersion }: Proposal,
     { inSync, lagging }: Pick<Assignment, "inSync" | "lagging">,
   ): void {
-    const key = `${partition} ${on}`; // only one change can follow a version
+    const key = `${partition} ${expectedVersion}`; // only one change can follow a version
     if (this.#inFlight.has(key)) return;
     this.#inFlight.add(key);
-    if (type === "invalidate") return this.#assign(key, { partition, on });
-    const { member, added } = parseReplicaId(replica);
-    if (type === "yield") return this.#assign(key, { partition, on, next: member });
+    if (type === "invalidate") return this.#assign(key, { partition, expectedVersion });
+    const { member, addedVersion } = parseReplicaId(replica);
+    if (type === "yield") {
+      return this.#assign(key, { partition, expectedVersion, nextLeader: member });
+    }
     if (type === "promote") {
-      return void this.#propose({ type: "copied", member, copies: [[partition, added]], on }, [
+      return void this.#propose({
+        type: "markInSync",
+        member,
+        replicas: [[partition, addedVersion]],
+        expectedVersion,
+      }, [
         key,
       ]);
     }
-    const synced = inSync.map((id) => parseReplicaId(id).member).filter((id) => id !== member);
-    const behind = [member, ...lagging.map((id) => parseReplicaId(id).member)];
-    if (type === "demote") this.#assign(key, { partition, on, synced, behind, silent: true });
-    else this.#assign(key, { partition, on, synced, gone: true });
+    const remaining = inSync.map((id) => parseReplicaId(id).member).filter((id) => id !== member);
+    const demoted = [member, ...lagging.map((id) => parseReplicaId(id).member)];
+    if (type === "demote") {
+      this.#assign(key, {
+        partition,
+        expectedVersion,
+        inSync: remaining,
+        lagging: demoted,
+        unreachable: true,
+      });
+    } else this.#assign(key, { partition, expectedVersion, inSync: remaining, replicaLost: true });
   }
 
   /** Commits that a partition has data from now on, before its first write. Never rejects. */
-  markStored(partition: number, token: number): Promise<unknown> {
+  markStored(partition: number, epoch: number): Promise<unknown> {
     if (!this.#storing.has(partition)) {
       this.#storing.set(
         partition,
-        this.#store(partition, token).then(() => this.#storing.delete(partition)),
+        this.#store(partition, epoch).then(() => this.#storing.delete(partition)),
       );
     }
     return this.#storing.get(partition)!;
@@ -57,35 +71,35 @@ export class Proposals {
     return this.#storing.get(partition);
   }
 
-  #store(partition: number, token: number): Promise<unknown> {
+  #store(partition: number, epoch: number): Promise<unknown> {
     const { state, defer } = this.#context;
     if (!hasFeature(state, "commandBatches")) {
-      return this.#propose({ type: "store", partition, token });
+      return this.#propose({ type: "store", partition, epoch });
     }
     if (this.#batch === undefined) {
-      const tokens: [number, number][] = [];
+      const epochs: [number, number][] = [];
       const committed = new Promise<void>((resolve) => defer(resolve)).then(() => {
         this.#batch = undefined;
-        return this.#propose({ type: "storeMany", tokens: this.#widened(tokens) });
+        return this.#propose({ type: "storeMany", epochs: this.#widened(epochs) });
       });
-      this.#batch = { tokens, committed };
+      this.#batch = { epochs, committed };
     }
-    this.#batch.tokens.push([partition, token]);
+    this.#batch.epochs.push([partition, epoch]);
     return this.#batch.committed;
   }
 
   /** Once keys have reached many of a leader's partitions they will reach all, and one commit serves the rest. */
-  #widened(tokens: readonly [number, number][]): readonly [number, number][] {
+  #widened(epochs: readonly [number, number][]): readonly [number, number][] {
     const { state: { partitions }, leaderships } = this.#context;
     const unstored: [number, number][] = [];
-    let storedCount = tokens.length;
-    partitions.forEach(({ stored }, partition) => {
-      const token = leaderships.tokenOf(partition);
-      if (token === undefined) return;
-      if (stored === undefined) unstored.push([partition, token]);
+    let storedCount = epochs.length;
+    partitions.forEach(({ storeGeneration }, partition) => {
+      const epoch = leaderships.epochOf(partition);
+      if (epoch === undefined) return;
+      if (storeGeneration === undefined) unstored.push([partition, epoch]);
       else storedCount++;
     });
-    return storedCount < WIDEN_AT_PARTITIONS ? tokens : [...new Map([...unstored, ...tokens])];
+    return storedCount < WIDEN_AT_PARTITIONS ? epochs : [...new Map([...unstored, ...epochs])];
   }
 
   #assign(key: string, change: PartitionChange): void {

@@ -28,8 +28,8 @@ export class Revocations {
 
   /** Whether a replica that this state has removed from a partition may still serve reads. */
   isPending({ revocations }: State, partition: number): boolean {
-    return revocations?.some(({ session, number, partitions }) =>
-      number > (this.#confirmed.get(session) ?? 0) && partitions.includes(partition)
+    return revocations?.some(({ session, version, partitions }) =>
+      version > (this.#confirmed.get(session) ?? 0) && partitions.includes(partition)
     ) === true;
   }
 
@@ -54,19 +54,19 @@ export class Revocations {
     const { rpc, local: { session, member } } = this.#context;
     const state = this.#state;
     const own = state.revocations?.filter((one) =>
-      one.session === session && one.number > (this.#confirmed.get(session) ?? 0)
+      one.session === session && one.version > (this.#confirmed.get(session) ?? 0)
     );
     if (!own?.length) return;
-    const revoked: Revoked = { type: "revoked", session, through: own.at(-1)!.number };
+    const revoked: Revoked = { type: "revoked", session, through: own.at(-1)!.version };
     this.#confirmed.set(session, revoked.through);
     const records = own.flatMap(({ partitions }) => partitions.map((id) => state.partitions[id]!));
     // Any in-sync replica may lead next.
-    for (const id of new Set(records.flatMap(({ synced }) => synced.map((one) => one.member)))) {
+    for (const id of new Set(records.flatMap(({ inSync }) => inSync.map((one) => one.member)))) {
       if (id !== member) rpc.notify(memberOf(state, id)!.addr, REVOKED, revoked);
     }
     this.#uncommitted = revoked;
     // A demoted member may not reach its leader. The removals of a rebalance share a commit.
-    if (records.some(({ behind }) => behind.some((one) => one.member === member))) this.#commit();
+    if (records.some(({ lagging }) => lagging.some((one) => one.member === member))) this.#commit();
     else this.#cancelCommit ??= this.#context.clock.setTimer(COMMIT_DELAY_MS, () => this.#commit());
   }
 

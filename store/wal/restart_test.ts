@@ -53,7 +53,7 @@ describe("stores on disks", () => {
   it("close() keeps a member's replicas, and leave() hands them off", async () => {
     const { world, join, a, c } = await threeMembers({ replicas: 1 });
     const held = () =>
-      runtimeOf(a).state.partitions.filter(({ synced }) => nameOf(synced[0]!.member) === "c")
+      runtimeOf(a).state.partitions.filter(({ inSync }) => nameOf(inSync[0]!.member) === "c")
         .length;
     await c.close();
     assertEquals(held(), 2);

@@ -152,6 +152,6 @@ describe("restored disks", () => {
     await world.advance(20_000);
     assertEquals([a.health.status, c.health.status, c.settings], ["healthy", "healthy", []]);
     assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
-    assert(runtimeOf(a).state.partitions.every(({ leader }) => leader.token > version));
+    assert(runtimeOf(a).state.partitions.every(({ leader }) => leader.epoch > version));
   });
 });

@@ -32,7 +32,7 @@ interface Slot {
   readonly addr: string;
   readonly seeds: readonly string[];
   up: boolean;
-  life: number;
+  incarnation: number;
   start: number;
   core: Bootstrap | undefined;
   /** State that is lost with its storage. */
@@ -68,7 +68,7 @@ export class BootstrapWorld {
         ? Array.from({ length: seeds }, (_, seed) => addr(seed))
         : [addr(i < seeds ? (i + 1) % seeds : this.#int(seeds))],
       up: false,
-      life: 1,
+      incarnation: 1,
       start: 0,
       core: undefined,
       cluster: undefined,
@@ -178,27 +178,28 @@ export class BootstrapWorld {
       only,
       votes: [],
       position: [0, 0, 0],
-      life: slot.life + 1,
+      incarnation: slot.incarnation + 1,
     });
   }
 
   #own(slot: Slot): LocalStatus {
-    const { name, life, addr, cluster, only, votes, position } = slot;
-    const works = this.#works(slot);
+    const { name, incarnation, addr, cluster, only, votes, position } = slot;
+    const hasLeader = this.#works(slot);
     const members = this.#slots.filter((other) =>
-      works && other.cluster === cluster && this.#works(other)
+      hasLeader && other.cluster === cluster && this.#works(other)
     );
     return {
       hello: {
         name,
-        life,
-        start: String(slot.start),
+        incarnation,
+        processId: String(slot.start),
         addr,
         clusterName: "test",
         minClusterSize: 1,
         disk: this.#kind.disks,
-        ...(cluster !== undefined && { cluster: { id: cluster, voters: votes, position, works } }),
-        ...(only !== undefined && { only }),
+        ...(cluster !== undefined &&
+          { cluster: { id: cluster, voters: votes, position, hasLeader } }),
+        ...(only !== undefined && { formerCluster: only }),
       },
       memberAddrs: new Set(members.map((member) => member.addr)),
       probesSeeds: true,
@@ -216,7 +217,7 @@ export class BootstrapWorld {
   #perform(slot: Slot, effect: BootstrapEffect): void {
     if (effect.type === "ask") {
       for (const addr of effect.addrs) this.#ask(slot, addr, effect.round);
-    } else if (effect.type === "found") {
+    } else if (effect.type === "bootstrap") {
       if (slot.cluster === effect.from) this.#found(slot);
     } else if (effect.type === "join") {
       const cluster = this.#clusters.get(effect.cluster);
@@ -229,7 +230,7 @@ export class BootstrapWorld {
       cluster.members.add(this.#id(slot));
       this.#learn(slot, cluster);
     } else if (effect.type === "outlive") {
-      slot.life = effect.life + 1;
+      slot.incarnation = effect.incarnation + 1;
     } else if (slot.cluster === effect.cluster) {
       this.#forget(slot, this.#kind.disks ? effect.cluster : undefined);
     }
@@ -257,14 +258,15 @@ export class BootstrapWorld {
       const members = this.#clusters.get(other.cluster ?? "")?.members;
       const hello: Hello = {
         ...other.core.hello(this.nowMs),
-        ...(isOurs && { knowsYou: members!.has(memberId(request.name, request.life)) }),
+        ...(isOurs &&
+          { isRequesterMember: members!.has(memberId(request.name, request.incarnation)) }),
       };
       back({ type: "answer", round, addr, hello });
     });
   }
 
   #id(slot: Slot): MemberId {
-    return memberId(slot.name, slot.life);
+    return memberId(slot.name, slot.incarnation);
   }
 
   #reach(a: Slot, b: Slot): boolean {

@@ -59,7 +59,7 @@ export class Bootstrap {
   #eligibleSinceMs: number | undefined;
   readonly #listing = new DiscoveryHistory();
   #obstacle: string | undefined;
-  readonly #askers = new Map<string, { readonly hello: Hello; readonly atMs: number }>();
+  readonly #probers = new Map<string, { readonly hello: Hello; readonly atMs: number }>();
   #waiting: readonly WaitReason[] = [];
 
   constructor(own: LocalStatus, nowMs: number) {
@@ -80,9 +80,9 @@ export class Bootstrap {
 
   /** This member's hello. */
   hello(nowMs: number): Hello {
-    const askers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)
-      .map(({ name, life, addr }) => [memberId(name, life), addr] as const);
-    return { ...this.#local.hello, seeds: this.#seeds, askers };
+    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)
+      .map(({ name, incarnation, addr }) => [memberId(name, incarnation), addr] as const);
+    return { ...this.#local.hello, seeds: this.#seeds, probers };
   }
 
   /** Processes one input. */
@@ -95,13 +95,15 @@ export class Bootstrap {
         this.#listing.add(input, nowMs);
         return [];
       case "own":
-        if (input.own.hello.life !== this.#local.hello.life) this.#roundBefore = this.#round;
+        if (input.own.hello.incarnation !== this.#local.hello.incarnation) {
+          this.#roundBefore = this.#round;
+        }
         this.#local = input.own;
         return [];
       case "hello":
-        if (input.hello.start === this.#local.hello.start) return [];
-        this.#askers.delete(input.hello.addr);
-        this.#askers.set(input.hello.addr, { hello: input.hello, atMs: nowMs });
+        if (input.hello.processId === this.#local.hello.processId) return [];
+        this.#probers.delete(input.hello.addr);
+        this.#probers.set(input.hello.addr, { hello: input.hello, atMs: nowMs });
         return this.#decide(nowMs);
       case "answer":
         this.#replied(input.round, input.addr, { hello: input.hello, refused: false });
@@ -139,10 +141,10 @@ export class Bootstrap {
 
   /** Hellos received within the given time, one per address. */
   #recentProbes(nowMs: number, withinMs: number): readonly Hello[] {
-    for (const [addr, { atMs }] of this.#askers) {
-      if (nowMs - atMs >= BOOTSTRAP_TIMES.proberTtlMs) this.#askers.delete(addr);
+    for (const [addr, { atMs }] of this.#probers) {
+      if (nowMs - atMs >= BOOTSTRAP_TIMES.proberTtlMs) this.#probers.delete(addr);
     }
-    return [...this.#askers.values()].filter(({ atMs }) => nowMs - atMs < withinMs)
+    return [...this.#probers.values()].filter(({ atMs }) => nowMs - atMs < withinMs)
       .map(({ hello }) => hello);
   }
 
@@ -154,7 +156,7 @@ export class Bootstrap {
       nowMs < earliestMs ? earliestMs : Infinity,
     );
     const { hello, memberAddrs, probesSeeds } = this.#local;
-    const works = hello.cluster?.works === true;
+    const works = hello.cluster?.hasLeader === true;
     const addrs = works
       ? probesSeeds ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
       : [
@@ -182,13 +184,13 @@ export class Bootstrap {
     const hellos = [...responses, ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)];
     const { hello: own } = this.#local;
     const addrs = new Set([own.addr, ...this.#seeds]);
-    for (const { addr, seeds, askers } of hellos) {
+    for (const { addr, seeds, probers } of hellos) {
       for (const one of [addr, ...seeds]) addrs.add(one);
-      for (const [, one] of askers) addrs.add(one);
+      for (const [, one] of probers) addrs.add(one);
     }
     if (addrs.size <= MAX_FULL_PROBE) return [...addrs];
     const current = [
-      ...responses.filter(({ start }) => start !== own.start),
+      ...responses.filter(({ processId }) => processId !== own.processId),
       ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
     ];
     if (this.#survivingClusters(current, nowMs).length === 0) return [...addrs];
@@ -204,13 +206,13 @@ export class Bootstrap {
 
   #decide(nowMs: number): readonly BootstrapEffect[] {
     const { hello: own } = this.#local;
-    if (own.cluster?.works === true) {
+    if (own.cluster?.hasLeader === true) {
       this.#waiting = [];
       this.#eligibleSinceMs = undefined;
       return [];
     }
     const responses = this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs)
-      .filter(({ start }) => start !== own.start);
+      .filter(({ processId }) => processId !== own.processId);
     const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);
     const hellos = [...responses, ...probers];
     const cluster = own.cluster?.id;
@@ -233,23 +235,25 @@ export class Bootstrap {
         nowMs < this.#nextMs
       ) return [];
       const mayJoin = cluster === undefined
-        ? own.only === undefined || own.only === to || isAfter(to, own.only)
+        ? own.formerCluster === undefined || own.formerCluster === to ||
+          isAfter(to, own.formerCluster)
         : to !== cluster && (isAfter(to, cluster) || this.#isLost(cluster, hellos, nowMs));
       this.#waiting = mayJoin || to === cluster
         ? []
-        : this.#waitingFor(cluster ?? own.only!, responses);
+        : this.#waitingFor(cluster ?? own.formerCluster!, responses);
       return mayJoin ? [{ type: "join", cluster: to, addrs: working.map(({ addr }) => addr) }] : [];
     }
-    const life = incarnationToExceed(own, hellos);
-    return life === undefined
+    const incarnation = incarnationToExceed(own, hellos);
+    return incarnation === undefined
       ? this.#tryBootstrap(nowMs, responses, probers)
-      : [{ type: "outlive", life }];
+      : [{ type: "outlive", incarnation }];
   }
 
   /** Whether a peer denied that the current incarnation is a member. */
   #isEvicted(cluster: string): boolean {
     return [...this.#replies.values()].some(({ round, hello }) =>
-      round > this.#roundBefore && hello?.cluster?.id === cluster && hello.knowsYou === false
+      round > this.#roundBefore && hello?.cluster?.id === cluster &&
+      hello.isRequesterMember === false
     );
   }
 
@@ -264,7 +268,7 @@ export class Bootstrap {
     const requiredAddrs = this.#relevantAddrs(nowMs);
     const disk = own.disk || hellos.some((one) => one.disk);
     const isSeed = this.#seeds.some((addr) =>
-      addr === own.addr || this.#replies.get(addr)?.hello?.start === own.start
+      addr === own.addr || this.#replies.get(addr)?.hello?.processId === own.processId
     );
     // An expired response may have named a working cluster.
     const responded = (addr: string) => {
@@ -306,7 +310,7 @@ export class Bootstrap {
     const since = this.#eligibleSinceMs;
     const isOld = (addr: string) => (this.#replies.get(addr)?.sentMs ?? -Infinity) < since;
     if (requiredAddrs.some((addr) => addr !== own.addr && isOld(addr))) return [];
-    return [{ type: "found", from: own.cluster?.id }];
+    return [{ type: "bootstrap", from: own.cluster?.id }];
   }
 
   #waitingFor(id: string, hellos: readonly Hello[]): readonly WaitReason[] {
@@ -316,7 +320,7 @@ export class Bootstrap {
   #isLost(id: string, hellos: readonly Hello[], nowMs: number): boolean {
     return isLost(
       id,
-      [{ ...this.#local.hello, askers: [] }, ...hellos],
+      [{ ...this.#local.hello, probers: [] }, ...hellos],
       (addr) => this.#replies.get(addr)?.refused === true || this.#listing.lacks(addr, nowMs),
     );
   }

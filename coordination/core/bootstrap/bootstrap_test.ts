@@ -40,11 +40,11 @@ describe("Bootstrap", () => {
 
   it("does not bootstrap on the strength of a response that has expired", () => {
     const hello = (name) => ({
-      ...{ name, life: 1, start: name, addr: `${name}:1` },
-      ...{ clusterName: "default", minClusterSize: 1, disk: false, seeds: [], askers: [] },
+      ...{ name, incarnation: 1, processId: name, addr: `${name}:1` },
+      ...{ clusterName: "default", minClusterSize: 1, disk: false, seeds: [], probers: [] },
     });
     const one = new Bootstrap({ hello: hello("a"), memberAddrs: new Set(), probesSeeds: true }, 0);
-    const cluster = { id: "1.1", voters: [["b~1", "b:1"]], position: [1, 1, 1], works: true };
+    const cluster = { id: "1.1", voters: [["b~1", "b:1"]], position: [1, 1, 1], hasLeader: true };
     const respond = (round, more, nowMs) =>
       one.step({ type: "answer", round, addr: "b:1", hello: { ...hello("b"), ...more } }, nowMs);
     one.step({ type: "seeds", addrs: ["a:1", "b:1"], partial: false }, 0);
@@ -55,17 +55,17 @@ describe("Bootstrap", () => {
     // The join fails, and b responds no more.
     for (let nowMs = 1_501; nowMs < 10_000; nowMs += 501) {
       const types = one.step({ type: "timeout" }, nowMs).map(({ type }) => type);
-      assertEquals(types.includes("found"), false, `at ${nowMs} ms`);
+      assertEquals(types.includes("bootstrap"), false, `at ${nowMs} ms`);
     }
   });
 
   it("a member that rejoined ignores responses to its previous incarnation", () => {
-    const cluster = { id: "1.1", voters: [], position: [1, 1, 1], works: false } as const;
-    const own = (life: number): LocalStatus => ({
+    const cluster = { id: "1.1", voters: [], position: [1, 1, 1], hasLeader: false } as const;
+    const own = (incarnation: number): LocalStatus => ({
       hello: {
         name: "a",
-        life,
-        start: "a",
+        incarnation,
+        processId: "a",
         addr: "a:1",
         clusterName: "default",
         minClusterSize: 1,
@@ -78,12 +78,12 @@ describe("Bootstrap", () => {
     const denial = {
       ...own(1).hello,
       name: "b",
-      start: "b",
+      processId: "b",
       addr: "b:1",
       seeds: [],
-      askers: [],
-      cluster: { ...cluster, works: true },
-      knowsYou: false,
+      probers: [],
+      cluster: { ...cluster, hasLeader: true },
+      isRequesterMember: false,
     };
     const one = new Bootstrap(own(1), 0);
     one.step({ type: "seeds", addrs: ["b:1", "c:1"], partial: false }, 0);
@@ -99,16 +99,16 @@ describe("Bootstrap", () => {
 });
 
 describe("survivors of a lost cluster join one with a quorum", () => {
-  const hello = (name: string, life: number, cluster: ClusterSummary): Hello => ({
+  const hello = (name: string, incarnation: number, cluster: ClusterSummary): Hello => ({
     name,
-    life,
-    start: name,
+    incarnation,
+    processId: name,
     addr: `${name}:1`,
     clusterName: "default",
     minClusterSize: 1,
     disk: false,
     seeds: [],
-    askers: [],
+    probers: [],
     cluster,
   });
   const cases = [
@@ -116,15 +116,15 @@ describe("survivors of a lost cluster join one with a quorum", () => {
     ["of the same bootstrap generation", "1.2-x", "1.2-y", 6],
     ["of an earlier bootstrap generation", "1.3", "1.2", 6],
   ] as const;
-  for (const [what, lost, working, life] of cases) {
+  for (const [what, lost, working, incarnation] of cases) {
     it(what, () => {
       const position = [1, 1, 1] as const;
-      const own = hello("a", 1, { id: lost, voters: [["b~5", "b:1"]], position, works: false });
-      const other = hello("b", life, {
+      const own = hello("a", 1, { id: lost, voters: [["b~5", "b:1"]], position, hasLeader: false });
+      const other = hello("b", incarnation, {
         id: working,
-        voters: [[`b~${life}`, "b:1"]],
+        voters: [[`b~${incarnation}`, "b:1"]],
         position,
-        works: true,
+        hasLeader: true,
       });
       const one = new Bootstrap({ hello: own, memberAddrs: new Set(), probesSeeds: true }, 0);
       assertEquals(one.step({ type: "hello", hello: other }, 0), [{
@@ -140,13 +140,13 @@ describe("a member without a leader", () => {
   const voters = [1, 2, 3].map((n) => [`v${n}~1`, `v${n}:1`] as const);
   const helloOf = (name: string) => ({
     name,
-    life: 1,
-    start: name,
+    incarnation: 1,
+    processId: name,
     addr: `${name}:1`,
     clusterName: "default",
     minClusterSize: 1,
     disk: false,
-    cluster: { id: "1.1", voters, position: [1, 1, 1], works: false } as const,
+    cluster: { id: "1.1", voters, position: [1, 1, 1], hasLeader: false } as const,
   });
 
   /** Whom it probes after its seed has named some others, and the voters have refused or not. */
@@ -155,8 +155,8 @@ describe("a member without a leader", () => {
     const bootstrap = new Bootstrap(own, 0);
     bootstrap.step({ type: "seeds", addrs: ["seed:1"], partial: false }, 0);
     bootstrap.step({ type: "timeout" }, 0);
-    const askers = Array.from({ length: others }, (_, n) => [`m${n}~1`, `m${n}:1`] as const);
-    const hello = { ...helloOf("seed"), seeds: [], askers };
+    const probers = Array.from({ length: others }, (_, n) => [`m${n}~1`, `m${n}:1`] as const);
+    const hello = { ...helloOf("seed"), seeds: [], probers };
     bootstrap.step({ type: "answer", round: 1, addr: "seed:1", hello }, 1);
     for (const [, addr] of voters) bootstrap.step({ type: "failed", round: 1, addr, refused }, 1);
     return bootstrap.step({ type: "timeout" }, 500)

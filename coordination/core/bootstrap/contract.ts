@@ -18,7 +18,7 @@ export interface Seeds {
 
 /** The local member's bootstrap state. */
 export interface LocalStatus {
-  readonly hello: Omit<Hello, "askers" | "seeds" | "knowsYou">;
+  readonly hello: Omit<Hello, "probers" | "seeds" | "isRequesterMember">;
   /** Addresses of its cluster's members, which need no probes while it has a leader. */
   readonly memberAddrs: ReadonlySet<string>;
   /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
@@ -55,9 +55,9 @@ export type BootstrapEffect =
   | { readonly type: "ask"; readonly round: number; readonly addrs: readonly string[] }
   | { readonly type: "join"; readonly cluster: string; readonly addrs: readonly string[] }
   /** Bootstrap a one-member cluster. `from` is the lost cluster whose state it inherits. */
-  | { readonly type: "found"; readonly from: string | undefined }
+  | { readonly type: "bootstrap"; readonly from: string | undefined }
   /** A voter had the same name and an equal or higher incarnation: choose one above it. */
-  | { readonly type: "outlive"; readonly life: number }
+  | { readonly type: "outlive"; readonly incarnation: number }
   /** The member was evicted: start a new incarnation. */
   | { readonly type: "out"; readonly cluster: string };
 

@@ -15,7 +15,7 @@ import {
 } from "./hello.ts";
 import { incarnationOf, type MemberId, memberId, nameOf } from "../state.ts";
 
-type Sender = Omit<Hello, "askers" | "seeds">;
+type Sender = Omit<Hello, "probers" | "seeds">;
 
 /** Whether `a` outranks `b` for a bootstrap: by newest state, then by name. */
 export function isBefore(a: Sender, b: Sender): boolean {
@@ -25,7 +25,7 @@ export function isBefore(a: Sender, b: Sender): boolean {
   );
   return order !== 0
     ? order > 0
-    : compareNames(memberId(a.name, a.life), memberId(b.name, b.life)) < 0;
+    : compareNames(memberId(a.name, a.incarnation), memberId(b.name, b.incarnation)) < 0;
 }
 
 function newest(id: string, hellos: readonly Sender[]): Sender | undefined {
@@ -39,7 +39,7 @@ export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReas
   const [first, second] = hellos.filter((one) => belongsTo(one) === cluster);
   // If another cluster has a quorum, advising recover() would create a second one.
   const isLeftOver = first?.disk && second === undefined &&
-    hellos.some((one) => one.cluster?.works);
+    hellos.some((one) => one.cluster?.hasLeader);
   if (known === undefined || isLeftOver) {
     return {
       type: "unknownCluster",
@@ -47,7 +47,7 @@ export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReas
       ...(first && first !== hellos[0] && { of: first.name }),
     };
   }
-  const here = new Set(hellos.map(({ name, life: incarnation }) => memberId(name, incarnation)));
+  const here = new Set(hellos.map(({ name, incarnation }) => memberId(name, incarnation)));
   const missing = known.cluster!.voters.filter(([member]) => !here.has(member));
   return { type: "noMajority", cluster, missing, newest: known.name };
 }
@@ -66,9 +66,9 @@ export function isLost(
 ): boolean {
   const latest = newest(id, hellos)?.cluster;
   if (latest === undefined || hellos.some(({ disk }) => disk)) return false;
-  const here = hellos.map(({ name, life: incarnation }) => memberId(name, incarnation));
+  const here = hellos.map(({ name, incarnation }) => memberId(name, incarnation));
   const incarnations = new Map<string, number>();
-  for (const member of [...here, ...hellos.flatMap(({ askers }) => askers.map(([one]) => one))]) {
+  for (const member of [...here, ...hellos.flatMap(({ probers }) => probers.map(([one]) => one))]) {
     const name = nameOf(member);
     incarnations.set(name, Math.max(incarnations.get(name) ?? 0, incarnationOf(member)));
   }
@@ -110,7 +110,9 @@ export function withQuorum(
 ): readonly Sender[] {
   const ids = [...new Set(hellos.flatMap(({ cluster }) => cluster?.id ?? []))];
   const current = ids.filter((id) => !ids.some((later) => isAfter(later, id) && !isLost(later)));
-  return hellos.filter(({ cluster }) => cluster?.works === true && current.includes(cluster.id));
+  return hellos.filter(({ cluster }) =>
+    cluster?.hasLeader === true && current.includes(cluster.id)
+  );
 }
 
 /**
@@ -121,7 +123,7 @@ export function incarnationToExceed(own: Sender, hellos: readonly Sender[]): num
   if (own.cluster !== undefined) return undefined;
   return hellos.flatMap(({ cluster }) => votersOf(cluster))
     .flatMap(([member]) => nameOf(member) === own.name ? incarnationOf(member) : [])
-    .find((incarnation) => incarnation >= own.life && Number.isSafeInteger(incarnation + 1));
+    .find((incarnation) => incarnation >= own.incarnation && Number.isSafeInteger(incarnation + 1));
 }
 
 /** Tracks discovery results. Only consecutive complete lists prove that an address is gone. */

@@ -5,9 +5,9 @@ import { isLost } from "./evidence.ts";
 const voters = (names) => [...names].map((name) => [`${name}~1`, `${name}:1`]);
 const hello = (name, index, outgoing = "") => ({
   name,
-  life: 1,
+  incarnation: 1,
   addr: `${name}:1`,
-  askers: [],
+  probers: [],
   cluster: {
     id: "x.1",
     voters: voters("abc"),

@@ -19,21 +19,21 @@ export interface ClusterSummary {
   readonly outgoing?: ClusterSummary["voters"];
   readonly position: Position;
   /** Whether the member is in contact with a leader. */
-  readonly works: boolean;
+  readonly hasLeader: boolean;
 }
 
 /** A member's description of itself to potential peers. */
 export interface Hello {
   readonly name: string;
-  readonly life: number;
+  readonly incarnation: number;
   /** Random process id, by which a process recognizes itself. */
-  readonly start: string;
+  readonly processId: string;
   readonly addr: string;
   readonly clusterName: string;
   /** The sender's seeds. */
   readonly seeds: readonly string[];
   /** Members that probed the sender recently. */
-  readonly askers: readonly (readonly [member: MemberId, addr: string])[];
+  readonly probers: readonly (readonly [member: MemberId, addr: string])[];
   /** Members required for a bootstrap. */
   readonly minClusterSize: number;
   /** Whether the sender persists its state. */
@@ -42,17 +42,19 @@ export interface Hello {
   readonly protocols?: ProtocolRange;
   readonly cluster?: ClusterSummary;
   /** The cluster that evicted the sender. It joins no other. */
-  readonly only?: string;
+  readonly formerCluster?: string;
   /**
    * In a response: whether the requester is a member. Only members with a quorum confirm it, and
    * only the controller denies it.
    */
-  readonly knowsYou?: boolean;
+  readonly isRequesterMember?: boolean;
 }
 
 /** The sender's current or former cluster. */
-export function belongsTo({ cluster, only }: Pick<Hello, "cluster" | "only">): string | undefined {
-  return cluster?.id ?? only;
+export function belongsTo(
+  { cluster, formerCluster }: Pick<Hello, "cluster" | "formerCluster">,
+): string | undefined {
+  return cluster?.id ?? formerCluster;
 }
 
 /** Below 0 when `a` is older than `b`. */
@@ -89,13 +91,13 @@ function split(id: string): readonly [root: string, count: number] {
 export function readHello(value: unknown): Hello | undefined {
   const it = value as Partial<Record<keyof Hello, unknown>> | null;
   if (typeof it !== "object" || it === null) return undefined;
-  const texts = [it.name, it.start, it.addr, it.clusterName];
-  const numbers = [it.life, it.minClusterSize];
+  const texts = [it.name, it.processId, it.addr, it.clusterName];
+  const numbers = [it.incarnation, it.minClusterSize];
   const fits = texts.every((text) => typeof text === "string" && text.length <= 1_024) &&
     numbers.every((number) => Number.isSafeInteger(number) && (number as number) >= 0) &&
-    isList(it.seeds, (seed) => typeof seed === "string") && isList(it.askers, isPair) &&
+    isList(it.seeds, (seed) => typeof seed === "string") && isList(it.probers, isPair) &&
     typeof it.disk === "boolean" && isProtocolRange(it.protocols) &&
-    (it.only === undefined || typeof it.only === "string") &&
+    (it.formerCluster === undefined || typeof it.formerCluster === "string") &&
     (it.cluster === undefined || isClusterSummary(it.cluster));
   return fits ? it as unknown as Hello : undefined;
 }
@@ -115,7 +117,7 @@ function isPair(value: unknown): boolean {
 function isClusterSummary(value: unknown): boolean {
   const it = value as Partial<Record<keyof ClusterSummary, unknown>> | null;
   return typeof it === "object" && it !== null && typeof it.id === "string" &&
-    typeof it.works === "boolean" && isList(it.voters, isPair) &&
+    typeof it.hasLeader === "boolean" && isList(it.voters, isPair) &&
     isList(it.outgoing ?? [], isPair) &&
     isList(it.position, Number.isSafeInteger) && (it.position as unknown[]).length === 3;
 }

@@ -20,7 +20,12 @@ function controllerOf(members, level = 2) {
       for (const { id, name, session, protocols } of log.state.members) {
         if (reports[name] === null || session === undefined) continue;
         const unreachable = [...reports[name] ?? ""].map((peer) => `${peer}~1`);
-        const request = { member: id, start: session.start, profile: { protocols }, unreachable };
+        const request = {
+          member: id,
+          processId: session.processId,
+          profile: { protocols },
+          unreachable,
+        };
         term.renewed(log.state, request, nowMs);
       }
       for (let command; (command = term.next(log.state, nowMs, nowMs, level));) {

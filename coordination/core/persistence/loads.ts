@@ -23,8 +23,8 @@ export function awaitsLoads({ persistence, partitions }: State): boolean {
 /** The number of replicas on each member that can take more. */
 export function replicaCounts({ members, partitions }: State): Map<MemberId, number> {
   const counts = new Map(members.filter(canHostReplicas).map(({ id }) => [id, 0]));
-  for (const { synced, behind } of partitions) {
-    for (const { member } of [...synced, ...behind]) {
+  for (const { inSync, lagging } of partitions) {
+    for (const { member } of [...inSync, ...lagging]) {
       if (counts.has(member)) counts.set(member, counts.get(member)! + 1);
     }
   }
@@ -33,24 +33,27 @@ export function replicaCounts({ members, partitions }: State): Map<MemberId, num
 
 /**
  * Assigns each persisted partition without a live in-sync replica to the member with the fewest
- * replicas. A partition in doubt waits for its recovery, since the database may have lost writes.
+ * replicas. A partition in recovery waits for its end, since the database may have lost writes.
  */
 export function dueLoads(state: State): readonly PartitionChange[] {
   if (state.persistence === undefined) return [];
   const live = new Set(state.members.flatMap(({ id, session }) => session ? id : []));
   // The database lacks the data of hooks and `provide`, whose holders may return until they are evicted.
-  const hasOwnData = state.members.some(({ copies }) => copies);
+  const hasOwnData = state.members.some(({ hasAppData }) => hasAppData);
   let counts: Map<MemberId, number> | undefined;
   return state.partitions.flatMap((record, partition) => {
-    const { persisted, doubt, loading, synced, behind, number: on } = record;
-    if (persisted === undefined || doubt || (hasOwnData && synced.length > 0)) return [];
-    const holders = loading && synced.length === 0 ? behind : synced;
+    const { persistedGeneration, recovering, loading, inSync, lagging, version: expectedVersion } =
+      record;
+    if (persistedGeneration === undefined || recovering || (hasOwnData && inSync.length > 0)) {
+      return [];
+    }
+    const holders = loading && inSync.length === 0 ? lagging : inSync;
     if (holders.some(({ member }) => live.has(member))) return [];
     counts ??= replicaCounts(state);
     if (counts.size === 0) return [];
     const [load, count] = [...counts].reduce((a, b) => b[1] < a[1] ? b : a);
     counts.set(load, count + 1);
-    return { partition, on, load };
+    return { partition, expectedVersion, load };
   });
 }
 
@@ -59,15 +62,15 @@ export function dueLoads(state: State): readonly PartitionChange[] {
  * load. Waiting for their return would only delay replication to their successors.
  */
 export function replacedMember(
-  { persistence, anew, members, partitions }: State,
+  { persistence, rebootstrapped, members, partitions }: State,
 ): MemberId | undefined {
-  if (persistence === undefined || anew) return undefined;
+  if (persistence === undefined || rebootstrapped) return undefined;
   const down = members.flatMap(({ id, session, isNew, weight, quarantine }) =>
     session || isNew || weight === 0 || quarantine ? [] : id
   );
   const isAwaited = down.length === 0 ||
-    partitions.some(({ data, doubt, synced, behind }) =>
-      doubt || (data && [...synced, ...behind].some(({ member }) => down.includes(member)))
+    partitions.some(({ hasData, recovering, inSync, lagging }) =>
+      recovering || (hasData && [...inSync, ...lagging].some(({ member }) => down.includes(member)))
     );
   return isAwaited ? undefined : down[0];
 }

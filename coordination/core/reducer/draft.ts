@@ -15,44 +15,30 @@ const MAX_DEPARTED = 256;
 
 /** Changes to a partition record; `undefined` removes a field. */
 type Changes =
-  & Partial<Pick<PartitionRecord, "synced" | "behind">>
-  & {
-    readonly [
-      K in
-        | "leader"
-        | "next"
-        | "data"
-        | "lost"
-        | "stored"
-        | "floor"
-        | "doubt"
-        | "chosen"
-        | "persisted"
-        | "unwritten"
-        | "loading"
-    ]?: PartitionRecord[K] | undefined;
-  };
+  & Partial<Pick<PartitionRecord, "inSync" | "lagging">>
+  & { readonly [K in keyof OptionalFields]?: OptionalFields[K] | undefined };
+type OptionalFields = Omit<PartitionRecord, "version" | "inSync" | "lagging">;
 
 /** A copy-on-write draft of the next state. */
 export class StateDraft {
   readonly #before: State;
-  readonly #number: number;
+  readonly #version: number;
   readonly #members: Map<MemberId, MemberRecord>;
   #membersTouched = false;
   #partitions: PartitionRecord[] | undefined;
   #fields: Partial<State> = {};
-  #calm = false;
+  #allowsLeaders = false;
 
-  /** @param number The command's number. */
-  constructor(before: State, number: number) {
+  /** @param version The version that the command creates. */
+  constructor(before: State, version: number) {
     this.#before = before;
-    this.#number = number;
+    this.#version = version;
     this.#members = new Map(before.members.map((member) => [member.id, member]));
   }
 
-  /** The command's number. */
-  get number(): number {
-    return this.#number;
+  /** The version that the command creates. */
+  get version(): number {
+    return this.#version;
   }
 
   /** The partitions, including changes so far. */
@@ -107,11 +93,11 @@ export class StateDraft {
     this.#membersTouched = true;
     this.#members.delete(id);
     this.partitions.forEach((record, partition) => {
-      const synced = record.synced.filter(({ member }) => member !== id);
-      const behind = record.behind.filter(({ member }) => member !== id);
-      const same = synced.length === record.synced.length &&
-        behind.length === record.behind.length;
-      if (!same || record.next === id) this.setPartition(partition, { synced, behind });
+      const inSync = record.inSync.filter(({ member }) => member !== id);
+      const lagging = record.lagging.filter(({ member }) => member !== id);
+      const same = inSync.length === record.inSync.length &&
+        lagging.length === record.lagging.length;
+      if (!same || record.nextLeader === id) this.setPartition(partition, { inSync, lagging });
     });
     if (departed === undefined) return;
     const others = this.#before.departed.filter(({ name }) => name !== departed.name);
@@ -127,28 +113,40 @@ export class StateDraft {
   ): void {
     this.#partitions ??= [...this.#before.partitions];
     const before = this.#partitions[partition]!;
-    const merged = { ...before, ...changes, number: this.#number };
-    const { synced, leader, next, data, lost, stored, floor, doubt, chosen } = merged;
+    const merged = { ...before, ...changes, version: this.#version };
+    const {
+      inSync,
+      leader,
+      nextLeader,
+      hasData,
+      lossVersion,
+      storeGeneration,
+      minInSync,
+      recovering,
+      recoveryVersion,
+    } = merged;
     // When a partition is initialized, lagging replicas get new ids, which voids reports in flight.
-    const begins = stored === undefined && synced.length > 0 &&
-      (before.synced.length === 0 || before.stored !== undefined);
+    const begins = storeGeneration === undefined && inSync.length > 0 &&
+      (before.inSync.length === 0 || before.storeGeneration !== undefined);
     const behind = begins
-      ? merged.behind.map(({ member }) => Object.freeze({ member, added: this.#number }))
-      : merged.behind;
+      ? merged.lagging.map(({ member }) => Object.freeze({ member, addedVersion: this.#version }))
+      : merged.lagging;
     this.#partitions[partition] = Object.freeze({
-      number: this.#number,
-      synced: Object.freeze(synced),
-      behind: Object.freeze(behind),
+      version: this.#version,
+      inSync: Object.freeze(inSync),
+      lagging: Object.freeze(behind),
       ...(leader !== undefined && { leader }),
-      ...(next !== undefined && next !== leader?.member && this.#hasReplica(next, synced) &&
-        { next }),
-      ...(data === true && { data }),
-      ...(lost !== undefined && { lost }),
-      ...(stored !== undefined && { stored }),
-      ...(floor !== undefined && { floor }),
-      ...(doubt === true && { doubt }),
-      ...(chosen !== undefined && { chosen }),
-      ...(merged.persisted !== undefined && { persisted: merged.persisted }),
+      ...(nextLeader !== undefined && nextLeader !== leader?.member &&
+        this.#hasReplica(nextLeader, inSync) &&
+        { nextLeader }),
+      ...(hasData === true && { hasData }),
+      ...(lossVersion !== undefined && { lossVersion }),
+      ...(storeGeneration !== undefined && { storeGeneration }),
+      ...(minInSync !== undefined && { minInSync }),
+      ...(recovering === true && { recovering }),
+      ...(recoveryVersion !== undefined && { recoveryVersion }),
+      ...(merged.persistedGeneration !== undefined &&
+        { persistedGeneration: merged.persistedGeneration }),
       ...(merged.unwritten === true && { unwritten: true }),
       ...(merged.loading === true && { loading: true }),
     });
@@ -158,23 +156,25 @@ export class StateDraft {
   lead(partition: number, id: MemberId | undefined): boolean {
     const record = this.partitions[partition];
     const member = id === undefined ? undefined : this.#members.get(id);
-    if (record === undefined || record.leader !== undefined || record.doubt === true) return false;
-    if (this.#before.anew === true) return false;
+    if (record === undefined || record.leader !== undefined || record.recovering === true) {
+      return false;
+    }
+    if (this.#before.rebootstrapped === true) return false;
     if (member?.session === undefined) return false;
-    if (!this.#hasReplica(member.id, record.synced)) return false;
+    if (!this.#hasReplica(member.id, record.inSync)) return false;
     const leader: Leadership = Object.freeze({
       member: member.id,
       session: member.session.number,
-      token: this.#number,
+      epoch: this.#version,
     });
-    this.setPartition(partition, { leader, next: undefined });
+    this.setPartition(partition, { leader, nextLeader: undefined });
     return true;
   }
 
   /** Permits leaders again, one lease after a re-bootstrap. */
   allowLeaders(): boolean {
-    this.#calm = true;
-    return this.#before.anew === true;
+    this.#allowsLeaders = true;
+    return this.#before.rebootstrapped === true;
   }
 
   /** Changes other fields. */
@@ -184,19 +184,19 @@ export class StateDraft {
 
   /** The state with all changes. */
   finish(): State {
-    const { anew, ...before } = this.#before;
+    const { rebootstrapped, ...before } = this.#before;
     const members = this.#membersTouched
       ? Object.freeze([...this.#members.values()].sort((a, b) => compareNames(a.name, b.name)))
       : this.#before.members;
     return Object.freeze({
       ...before,
-      ...(anew === true && !this.#calm && { anew }),
+      ...(rebootstrapped === true && !this.#allowsLeaders && { rebootstrapped }),
       ...this.#fields,
       members,
       partitions: this.#partitions === undefined
         ? this.#before.partitions
         : Object.freeze(this.#partitions),
-      version: this.#number,
+      version: this.#version,
     });
   }
 

@@ -39,34 +39,36 @@ export function join(draft: StateDraft, { member, profile }: Join): Outcome | un
 
 /** A member has at most one session, so a second process with its name cannot displace it. */
 export function open(draft: StateDraft, command: Open): Outcome {
-  const { member, start, profile, atMs, quarantine } = command;
+  const { member, processId, profile, atMs, quarantine } = command;
   const before = draft.member(member);
   if (before === undefined) return gone;
   if (incompatibility(draft.before, profile) !== undefined) return outdated;
   if (before.session !== undefined) {
-    return before.session.start === start
+    return before.session.processId === processId
       ? { done: true, number: before.session.number }
       : nameTaken;
   }
-  const { number } = draft;
+  const number = draft.version;
   const { id, name, lastSeenMs, weight, leaving } = before;
-  const isSameProcess = before.lastStart === start;
+  const isSameProcess = before.lastProcessId === processId;
   const awaitsShare = isSameProcess
     ? before.awaitsShare
-    : draft.partitions.some(({ data }) => data);
+    : draft.partitions.some(({ hasData }) => hasData);
   if (draft.before.pinned !== undefined) draft.set({ pinned: [] });
   draft.setMember({
     ...profile,
-    ...((before.lastStart ?? start) === start && { weight }), // it may have been drained
+    ...((before.lastProcessId ?? processId) === processId && { weight }), // it may have been drained
     id,
     name,
-    session: Object.freeze({ number, start }),
+    session: Object.freeze({ number, processId }),
     ...(awaitsShare === true && { awaitsShare }),
     ...(isSameProcess && leaving !== undefined && { leaving }),
     ...(quarantine !== undefined && { quarantine }),
     ...(lastSeenMs !== undefined && { offlineMs: Math.max(0, atMs - lastSeenMs) }),
   });
-  if (!profile.durable && before.lastStart !== undefined && before.lastStart !== start) {
+  if (
+    !profile.durable && before.lastProcessId !== undefined && before.lastProcessId !== processId
+  ) {
     resetReplicas(draft, member);
   }
   return { done: true, number };
@@ -77,9 +79,13 @@ export function open(draft: StateDraft, command: Open): Outcome {
  */
 export function lowerMinInSync(draft: StateDraft, onlyToMembers: boolean): void {
   const { dataMemberCount } = draft;
-  draft.partitions.forEach(({ floor = 0, synced }, partition) => {
-    const enough = Math.max(1, synced.length, onlyToMembers ? Math.min(floor, dataMemberCount) : 0);
-    if (enough < floor) draft.setPartition(partition, { floor: enough });
+  draft.partitions.forEach(({ minInSync = 0, inSync }, partition) => {
+    const enough = Math.max(
+      1,
+      inSync.length,
+      onlyToMembers ? Math.min(minInSync, dataMemberCount) : 0,
+    );
+    if (enough < minInSync) draft.setPartition(partition, { minInSync: enough });
   });
 }
 
@@ -87,12 +93,12 @@ export function lowerMinInSync(draft: StateDraft, onlyToMembers: boolean): void 
 function resetReplicas(draft: StateDraft, id: string): void {
   draft.partitions.forEach((one, partition) => {
     const isOwn = ({ member }: { readonly member: string }) => member === id;
-    if (one.data === undefined || ![...one.synced, ...one.behind].some(isOwn)) return;
+    if (one.hasData === undefined || ![...one.inSync, ...one.lagging].some(isOwn)) return;
     draft.setPartition(partition, {
-      synced: one.synced.filter((replica) => !isOwn(replica)),
-      behind: [
-        ...one.behind.filter((replica) => !isOwn(replica)),
-        Object.freeze({ member: id, added: draft.number }),
+      inSync: one.inSync.filter((replica) => !isOwn(replica)),
+      lagging: [
+        ...one.lagging.filter((replica) => !isOwn(replica)),
+        Object.freeze({ member: id, addedVersion: draft.version }),
       ],
     });
   });
@@ -103,11 +109,11 @@ export function end(draft: StateDraft, { member, session, atMs, leads }: End): O
   const before = draft.member(member);
   if (before?.session?.number !== session) return outdated;
   const { session: over, offlineMs: _, ...rest } = before;
-  draft.setMember({ ...rest, lastSeenMs: atMs, lastStart: over!.start });
-  draft.partitions.forEach(({ leader, next }, partition) => {
+  draft.setMember({ ...rest, lastSeenMs: atMs, lastProcessId: over!.processId });
+  draft.partitions.forEach(({ leader, nextLeader }, partition) => {
     if (leader?.session !== session) return;
     draft.setPartition(partition, { leader: undefined });
-    draft.lead(partition, next);
+    draft.lead(partition, nextLeader);
   });
   for (const [partition, id] of leads) draft.lead(partition, id);
   return undefined;
@@ -121,7 +127,7 @@ export function setQuarantine(
   const before = draft.member(member);
   if (before?.session?.number !== session) return outdated;
   const { quarantine: _, ...rest } = before;
-  const hasData = draft.partitions.some(({ data }) => data);
+  const hasData = draft.partitions.some(({ hasData }) => hasData);
   draft.setMember({
     ...rest,
     ...(quarantine !== undefined ? { quarantine } : hasData && { awaitsShare: true }),
@@ -130,14 +136,14 @@ export function setQuarantine(
 }
 
 /** Passes each released leadership to its designated successor atomically. */
-export function release(draft: StateDraft, { member, tokens }: Release): Outcome | undefined {
+export function release(draft: StateDraft, { member, epochs }: Release): Outcome | undefined {
   let any = false;
-  for (const [partition, token] of tokens) {
+  for (const [partition, epoch] of epochs) {
     const before = draft.partitions[partition];
-    if (before?.leader?.member !== member || before.leader.token !== token) continue;
+    if (before?.leader?.member !== member || before.leader.epoch !== epoch) continue;
     any = true;
     draft.setPartition(partition, { leader: undefined });
-    draft.lead(partition, before.next);
+    draft.lead(partition, before.nextLeader);
   }
   return any ? undefined : outdated;
 }

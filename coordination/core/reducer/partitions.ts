@@ -7,9 +7,9 @@ import { beginLoad } from "./persistence.ts";
 /** Applies the assignments that are still valid. @returns Whether any was. */
 export function assign(
   draft: StateDraft,
-  { changes, moves, settled, calm, atMs }: Assign,
+  { changes, moves, endsRebalance, allowsLeaders, atMs }: Assign,
 ): boolean {
-  let any = calm === true && draft.allowLeaders();
+  let any = allowsLeaders === true && draft.allowLeaders();
   for (const change of changes) any = changed(draft, change) || any;
   const { rebalance } = draft;
   const running = rebalance !== undefined && rebalance.durationMs === undefined;
@@ -17,14 +17,14 @@ export function assign(
     any = true;
     draft.set({
       rebalance: Object.freeze({
-        number: running ? rebalance.number : draft.number,
+        version: running ? rebalance.version : draft.version,
         startedMs: running ? rebalance.startedMs : atMs,
         moves: Object.freeze([...running ? rebalance.moves : [], ...moves]),
       }),
     });
   }
   const now = draft.rebalance;
-  if (settled === true && now !== undefined && now.durationMs === undefined) {
+  if (endsRebalance === true && now !== undefined && now.durationMs === undefined) {
     any = true;
     draft.set({
       rebalance: Object.freeze({ ...now, durationMs: Math.max(0, atMs - now.startedMs) }),
@@ -34,40 +34,52 @@ export function assign(
 }
 
 function changed(draft: StateDraft, change: PartitionChange): boolean {
-  const { partition, on, lead, next, lost, chosen, empty, silent, gone } = change;
+  const {
+    partition,
+    expectedVersion,
+    lead,
+    nextLeader,
+    lost,
+    recovered,
+    empty,
+    unreachable,
+    replicaLost,
+  } = change;
   const before = draft.partitions[partition];
-  if (before === undefined || before.number !== on) return false;
+  if (before === undefined || before.version !== expectedVersion) return false;
   if (change.load !== undefined) return beginLoad(draft, partition, change.load);
-  const known = new Map([...before.synced, ...before.behind].map((one) => [one.member, one]));
+  const known = new Map([...before.inSync, ...before.lagging].map((one) => [one.member, one]));
   const replicas = (ids: readonly MemberId[]): readonly Replica[] =>
     ids.filter((id) => draft.member(id) !== undefined)
-      .map((member) => known.get(member) ?? Object.freeze({ member, added: draft.number }));
-  const synced = change.synced === undefined ? before.synced : replicas(change.synced);
-  const behind = change.behind === undefined ? before.behind : replicas(change.behind);
-  const { floor, leader } = before;
-  const isFree = lost === true || chosen === true || gone === true;
-  if (!isFree && !mayHold(before, synced)) return false;
-  if (silent === true && synced.length < (floor ?? 1)) return false;
+      .map((member) => known.get(member) ?? Object.freeze({ member, addedVersion: draft.version }));
+  const inSync = change.inSync === undefined ? before.inSync : replicas(change.inSync);
+  const lagging = change.lagging === undefined ? before.lagging : replicas(change.lagging);
+  const { minInSync, leader } = before;
+  const isFree = lost === true || recovered === true || replicaLost === true;
+  if (!isFree && !mayHold(before, inSync)) return false;
+  if (unreachable === true && inSync.length < (minInSync ?? 1)) return false;
   // At level 1 any assignment lowers the minimum, also one that adds a replacement: all members must compute the same state.
-  const shrinks = synced.length < before.synced.length ||
+  const shrinks = inSync.length < before.inSync.length ||
     !hasFeature(draft.before, "stableMinInSync");
-  const isWanted = silent === undefined && !isFree;
+  const isWanted = unreachable === undefined && !isFree;
   const attainable = Math.max(
     1,
-    synced.length,
-    shrinks || floor === undefined ? 0 : Math.min(draft.dataMemberCount, draft.minReplicas),
+    inSync.length,
+    shrinks || minInSync === undefined ? 0 : Math.min(draft.dataMemberCount, draft.minReplicas),
   );
   draft.setPartition(partition, {
-    synced,
-    behind,
-    ...(leader !== undefined && !synced.some(({ member }) => member === leader.member) &&
+    inSync,
+    lagging,
+    ...(leader !== undefined && !inSync.some(({ member }) => member === leader.member) &&
       { leader: undefined }),
-    ...(floor !== undefined && isWanted && { floor: Math.min(floor, attainable) }),
-    ...(chosen === true && { doubt: undefined, chosen: draft.number, floor: 1 }),
-    ...(empty === true && { stored: undefined, floor: undefined, chosen: undefined }),
-    ...(empty === true && synced.length === 0 && { data: undefined, behind: [] }), // as if never assigned
-    ...(next !== undefined && { next: next ?? undefined }),
-    ...(lost === true && { lost: draft.number }),
+    ...(minInSync !== undefined && isWanted && { minInSync: Math.min(minInSync, attainable) }),
+    ...(recovered === true &&
+      { recovering: undefined, recoveryVersion: draft.version, minInSync: 1 }),
+    ...(empty === true &&
+      { storeGeneration: undefined, minInSync: undefined, recoveryVersion: undefined }),
+    ...(empty === true && inSync.length === 0 && { hasData: undefined, lagging: [] }), // as if never assigned
+    ...(nextLeader !== undefined && { nextLeader: nextLeader ?? undefined }),
+    ...(lost === true && { lossVersion: draft.version }),
   });
   if (lead !== undefined) draft.lead(partition, lead);
   return true;
@@ -78,11 +90,11 @@ function changed(draft: StateDraft, change: PartitionChange): boolean {
  * to zero.
  */
 function mayHold(
-  { synced: before, leader, data }: PartitionRecord,
+  { inSync: before, leader, hasData }: PartitionRecord,
   after: readonly Replica[],
 ): boolean {
   if (leader !== undefined && !after.some(({ member }) => member === leader.member)) return false;
-  if (data === undefined) return true;
+  if (hasData === undefined) return true;
   if (before.length > 0 && after.length === 0) return false;
   return after.every((replica) => before.includes(replica));
 }

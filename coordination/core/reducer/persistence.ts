@@ -17,44 +17,44 @@ export function beginPersistence(draft: StateDraft): Outcome | undefined {
 
 /** Requests name their partition's version, so a new one makes each leader learn of the policy first. */
 export function changePersistencePolicy(draft: StateDraft): void {
-  draft.set({ persistence: draft.number });
+  draft.set({ persistence: draft.version });
   for (const partition of draft.partitions.keys()) draft.setPartition(partition, {});
 }
 
-/** Skips stale tokens, since a later leader may have committed without the database. */
-export function markPersisted(draft: StateDraft, { tokens }: MarkPersisted): Outcome | undefined {
+/** Skips stale epochs, since a later leader may have committed without the database. */
+export function markPersisted(draft: StateDraft, { epochs }: MarkPersisted): Outcome | undefined {
   const { minReplicas } = draft;
   let any = false;
-  for (const [partition, token] of tokens) {
+  for (const [partition, epoch] of epochs) {
     const record = draft.partitions[partition];
-    if (record?.leader?.token !== token || record.stored === undefined) continue;
+    if (record?.leader?.epoch !== epoch || record.storeGeneration === undefined) continue;
     any = true;
     draft.setPartition(partition, {
-      persisted: record.persisted ?? record.stored,
+      persistedGeneration: record.persistedGeneration ?? record.storeGeneration,
       unwritten: undefined,
       loading: undefined,
-      floor: Math.min(record.floor ?? 1, minReplicas),
+      minInSync: Math.min(record.minInSync ?? 1, minReplicas),
     });
   }
   return any ? undefined : outdated;
 }
 
-/** Replaces all replicas by one that loads the partition. The new `stored` makes the others drop their data. */
+/** Replaces all replicas by one that loads the partition. The new `storeGeneration` makes the others drop their data. */
 export function beginLoad(draft: StateDraft, partition: number, id: MemberId): boolean {
-  const { persisted, synced } = draft.partitions[partition]!;
+  const { persistedGeneration, inSync } = draft.partitions[partition]!;
   const member = draft.member(id);
-  if (persisted === undefined || member?.session === undefined) return false;
-  if (synced.some((one) => draft.member(one.member)?.session !== undefined)) return false;
-  const replicas = [Object.freeze({ member: id, added: draft.number })];
+  if (persistedGeneration === undefined || member?.session === undefined) return false;
+  if (inSync.some((one) => draft.member(one.member)?.session !== undefined)) return false;
+  const replicas = [Object.freeze({ member: id, addedVersion: draft.version })];
   draft.setPartition(partition, {
-    stored: draft.number,
+    storeGeneration: draft.version,
     loading: true,
-    floor: 1,
-    chosen: undefined,
+    minInSync: 1,
+    recoveryVersion: undefined,
     // The database lacks the application's own data, so its hook first starts that empty.
-    ...member.copies
-      ? { synced: [], behind: replicas, lost: draft.number }
-      : { synced: replicas, behind: [] },
+    ...member.hasAppData
+      ? { inSync: [], lagging: replicas, lossVersion: draft.version }
+      : { inSync: replicas, lagging: [] },
   });
   draft.lead(partition, id);
   return true;

@@ -42,10 +42,11 @@ export function reduce(state: State, command: Command, index: number): Reduced {
 }
 
 function execute(state: State, command: Command, index: number): Reduced {
-  if (command.type === "found") return bootstrap(state, command, index);
-  const base = state.base + skippedVersions(state, command, state.base + index);
-  const draft = new StateDraft(state, base + index);
-  if (base !== state.base) draft.set({ base });
+  if (command.type === "bootstrap") return bootstrap(state, command, index);
+  const baseVersion = state.baseVersion +
+    skippedVersions(state, command, state.baseVersion + index);
+  const draft = new StateDraft(state, baseVersion + index);
+  if (baseVersion !== state.baseVersion) draft.set({ baseVersion });
   const outcome = state.cluster === "" || !permits(state, command)
     ? outdated
     : applied(draft, command);
@@ -53,7 +54,7 @@ function execute(state: State, command: Command, index: number): Reduced {
 }
 
 function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>): Outcome {
-  const done: Outcome = { done: true, number: draft.number };
+  const done: Outcome = { done: true, number: draft.version };
   switch (command.type) {
     case "join":
       return join(draft, command) ?? done;
@@ -65,29 +66,32 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       return release(draft, command) ?? done;
     case "assign":
       return assigned(draft, command) ?? done;
-    case "copied": {
+    case "markInSync": {
       let any = false;
-      for (const [partition, added, how] of command.copies) {
+      for (const [partition, added, how] of command.replicas) {
         const record = draft.partitions[partition];
-        const replica = record?.behind.find((one) =>
-          one.member === command.member && one.added === added
+        const replica = record?.lagging.find((one) =>
+          one.member === command.member && one.addedVersion === added
         );
         if (record === undefined || replica === undefined) continue;
-        if (how === "begun" && record.synced.length > 0) continue;
+        if (how === "begun" && record.inSync.length > 0) continue;
         // For stores only the leader can report a replica in sync, and only for the current record.
-        const startsLoad = record.loading && record.synced.length === 0;
-        if (!startsLoad && record.stored !== undefined && command.on !== record.number) continue;
+        const startsLoad = record.loading && record.inSync.length === 0;
+        if (
+          !startsLoad && record.storeGeneration !== undefined &&
+          command.expectedVersion !== record.version
+        ) continue;
         any = true;
-        const synced = [...record.synced, replica];
+        const inSync = [...record.inSync, replica];
         draft.setPartition(partition, {
-          synced,
-          behind: record.behind.filter((one) => one !== replica),
-          data: true,
+          inSync,
+          lagging: record.lagging.filter((one) => one !== replica),
+          hasData: true,
           // The replica's source has disappeared in the meantime.
-          ...(how === "begun" && record.data === true && (record.lost ?? 0) < added &&
-            { lost: draft.number }),
-          ...(record.stored !== undefined && {
-            floor: Math.max(record.floor ?? 1, Math.min(draft.minReplicas, synced.length)),
+          ...(how === "begun" && record.hasData === true && (record.lossVersion ?? 0) < added &&
+            { lossVersion: draft.version }),
+          ...(record.storeGeneration !== undefined && {
+            minInSync: Math.max(record.minInSync ?? 1, Math.min(draft.minReplicas, inSync.length)),
           }),
         });
       }
@@ -106,7 +110,7 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
     case "leave": {
       const member = draft.member(command.member);
       if (member === undefined) return gone;
-      draft.setMember({ ...member, leaving: command.returns ? "returns" : "for-good" });
+      draft.setMember({ ...member, leaving: command.returns ? "temporarily" : "permanently" });
       return done;
     }
     case "evict": {
@@ -127,9 +131,9 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       });
       return done;
     case "store":
-      return beginStores(draft, [[command.partition, command.token]]) ?? done;
+      return beginStores(draft, [[command.partition, command.epoch]]) ?? done;
     case "storeMany":
-      return beginStores(draft, command.tokens) ?? done;
+      return beginStores(draft, command.epochs) ?? done;
     case "configureStore":
       return configureStore(draft, command) ?? done;
     case "configureQueue":
@@ -167,28 +171,34 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
  * lease.
  */
 function bootstrap(state: State, command: BootstrapCommand, index: number): Reduced {
-  const { cluster, base, partitions, hash } = command;
-  const number = base + index;
-  if (cluster === state.cluster || number <= state.version) return { state, outcome: outdated };
+  const { cluster, baseVersion, partitions, hash } = command;
+  const version = baseVersion + index;
+  if (cluster === state.cluster || version <= state.version) return { state, outcome: outdated };
   const fresh: PartitionRecord = Object.freeze({
-    number,
-    synced: Object.freeze([]),
-    behind: Object.freeze([]),
+    version,
+    inSync: Object.freeze([]),
+    lagging: Object.freeze([]),
   });
   return {
     state: Object.freeze({
       ...(state.cluster === "" ? NO_STATE : state),
       // The surviving state may be older than the members' replicas.
       ...(state.cluster !== "" && {
-        anew: true,
+        rebootstrapped: true,
         members: Object.freeze(
           state.members.map(({ session, ...member }) =>
-            Object.freeze(session === undefined ? member : { ...member, lastStart: session.start })
+            Object.freeze(
+              session === undefined ? member : { ...member, lastProcessId: session.processId },
+            )
           ),
         ),
         partitions: Object.freeze(
-          state.partitions.map(({ leader: _, next: __, ...record }) =>
-            Object.freeze(record.stored === undefined ? record : { ...record, number, doubt: true })
+          state.partitions.map(({ leader: _, nextLeader: __, ...record }) =>
+            Object.freeze(
+              record.storeGeneration === undefined
+                ? record
+                : { ...record, version, recovering: true },
+            )
           ),
         ),
       }),
@@ -197,10 +207,10 @@ function bootstrap(state: State, command: BootstrapCommand, index: number): Redu
         partitions: Object.freeze(new Array<PartitionRecord>(partitions).fill(fresh)),
       }),
       cluster,
-      base,
-      version: number,
+      baseVersion,
+      version,
     }),
-    outcome: { done: true, number },
+    outcome: { done: true, number: version },
   };
 }
 
@@ -209,23 +219,26 @@ const MAX_SETTINGS_LENGTH = 8 * 1024 * 1024;
 /** Size of the deduplication table for settings. */
 const MAX_DEDUPLICATION_RECORDS = 1_024;
 
-function set(draft: StateDraft, { name, text, on, id }: SetSetting): Outcome | undefined {
-  const { settings, writers = [] } = draft.before;
-  if (writers.some(([writer, sequence]) => writer === id?.[0] && sequence >= id[1])) {
+function set(
+  draft: StateDraft,
+  { name, text, expectedVersion, id }: SetSetting,
+): Outcome | undefined {
+  const { settings, deduplication = [] } = draft.before;
+  if (deduplication.some(([writer, sequence]) => writer === id?.[0] && sequence >= id[1])) {
     return undefined;
   }
   const before = settings.find((one) => one.name === name);
-  if (on !== undefined && on !== (before?.number ?? 0)) return outdated;
+  if (expectedVersion !== undefined && expectedVersion !== (before?.version ?? 0)) return outdated;
   const others = settings.filter((one) => one !== before);
   const all = text === null
     ? others
-    : [...others, Object.freeze({ name, text, number: draft.number })];
+    : [...others, Object.freeze({ name, text, version: draft.version })];
   if (all.reduce((sum, one) => sum + one.text.length + one.name.length, 0) > MAX_SETTINGS_LENGTH) {
     return tooLarge;
   }
   if (id !== undefined) {
     draft.set({
-      writers: [...writers.filter(([writer]) => writer !== id[0]), id].slice(
+      deduplication: [...deduplication.filter(([writer]) => writer !== id[0]), id].slice(
         -MAX_DEDUPLICATION_RECORDS,
       ),
     });
@@ -240,10 +253,10 @@ function assigned(draft: StateDraft, command: Assign): Outcome | undefined {
   for (const { awaitsShare: _, ...member } of placed.flatMap((id) => draft.member(id) ?? [])) {
     draft.setMember(member);
   }
-  if (command.settled === true && draft.rebalance !== undefined) {
+  if (command.endsRebalance === true && draft.rebalance !== undefined) {
     // Replanning may have replaced moves: keep only the completed ones.
     const arrived = draft.rebalance.moves.filter(({ partition, to }) =>
-      draft.partitions[partition]!.synced.some(({ member }) => member === to)
+      draft.partitions[partition]!.inSync.some(({ member }) => member === to)
     );
     draft.set({
       rebalance: Object.freeze({ ...draft.rebalance, moves: Object.freeze(arrived) }),

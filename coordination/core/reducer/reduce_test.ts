@@ -5,18 +5,18 @@ import { Log, profile } from "../_harness.ts";
 import type { Command, PartitionChange } from "../commands.ts";
 import { memberNamed, memberOf, nameOf, type State } from "../state.ts";
 
-const ids = ({ synced }: State["partitions"][number]) => synced.map(({ member }) => member);
+const ids = ({ inSync }: State["partitions"][number]) => inSync.map(({ member }) => member);
 
 /** A cluster of a~1 and b~1, which hold partition 0; a~1 leads it. */
 function two(): { readonly log: Log; readonly a: number; readonly b: number } {
   const log = new Log().bootstrap();
   const a = log.join("a~1");
   const b = log.join("b~1");
-  const on = log.state.partitions[0]!.number;
+  const expectedVersion = log.state.partitions[0]!.version;
   log.do({
     type: "assign",
     atMs: 0,
-    changes: [{ partition: 0, on, synced: ["a~1", "b~1"], lead: "a~1" }],
+    changes: [{ partition: 0, expectedVersion, inSync: ["a~1", "b~1"], lead: "a~1" }],
   });
   return { log, a, b };
 }
@@ -34,7 +34,13 @@ describe("reduce()", () => {
   it("a re-bootstrap increases numbers, keeps members and ends sessions", () => {
     const { log } = two();
     const before = log.state;
-    log.do({ type: "found", cluster: "c0ffee.2", base: 5_000, partitions: 99, hash: "md5" });
+    log.do({
+      type: "bootstrap",
+      cluster: "c0ffee.2",
+      baseVersion: 5_000,
+      partitions: 99,
+      hash: "md5",
+    });
     assert(log.state.version > before.version);
     assertEquals([log.state.partitions.length, log.state.hash], [8, "xxh64"]);
     assertEquals(
@@ -42,7 +48,13 @@ describe("reduce()", () => {
       before.members.map(({ id }) => [id, undefined]),
     );
     assertEquals(
-      log.do({ type: "found", cluster: "c0ffee.3", base: 10, partitions: 8, hash: "xxh64" }).done,
+      log.do({
+        type: "bootstrap",
+        cluster: "c0ffee.3",
+        baseVersion: 10,
+        partitions: 8,
+        hash: "xxh64",
+      }).done,
       false,
     );
   });
@@ -64,8 +76,8 @@ describe("reduce()", () => {
   it("a second process of a member gets no session while the first has one", () => {
     const { log, a } = two();
     const open = { type: "open", member: "a~1", profile: profile("a:1"), atMs: 0 } as const;
-    assertEquals(log.do({ ...open, start: "other" }), { done: false, reason: "nameTaken" });
-    assertEquals(log.do({ ...open, start: "start of a~1" }), { done: true, number: a });
+    assertEquals(log.do({ ...open, processId: "other" }), { done: false, reason: "nameTaken" });
+    assertEquals(log.do({ ...open, processId: "start of a~1" }), { done: true, number: a });
   });
 
   it("ending a session frees its leaderships and assigns successors", () => {
@@ -73,7 +85,7 @@ describe("reduce()", () => {
     assertEquals(log.state.partitions[0]!.leader?.session, a);
     log.do({ type: "end", member: "a~1", session: a, atMs: 7, leads: [[0, "b~1"]] });
     const { leader } = log.state.partitions[0]!;
-    assertEquals([leader?.member, leader?.token], ["b~1", log.state.version]);
+    assertEquals([leader?.member, leader?.epoch], ["b~1", log.state.version]);
     assertEquals(memberOf(log.state, "a~1")!.lastSeenMs, 7);
     assertEquals(
       log.do({ type: "end", member: "a~1", session: a, atMs: 8, leads: [] }).done,
@@ -83,10 +95,14 @@ describe("reduce()", () => {
 
   it("passes a released leadership to its successor atomically", () => {
     const { log } = two();
-    const { number, leader } = log.state.partitions[0]!;
-    log.do({ type: "assign", atMs: 0, changes: [{ partition: 0, on: number, next: "b~1" }] });
+    const { version, leader } = log.state.partitions[0]!;
+    log.do({
+      type: "assign",
+      atMs: 0,
+      changes: [{ partition: 0, expectedVersion: version, nextLeader: "b~1" }],
+    });
     assertEquals(log.state.partitions[0]!.leader, leader);
-    const release = { type: "release", member: "a~1", tokens: [[0, leader!.token]] } as const;
+    const release = { type: "release", member: "a~1", epochs: [[0, leader!.epoch]] } as const;
     assert(log.do(release).done);
     assertEquals(log.state.partitions[0]!.leader!.member, "b~1");
     assertEquals(log.do(release), { done: false, reason: "outdated" }); // a repetition takes nothing from b
@@ -94,8 +110,13 @@ describe("reduce()", () => {
 
   it("nothing but the end of its session takes a leadership away", () => {
     const { log } = two();
-    const { number } = log.state.partitions[0]!;
-    const change: PartitionChange = { partition: 0, on: number, synced: ["b~1"], lead: "b~1" };
+    const { version } = log.state.partitions[0]!;
+    const change: PartitionChange = {
+      partition: 0,
+      expectedVersion: version,
+      inSync: ["b~1"],
+      lead: "b~1",
+    };
     assertEquals(log.do({ type: "assign", atMs: 0, changes: [change] }).done, false);
     assertEquals(
       log.do({ type: "evict", member: "a~1", reason: "removed", atMs: 0 }),
@@ -106,20 +127,27 @@ describe("reduce()", () => {
 
   it("a change that was decided on an older state does nothing", () => {
     const { log } = two();
-    const changes = [{ partition: 0, on: 1, next: "b~1" }];
+    const changes = [{ partition: 0, expectedVersion: 1, nextLeader: "b~1" }];
     assertEquals(log.do({ type: "assign", atMs: 0, changes }), { done: false, reason: "outdated" });
   });
 
   it("marks a replica in sync only on a report for that replica id", () => {
     const log = new Log().bootstrap();
-    log.join("a~1", { copies: true });
-    const { number } = log.state.partitions[0]!;
-    log.do({ type: "assign", atMs: 0, changes: [{ partition: 0, on: number, behind: ["a~1"] }] });
-    const { added } = log.state.partitions[0]!.behind[0]!;
-    assertEquals(log.do({ type: "copied", member: "a~1", copies: [[0, added - 1]] }).done, false);
-    assert(log.do({ type: "copied", member: "a~1", copies: [[0, added]] }).done);
-    const { synced, behind, data } = log.state.partitions[0]!;
-    assertEquals([synced.length, behind.length, data], [1, 0, true]);
+    log.join("a~1", { hasAppData: true });
+    const { version } = log.state.partitions[0]!;
+    log.do({
+      type: "assign",
+      atMs: 0,
+      changes: [{ partition: 0, expectedVersion: version, lagging: ["a~1"] }],
+    });
+    const { addedVersion } = log.state.partitions[0]!.lagging[0]!;
+    assertEquals(
+      log.do({ type: "markInSync", member: "a~1", replicas: [[0, addedVersion - 1]] }).done,
+      false,
+    );
+    assert(log.do({ type: "markInSync", member: "a~1", replicas: [[0, addedVersion]] }).done);
+    const { inSync, lagging, hasData } = log.state.partitions[0]!;
+    assertEquals([inSync.length, lagging.length, hasData], [1, 0, true]);
   });
 
   it("a drained member stays drained across sessions until it restarts", () => {
@@ -135,67 +163,73 @@ describe("reduce()", () => {
 
   it("the first of several concurrent initializations of a partition wins", () => {
     const log = new Log().bootstrap();
-    log.join("a~1", { copies: true });
-    log.join("b~1", { copies: true });
-    const on = log.state.partitions[0]!.number;
+    log.join("a~1", { hasAppData: true });
+    log.join("b~1", { hasAppData: true });
+    const expectedVersion = log.state.partitions[0]!.version;
     log.do({
       type: "assign",
       atMs: 0,
-      changes: [{ partition: 0, on, behind: ["a~1", "b~1"] }],
+      changes: [{ partition: 0, expectedVersion, lagging: ["a~1", "b~1"] }],
     });
-    const { added } = log.state.partitions[0]!.behind[0]!;
-    assert(log.do({ type: "copied", member: "a~1", copies: [[0, added, "begun"]] }).done);
+    const { addedVersion } = log.state.partitions[0]!.lagging[0]!;
+    assert(
+      log.do({ type: "markInSync", member: "a~1", replicas: [[0, addedVersion, "begun"]] }).done,
+    );
     assertEquals(
-      log.do({ type: "copied", member: "b~1", copies: [[0, added, "begun"]] }).done,
+      log.do({ type: "markInSync", member: "b~1", replicas: [[0, addedVersion, "begun"]] }).done,
       false,
     );
     assertEquals(ids(log.state.partitions[0]!), ["a~1"]);
-    const anew = log.state.partitions[0]!.behind[0]!.added;
-    assert(log.do({ type: "copied", member: "b~1", copies: [[0, anew]] }).done);
+    const reassigned = log.state.partitions[0]!.lagging[0]!.addedVersion;
+    assert(log.do({ type: "markInSync", member: "b~1", replicas: [[0, reassigned]] }).done);
   });
 
   it("with data, a replica needs a transfer to be in sync, and the last one stays", () => {
     const log = new Log().bootstrap();
-    log.join("a~1", { copies: true });
-    log.join("b~1", { copies: true });
+    log.join("a~1", { hasAppData: true });
+    log.join("b~1", { hasAppData: true });
     const change = (changes: Partial<PartitionChange>) =>
       log.do({
         type: "assign",
         atMs: 0,
-        changes: [{ partition: 0, on: log.state.partitions[0]!.number, ...changes }],
+        changes: [{ partition: 0, expectedVersion: log.state.partitions[0]!.version, ...changes }],
       }).done;
-    change({ behind: ["a~1"] });
-    const { added } = log.state.partitions[0]!.behind[0]!;
-    log.do({ type: "copied", member: "a~1", copies: [[0, added]] });
-    assertEquals(change({ synced: ["a~1", "b~1"] }), false);
-    assertEquals(change({ synced: [] }), false);
-    assertEquals(change({ synced: [], behind: ["b~1"], lost: true }), true);
+    change({ lagging: ["a~1"] });
+    const { addedVersion } = log.state.partitions[0]!.lagging[0]!;
+    log.do({ type: "markInSync", member: "a~1", replicas: [[0, addedVersion]] });
+    assertEquals(change({ inSync: ["a~1", "b~1"] }), false);
+    assertEquals(change({ inSync: [] }), false);
+    assertEquals(change({ inSync: [], lagging: ["b~1"], lost: true }), true);
   });
 
   it("a restarted process transfers its replicas again", () => {
     const log = new Log().bootstrap();
-    const session = log.join("a~1", { copies: true });
-    const { number } = log.state.partitions[0]!;
-    log.do({ type: "assign", atMs: 0, changes: [{ partition: 0, on: number, behind: ["a~1"] }] });
-    const { added } = log.state.partitions[0]!.behind[0]!;
-    log.do({ type: "copied", member: "a~1", copies: [[0, added]] });
+    const session = log.join("a~1", { hasAppData: true });
+    const { version } = log.state.partitions[0]!;
+    log.do({
+      type: "assign",
+      atMs: 0,
+      changes: [{ partition: 0, expectedVersion: version, lagging: ["a~1"] }],
+    });
+    const { addedVersion } = log.state.partitions[0]!.lagging[0]!;
+    log.do({ type: "markInSync", member: "a~1", replicas: [[0, addedVersion]] });
     log.do({ type: "end", member: "a~1", session, atMs: 0, leads: [] });
-    const open = (start: string) =>
+    const open = (processId: string) =>
       log.do({
         type: "open",
         member: "a~1",
-        start,
-        profile: profile("a:1", { copies: true }),
+        processId,
+        profile: profile("a:1", { hasAppData: true }),
         atMs: 0,
       });
     open("start of a~1"); // it was only unreachable
-    assertEquals(log.state.partitions[0]!.synced.length, 1);
+    assertEquals(log.state.partitions[0]!.inSync.length, 1);
     const again = memberOf(log.state, "a~1")!.session!.number;
     log.do({ type: "end", member: "a~1", session: again, atMs: 0, leads: [] });
     open("another process");
-    const { synced, behind } = log.state.partitions[0]!;
-    assertEquals([synced.length, behind.length], [0, 1]);
-    assert(behind[0]!.added > added);
+    const { inSync, lagging } = log.state.partitions[0]!;
+    assertEquals([inSync.length, lagging.length], [0, 1]);
+    assert(lagging[0]!.addedVersion > addedVersion);
   });
 
   it("keeps its invariants under any sequence of commands", () => {
@@ -208,13 +242,13 @@ describe("reduce()", () => {
       fc.record({
         type: fc.constant("join"),
         member,
-        profile: copies.map((c) => profile("x:1", { copies: c })),
+        profile: copies.map((c) => profile("x:1", { hasAppData: c })),
       }),
       fc.record({
         type: fc.constant("open"),
         member,
-        start: fc.constantFrom("1", "2"),
-        profile: copies.map((c) => profile("x:1", { copies: c })),
+        processId: fc.constantFrom("1", "2"),
+        profile: copies.map((c) => profile("x:1", { hasAppData: c })),
         atMs: fc.nat(100),
       }),
       fc.record({
@@ -229,8 +263,15 @@ describe("reduce()", () => {
         atMs: fc.nat(100),
         changes: fc.array(
           fc.record(
-            { partition, on: number, synced: some, behind: some, next: member, lead: member },
-            { requiredKeys: ["partition", "on"] },
+            {
+              partition,
+              expectedVersion: number,
+              inSync: some,
+              lagging: some,
+              nextLeader: member,
+              lead: member,
+            },
+            { requiredKeys: ["partition", "expectedVersion"] },
           ),
           { maxLength: 3 },
         ),
@@ -238,12 +279,12 @@ describe("reduce()", () => {
       fc.record({
         type: fc.constant("release"),
         member,
-        tokens: fc.array(fc.tuple(partition, number), { maxLength: 3 }),
+        epochs: fc.array(fc.tuple(partition, number), { maxLength: 3 }),
       }),
       fc.record({
-        type: fc.constant("copied"),
+        type: fc.constant("markInSync"),
         member,
-        copies: fc.array(fc.tuple(partition, number), { maxLength: 3 }),
+        replicas: fc.array(fc.tuple(partition, number), { maxLength: 3 }),
       }),
       fc.record({
         type: fc.constant("evict"),
@@ -263,7 +304,7 @@ describe("reduce()", () => {
               ...one,
               changes: one.changes.map((change) => ({
                 ...change,
-                on: log.state.partitions[change.partition]!.number,
+                expectedVersion: log.state.partitions[change.partition]!.version,
               })),
             }
             : one;
@@ -282,17 +323,17 @@ function check({ members, partitions }: State, tokens: number[]): void {
   assertEquals(new Set(members.map(({ name }) => name)).size, members.length);
   const live = new Map(members.flatMap(({ id, session }) => session ? [[id, session.number]] : []));
   const known = new Set(members.map(({ id }) => id));
-  partitions.forEach(({ synced, behind, leader, next }, partition) => {
-    const holders = [...synced, ...behind].map(({ member }) => member);
+  partitions.forEach(({ inSync, lagging, leader, nextLeader }, partition) => {
+    const holders = [...inSync, ...lagging].map(({ member }) => member);
     assert(holders.every((id) => known.has(id)), "a copy on nobody");
-    if (next !== undefined) assert(synced.some(({ member }) => member === next));
+    if (nextLeader !== undefined) assert(inSync.some(({ member }) => member === nextLeader));
     if (leader === undefined) return;
     assertEquals(live.get(leader.member), leader.session);
     assert(
-      synced.some(({ member }) => member === leader.member),
+      inSync.some(({ member }) => member === leader.member),
       `${nameOf(leader.member)} leads without a copy`,
     );
-    assert(leader.token >= tokens[partition]!);
-    tokens[partition] = leader.token;
+    assert(leader.epoch >= tokens[partition]!);
+    tokens[partition] = leader.epoch;
   });
 }

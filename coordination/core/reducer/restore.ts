@@ -26,7 +26,7 @@ export function setRestore(
   );
   draft.partitions.forEach(({ leader }, partition) => {
     if (leader === undefined) return;
-    draft.setPartition(partition, { leader: Object.freeze({ ...leader, token: draft.number }) });
+    draft.setPartition(partition, { leader: Object.freeze({ ...leader, epoch: draft.version }) });
   });
   return undefined;
 }

@@ -17,23 +17,23 @@ import { isPersistedStore, type State, type StoreRecord } from "../state.ts";
 
 const MAX_STORE_RECORDS = 1_024;
 
-/** Marks partitions as having store data. Skips stale tokens, and fails only if all are stale. */
-export function beginStores(draft: StateDraft, tokens: BeginStores["tokens"]): Outcome | undefined {
+/** Marks partitions as having store data. Skips stale epochs, and fails only if all are stale. */
+export function beginStores(draft: StateDraft, epochs: BeginStores["epochs"]): Outcome | undefined {
   const { minReplicas } = draft;
   let any = false;
-  for (const [partition, token] of tokens) {
+  for (const [partition, epoch] of epochs) {
     const record = draft.partitions[partition];
-    if (record?.leader?.token !== token) continue;
+    if (record?.leader?.epoch !== epoch) continue;
     any = true;
-    if (record.stored !== undefined) continue;
+    if (record.storeGeneration !== undefined) continue;
     draft.setPartition(partition, {
-      data: true,
-      stored: draft.number,
+      hasData: true,
+      storeGeneration: draft.version,
       ...(draft.before.persistence !== undefined && {
-        persisted: draft.number,
+        persistedGeneration: draft.version,
         ...(hasFeature(draft.before, "firstCopyReports") && { unwritten: true }),
       }),
-      floor: Math.min(minReplicas, record.synced.length),
+      minInSync: Math.min(minReplicas, record.inSync.length),
     });
   }
   return any ? undefined : outdated;

@@ -10,22 +10,22 @@ import { isLinkBroken, memberNamed, memberOf, type MemberRecord, type State } fr
 export function withDetours(state: State, plan: Plan, eligible: readonly MemberRecord[]): Plan {
   if (!state.members.some(({ quarantine }) => quarantine?.cause === "link")) return plan;
   const leaderOf = (partition: number) => {
-    const { leader, data } = state.partitions[partition]!;
-    return leader && data && memberOf(state, leader.member);
+    const { leader, hasData } = state.partitions[partition]!;
+    return leader && hasData && memberOf(state, leader.member);
   };
   const isPossible = ({ partition, to }: Move) =>
     !isLinkBroken(leaderOf(partition), memberNamed(state, to));
   const repairs = plan.repairs.filter(isPossible);
-  state.partitions.forEach(({ synced, behind }, partition) => {
+  state.partitions.forEach(({ inSync, lagging }, partition) => {
     const leader = leaderOf(partition);
     if (leader?.quarantine === undefined) return;
     const reachable = eligible.filter((member) => !isLinkBroken(leader, member));
     if (
       reachable.length === 0 ||
-      eligible.some(({ id }) => synced.some(({ member }) => member === id)) ||
+      eligible.some(({ id }) => inSync.some(({ member }) => member === id)) ||
       reachable.some(({ name }) => plan.replicas[partition]!.includes(name))
     ) return;
-    if (reachable.some(({ id }) => behind.some(({ member }) => member === id))) return;
+    if (reachable.some(({ id }) => lagging.some(({ member }) => member === id))) return;
     repairs.push({
       partition: partition as PartitionId,
       from: leader.name,

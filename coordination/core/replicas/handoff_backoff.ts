@@ -7,7 +7,7 @@ interface Handoff {
   readonly from: MemberId;
   readonly to: MemberId;
   /** The leader epoch of `from`. */
-  readonly token: number;
+  readonly epoch: number;
   readonly backoffMs: number;
   readonly dueMs: number;
 }
@@ -24,15 +24,15 @@ export class HandoffBackoff {
   /** Records that a handoff is wanted. @returns Whether to request it now. */
   admit(
     partition: number,
-    { from, to, token }: Pick<Handoff, "from" | "to" | "token">,
+    { from, to, epoch }: Pick<Handoff, "from" | "to" | "epoch">,
     nowMs: number,
   ): boolean {
     const last = this.#latest.get(partition);
     const isSame = last?.from === from && last.to === to;
-    if (isSame && last.token === token) return nowMs >= last.dueMs;
+    if (isSame && last.epoch === epoch) return nowMs >= last.dueMs;
     const backoffMs = isSame ? Math.min(2 * last.backoffMs || MIN_BACKOFF_MS, MAX_BACKOFF_MS) : 0;
     const dueMs = nowMs + backoffMs;
-    this.#latest.set(partition, { from, to, token, backoffMs, dueMs });
+    this.#latest.set(partition, { from, to, epoch, backoffMs, dueMs });
     this.untilMs = Math.max(this.untilMs, dueMs);
     return !isSame;
   }

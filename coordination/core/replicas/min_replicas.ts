@@ -8,13 +8,13 @@ import { memberOf, type State } from "../state.ts";
 
 /** Cause and remedy, if a partition has fewer live in-sync replicas than a write needs. */
 export function tooFewReplicas(state: State, partition: number): string | undefined {
-  const { synced = [], floor = 1 } = state.partitions[partition] ?? {};
-  const members = synced.flatMap(({ member }) => memberOf(state, member) ?? []);
+  const { inSync = [], minInSync = 1 } = state.partitions[partition] ?? {};
+  const members = inSync.flatMap(({ member }) => memberOf(state, member) ?? []);
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
   const live = members.length - down.length;
-  if (live >= floor || live === 0) return undefined;
+  if (live >= minInSync || live === 0) return undefined;
   const count = live === 1 ? "1 replica is" : `${live} replicas are`;
-  return `${count} in sync and minReplicas is ${floor}. ${remedyFor(down)}`;
+  return `${count} in sync and minReplicas is ${minInSync}. ${remedyFor(down)}`;
 }
 
 /** What helps while the members of these names are down. */
@@ -27,7 +27,7 @@ export function remedyFor(down: readonly string[]): string {
 export function unwritablePartitions(state: State): readonly number[] {
   const live = state.members.filter(({ session, weight }) => session && weight > 0).length;
   if (state.members.every(({ minReplicas }) => minReplicas <= live)) return [];
-  return state.partitions.flatMap(({ floor = 1 }, partition) =>
-    floor > live && tooFewReplicas(state, partition) !== undefined ? partition : []
+  return state.partitions.flatMap(({ minInSync = 1 }, partition) =>
+    minInSync > live && tooFewReplicas(state, partition) !== undefined ? partition : []
   );
 }

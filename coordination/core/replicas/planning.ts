@@ -52,21 +52,23 @@ function placementMembers(members: readonly MemberRecord[]): readonly PlacementM
   return members.filter(({ isNew }) => isNew === undefined).map((member) => ({
     name: member.name,
     zone: member.zone,
-    weight: member.leaving === "for-good" || isQuarantined(member) ? 0 : member.weight,
-    live: member.session !== undefined && member.leaving !== "returns" && member.disk !== "fails",
+    weight: member.leaving === "permanently" || isQuarantined(member) ? 0 : member.weight,
+    live: member.session !== undefined && member.leaving !== "temporarily" &&
+      member.disk !== "fails",
   }));
 }
 
 function replicaSetOf(
-  { leader, next, synced, behind }: PartitionRecord,
+  { leader, nextLeader, inSync, lagging }: PartitionRecord,
   eligible?: ReadonlySet<MemberId>,
 ): ReplicaSet {
-  const names = synced.map(({ member }) => nameOf(member));
+  const names = inSync.map(({ member }) => nameOf(member));
   // A pending handoff counts as done, or successive plans would undo each other forever.
-  const first = leader && nameOf(next !== undefined && eligible?.has(next) ? next : leader.member);
+  const first = leader &&
+    nameOf(nextLeader !== undefined && eligible?.has(nextLeader) ? nextLeader : leader.member);
   return {
     replicas: first === undefined ? names : [first, ...names.filter((name) => name !== first)],
-    behind: behind.map(({ member }) => nameOf(member)),
+    lagging: lagging.map(({ member }) => nameOf(member)),
   };
 }
 
@@ -136,12 +138,12 @@ export function running({ members, partitions }: State): readonly Transfer[] {
     return to?.session !== undefined && to.disk !== "fails" &&
       !isLinkBroken(records.get(from ?? ""), to);
   };
-  return partitions.flatMap(({ leader, synced, behind }, partition) =>
-    behind.filter(({ member }) => makesProgress(leader?.member, member)).map(({ member }) => ({
+  return partitions.flatMap(({ leader, inSync, lagging }, partition) =>
+    lagging.filter(({ member }) => makesProgress(leader?.member, member)).map(({ member }) => ({
       partition: partition as Transfer["partition"],
       from: undefined,
       to: nameOf(member),
-      sources: [leader?.member ?? synced[0]?.member ?? ""].map(nameOf),
+      sources: [leader?.member ?? inSync[0]?.member ?? ""].map(nameOf),
     }))
   );
 }
@@ -152,7 +154,8 @@ export function samePlacement(a: State, b: State): boolean {
     a.pausedUntilMs === b.pausedUntilMs &&
     changedPartitions(a.partitions, b.partitions).every((partition) => {
       const [old, now] = [a.partitions[partition]!, b.partitions[partition]!];
-      return old.stored === undefined && old.synced === now.synced && old.behind === now.behind &&
-        old.leader === now.leader && old.next === now.next;
+      return old.storeGeneration === undefined && old.inSync === now.inSync &&
+        old.lagging === now.lagging &&
+        old.leader === now.leader && old.nextLeader === now.nextLeader;
     });
 }

@@ -83,8 +83,10 @@ export class Rebalancer {
    * @param wallMs Wall time, for the record.
    */
   next(state: State, nowMs: number, wallMs: number): Assign | undefined {
-    if (state.anew === true) {
-      return nowMs < this.#leasesExpiredMs ? undefined : { ...assign(wallMs, []), calm: true };
+    if (state.rebootstrapped === true) {
+      return nowMs < this.#leasesExpiredMs
+        ? undefined
+        : { ...assign(wallMs, []), allowsLeaders: true };
     }
     // `rebalance()` commits a pause that has already expired.
     const isRequested = this.#members.length > 0 && state.pausedUntilMs !== this.#pausedUntilMs &&
@@ -94,7 +96,7 @@ export class Rebalancer {
       const grew = !samePlacementInputs(this.#members, state.members);
       this.#members = state.members;
       if (grew) {
-        this.#changedMs = state.partitions[0]?.synced.length ? nowMs : -Infinity;
+        this.#changedMs = state.partitions[0]?.inSync.length ? nowMs : -Infinity;
         this.#backoff.clear();
       }
     }
@@ -109,8 +111,8 @@ export class Rebalancer {
     }
     const loads = dueLoads(state);
     if (loads.length > 0) return assign(wallMs, loads);
-    const free = state.partitions.flatMap(({ leader, doubt }, id) =>
-      leader === undefined && doubt === undefined ? [id] : []
+    const free = state.partitions.flatMap(({ leader, recovering }, id) =>
+      leader === undefined && recovering === undefined ? [id] : []
     );
     const leads = elected(state.members, state.partitions, free);
     if (leads.length > 0) {
@@ -118,7 +120,7 @@ export class Rebalancer {
         wallMs,
         leads.map(([partition, lead]) => ({
           partition,
-          on: state.partitions[partition]!.number,
+          expectedVersion: state.partitions[partition]!.version,
           lead,
         })),
       );
@@ -143,7 +145,7 @@ export class Rebalancer {
     if (waiting.length === 0 || awaitsLoads(state)) return undefined;
     const targets = new Set([
       ...wallMs < (state.pausedUntilMs ?? 0) ? [] : this.planned(state).map(({ to }) => to),
-      ...state.partitions.flatMap(({ behind }) => behind.map(({ member }) => member)),
+      ...state.partitions.flatMap(({ lagging }) => lagging.map(({ member }) => member)),
     ]);
     const placed = waiting.map(({ id }) => id).filter((id) => !targets.has(id));
     return placed.length === 0 ? undefined : { ...assign(wallMs, []), placed };
@@ -172,25 +174,29 @@ export class Rebalancer {
     const isLoading = awaitsLoads(state);
     const transfers = [...repairs, ...moves.filter((transfer) => mayBalance || drains(transfer))]
       .filter((transfer) => {
-        const { loading, floor = 1, persisted } = state.partitions[transfer.partition]!;
+        const { loading, minInSync = 1, persistedGeneration } = state
+          .partitions[transfer.partition]!;
         return !isLoading ||
-          (!loading && (persisted === undefined || floor > 1 || drains(transfer)));
+          (!loading && (persistedGeneration === undefined || minInSync > 1 || drains(transfer)));
       });
     const changes = new Map<number, PartitionChange>();
-    const change = (partition: number, what: Omit<PartitionChange, "partition" | "on">) => {
+    const change = (
+      partition: number,
+      what: Omit<PartitionChange, "partition" | "expectedVersion">,
+    ) => {
       const before = changes.get(partition) ??
-        { partition, on: state.partitions[partition]!.number };
+        { partition, expectedVersion: state.partitions[partition]!.version };
       changes.set(partition, { ...before, ...what });
     };
     const needsTransfer = (partition: number, to: string) =>
-      state.partitions[partition]!.data === true || members.get(ids.get(to)!)!.copies;
+      state.partitions[partition]!.hasData === true || members.get(ids.get(to)!)!.hasAppData;
 
     for (const partition of lost) {
-      const { data, behind, stored } = state.partitions[partition]!;
-      if (data === undefined || stored !== undefined) continue; // replica recovery handles stores
+      const { hasData, lagging, storeGeneration } = state.partitions[partition]!;
+      if (hasData === undefined || storeGeneration !== undefined) continue; // replica recovery handles stores
       const target = replicas[partition]!.map((name) => ids.get(name)!);
-      if (target.length === 0 || behind.some(({ member }) => target.includes(member))) continue;
-      change(partition, { lost: true, synced: [], behind: target });
+      if (target.length === 0 || lagging.some(({ member }) => target.includes(member))) continue;
+      change(partition, { lost: true, inSync: [], lagging: target });
     }
     // Replicas without data are assigned at once. Transfers have a concurrency limit.
     const withData: Transfer[] = [];
@@ -200,22 +206,22 @@ export class Rebalancer {
       if (needsTransfer(partition, to)) withData.push(transfer);
       else {
         const record = state.partitions[partition]!;
-        const synced = changes.get(partition)?.synced ?? record.synced.map(({ member }) => member);
-        change(partition, { synced: [...synced, ids.get(to)!] });
+        const inSync = changes.get(partition)?.inSync ?? record.inSync.map(({ member }) => member);
+        change(partition, { inSync: [...inSync, ids.get(to)!] });
       }
     }
     const inProgress = running(state);
     const perMember = this.#window.update(inProgress, nowMs, levelOf(state));
     // Transfers by the application keep the fixed limit, since their cost is unknown.
-    const limits = holders.some(({ copies }) => copies) ? {} : { perMember };
+    const limits = holders.some(({ hasAppData }) => hasAppData) ? {} : { perMember };
     const started = [
       ...withData.filter(({ sources }) => sources.length === 0),
       ...nextMoves(withData.filter(({ sources }) => sources.length > 0), inProgress, limits),
     ];
     for (const { partition, to } of started) {
       const record = state.partitions[partition]!;
-      const behind = changes.get(partition)?.behind ?? record.behind.map(({ member }) => member);
-      change(partition, { behind: [...behind, ids.get(to)!] });
+      const lagging = changes.get(partition)?.lagging ?? record.lagging.map(({ member }) => member);
+      change(partition, { lagging: [...lagging, ids.get(to)!] });
     }
     const removals = new Map<number, MemberId>();
     for (const { partition, member } of surplus) {
@@ -223,18 +229,18 @@ export class Rebalancer {
       const isAwaited = ({ member: id }: Replica) =>
         id !== ids.get(member) && members.get(id)!.quarantine === undefined;
       // Wait until the new replicas are in sync.
-      if (changes.has(partition) || record.behind.some(isAwaited)) continue;
+      if (changes.has(partition) || record.lagging.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
       if (!removals.has(partition)) removals.set(partition, ids.get(member)!);
     }
     for (const partition of this.retention.admit(state, removals)) {
-      const [{ synced, behind }, id] = [state.partitions[partition]!, removals.get(partition)!];
-      change(partition, { synced: without(synced, id), behind: without(behind, id) });
+      const [{ inSync, lagging }, id] = [state.partitions[partition]!, removals.get(partition)!];
+      change(partition, { inSync: without(inSync, id), lagging: without(lagging, id) });
     }
     requestHandoffs(state, { replicas, ids, mayBalance }, (partition, { next }) => {
-      const { member: from, token } = state.partitions[partition]!.leader!;
-      if (this.#backoff.admit(partition, { from, to: next, token }, nowMs)) {
-        change(partition, { next });
+      const { member: from, epoch } = state.partitions[partition]!.leader!;
+      if (this.#backoff.admit(partition, { from, to: next, epoch }, nowMs)) {
+        change(partition, { nextLeader: next });
       }
     });
     // Replanning picks other, equivalent moves, so later plans record only those that start.
@@ -251,8 +257,10 @@ export class Rebalancer {
       };
     }
     const idle = transfers.length === 0 && surplus.length === 0 &&
-      state.partitions.every(({ behind, next }) => behind.length === 0 && next === undefined);
-    return idle && isMoving(state) ? { ...assign(wallMs, []), settled: true } : undefined;
+      state.partitions.every(({ lagging, nextLeader }) =>
+        lagging.length === 0 && nextLeader === undefined
+      );
+    return idle && isMoving(state) ? { ...assign(wallMs, []), endsRebalance: true } : undefined;
   }
 }
 
@@ -274,35 +282,38 @@ function requestHandoffs(
     )
       .map(({ id }) => id),
   );
-  state.partitions.forEach(({ leader, next, synced, stored, floor = 1 }, partition) => {
-    if (leader === undefined) return;
-    const isUrgent = !eligible.has(leader.member);
-    if (!mayBalance && !isUrgent) return;
-    const fits = (id: MemberId | undefined): id is MemberId =>
-      id !== undefined && eligible.has(id) && synced.some(({ member }) => member === id);
-    // A successor that cannot commit serves fewer reads: it never learns the outcome of the last writes.
-    if (
-      stored !== undefined && readOnly.has(leader.member) &&
-      synced.filter(({ member }) => eligible.has(member)).length < floor
-    ) return;
-    const planned = replicas[partition]!.map((name) => ids.get(name));
-    if (!isUrgent && pinned.get(partition) === leader.member && planned.includes(leader.member)) {
-      return;
-    }
-    const wanted = isUrgent
-      ? planned.find(fits) ?? synced.map(({ member }) => member).find(fits)
-      : planned[0];
-    // A pending handoff, which an operator may have requested, completes first.
-    if (!fits(next) && fits(wanted) && wanted !== leader.member) {
-      change(partition, { next: wanted });
-    }
-  });
+  state.partitions.forEach(
+    ({ leader, nextLeader, inSync, storeGeneration, minInSync = 1 }, partition) => {
+      if (leader === undefined) return;
+      const isUrgent = !eligible.has(leader.member);
+      if (!mayBalance && !isUrgent) return;
+      const fits = (id: MemberId | undefined): id is MemberId =>
+        id !== undefined && eligible.has(id) && inSync.some(({ member }) => member === id);
+      // A successor that cannot commit serves fewer reads: it never learns the outcome of the last writes.
+      if (
+        storeGeneration !== undefined && readOnly.has(leader.member) &&
+        inSync.filter(({ member }) => eligible.has(member)).length < minInSync
+      ) return;
+      const planned = replicas[partition]!.map((name) => ids.get(name));
+      if (!isUrgent && pinned.get(partition) === leader.member && planned.includes(leader.member)) {
+        return;
+      }
+      const wanted = isUrgent
+        ? planned.find(fits) ?? inSync.map(({ member }) => member).find(fits)
+        : planned[0];
+      // A pending handoff, which an operator may have requested, completes first.
+      if (!fits(nextLeader) && fits(wanted) && wanted !== leader.member) {
+        change(partition, { next: wanted });
+      }
+    },
+  );
 }
 
 /** Partitions with store data whose in-sync set is unknown. */
 export function partitionsInRecovery({ partitions }: State): readonly number[] {
-  return partitions.flatMap(({ stored, doubt, synced, persisted }, id) =>
-    stored !== undefined && (doubt === true || (synced.length === 0 && persisted === undefined))
+  return partitions.flatMap(({ storeGeneration, recovering, inSync, persistedGeneration }, id) =>
+    storeGeneration !== undefined &&
+      (recovering === true || (inSync.length === 0 && persistedGeneration === undefined))
       ? [id]
       : []
   );

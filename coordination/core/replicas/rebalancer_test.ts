@@ -10,13 +10,14 @@ function settle(log: Log, control: Rebalancer, nowMs: number): number {
   for (let steps = 0; steps < 1_000; steps++) {
     const command = control.next(log.state, nowMs, nowMs);
     let any = command !== undefined && log.do(command).done;
-    log.state.partitions.forEach(({ leader, next, behind }, partition) => {
-      if (leader !== undefined && next !== undefined) {
-        const tokens = [[partition, leader.token]] as const;
-        any = log.do({ type: "release", member: leader.member, tokens }).done || any;
+    log.state.partitions.forEach(({ leader, nextLeader, lagging }, partition) => {
+      if (leader !== undefined && nextLeader !== undefined) {
+        const epochs = [[partition, leader.epoch]] as const;
+        any = log.do({ type: "release", member: leader.member, epochs }).done || any;
       }
-      for (const { member, added } of behind) {
-        any = log.do({ type: "copied", member, copies: [[partition, added]] }).done || any;
+      for (const { member, addedVersion } of lagging) {
+        any = log.do({ type: "markInSync", member, replicas: [[partition, addedVersion]] }).done ||
+          any;
       }
     });
     for (const query of control.retention.queries(nowMs)) {
@@ -33,7 +34,7 @@ function shares(
 ): Record<string, readonly [led: number, held: number]> {
   return Object.fromEntries(members.map(({ id, name }) => [name, [
     partitions.filter(({ leader }) => leader?.member === id).length,
-    partitions.filter(({ synced }) => synced.some(({ member }) => member === id)).length,
+    partitions.filter(({ inSync }) => inSync.some(({ member }) => member === id)).length,
   ]]));
 }
 
@@ -50,15 +51,22 @@ describe("Rebalancer", () => {
       const log = new Log().bootstrap(64); // more than may be transferred at once
       for (const id of ["a~1", "b~1", "c~1"]) log.join(id);
       const [a, b, c] = log.state.members;
-      const synced = [a, b].map(({ id }) => ({ member: id, added: 1 }));
-      const record = { number: 2, synced, behind: [], data: true, stored: 1, doubt: true };
+      const inSync = [a, b].map(({ id }) => ({ member: id, addedVersion: 1 }));
+      const record = {
+        version: 2,
+        inSync,
+        lagging: [],
+        hasData: true,
+        storeGeneration: 1,
+        recovering: true,
+      };
       const state = {
         ...log.state,
-        members: [{ ...a, ...other, weight: 0 }, { ...b, leaving: "for-good" }, c],
+        members: [{ ...a, ...other, weight: 0 }, { ...b, leaving: "permanently" }, c],
         partitions: log.state.partitions.map(() => record),
       };
       const { changes } = new Rebalancer().next(state, 0, 0);
-      assertEquals(changes.filter(({ synced }) => synced !== undefined), []);
+      assertEquals(changes.filter(({ inSync }) => inSync !== undefined), []);
     }
   });
 
@@ -85,9 +93,9 @@ describe("Rebalancer", () => {
     const partition = log.state.partitions.findIndex(({ leader }) => leader.member === "b~1");
     const record = () => log.state.partitions[partition];
     const yieldForMs = () => {
-      const changes = [{ partition, on: record().number, next: "a~1" }];
+      const changes = [{ partition, expectedVersion: record().version, nextLeader: "a~1" }];
       log.do({ type: "assign", changes, atMs: 0 });
-      log.do({ type: "release", member: "b~1", tokens: [[partition, record().leader.token]] });
+      log.do({ type: "release", member: "b~1", epochs: [[partition, record().leader.epoch]] });
       const sinceMs = nowMs;
       for (; nowMs < sinceMs + 60_000; nowMs += 100) {
         settle(log, control, nowMs);
@@ -119,10 +127,10 @@ describe("Rebalancer", () => {
     const session = log.join("a~1");
     log.join("b~1", { disk: "fails" });
     log.join("c~1");
-    const changes = [["a~1", "b~1", "c~1"], ["a~1", "b~1"]].map((synced, partition) => ({
+    const changes = [["a~1", "b~1", "c~1"], ["a~1", "b~1"]].map((inSync, partition) => ({
       partition,
-      on: log.state.partitions[partition]!.number,
-      synced,
+      expectedVersion: log.state.partitions[partition]!.version,
+      inSync,
       lead: "a~1",
     }));
     log.do({ type: "assign", changes, atMs: 0 });
@@ -157,7 +165,7 @@ describe("Rebalancer", () => {
     const step = fc.record({
       what: fc.constantFrom("join", "join", "leave", "end", "evict"),
       who: fc.nat(5),
-      copies: fc.boolean(),
+      hasAppData: fc.boolean(),
     });
     fc.assert(
       fc.property(
@@ -167,12 +175,12 @@ describe("Rebalancer", () => {
           const log = new Log().bootstrap(6);
           const control = new Rebalancer();
           let now = 0;
-          let life = 0;
-          for (const { what, who, copies } of all) {
+          let incarnation = 0;
+          for (const { what, who, hasAppData } of all) {
             const name = "abcdef"[who]!;
             const known = log.state.members.find((member) => member.name === name);
             if (what === "join" && known?.session === undefined) {
-              log.join(`${name}~${++life}`, { replicas, minReplicas: 1, copies });
+              log.join(`${name}~${++incarnation}`, { replicas, minReplicas: 1, hasAppData });
             } else if (known?.session !== undefined && what !== "join") {
               const { id, session } = known;
               if (what === "leave") log.do({ type: "leave", member: id, returns: false });
@@ -203,9 +211,9 @@ describe("Rebalancer", () => {
             holders.length,
             Math.max(...log.state.members.map((one) => one.replicas)),
           );
-          for (const { leader, synced, behind } of log.state.partitions) {
+          for (const { leader, inSync, lagging } of log.state.partitions) {
             assert(leader !== undefined, "nobody leads");
-            assertEquals([synced.length, behind.length], [held, 0]);
+            assertEquals([inSync.length, lagging.length], [held, 0]);
           }
           const led = holders.map(({ name }) => shares(log.state)[name]![0]);
           assertLessOrEqual(Math.max(...led) - Math.min(...led), 1);

@@ -18,7 +18,7 @@ type LogEnd = readonly [epoch: number, position: number];
 export interface LogReport {
   readonly partition: number;
   /** `member#added`. */
-  readonly copy: string;
+  readonly replicaId: string;
   readonly last: LogEnd;
 }
 
@@ -70,7 +70,7 @@ export class ReplicaRetention {
     const admitted: number[] = [];
     for (const [partition, surplus] of wanted) {
       const record = state.partitions[partition]!;
-      if (record.doubt) continue; // until a recovery has compared the replicas
+      if (record.recovering) continue; // until a recovery has compared the replicas
       if (!needsConfirmation(record, surplus)) {
         admitted.push(partition);
         continue;
@@ -113,7 +113,7 @@ export class ReplicaRetention {
       if (++witness.queries >= IMMEDIATE_QUERIES) witness.dueMs = nowMs + RETRY_MS;
       if (reports === undefined) continue;
       const report = byPartition.get(removal.partition);
-      const last = report?.copy === witness.replicaId ? report.last : null;
+      const last = report?.replicaId === witness.replicaId ? report.last : null;
       if (last !== null && last[0] !== witness.last?.[0] && isAfter(last, removal.target)) {
         removal.target = last;
       }
@@ -129,8 +129,8 @@ function canConfirm({ session, disk, quarantine }: MemberRecord): boolean {
 }
 
 /** No acknowledged write depends on a lagging replica. */
-function needsConfirmation({ data, synced }: PartitionRecord, surplus: MemberId): boolean {
-  return data === true && synced.some(({ member }) => member === surplus);
+function needsConfirmation({ hasData, inSync }: PartitionRecord, surplus: MemberId): boolean {
+  return hasData === true && inSync.some(({ member }) => member === surplus);
 }
 
 function removalOf(
@@ -139,10 +139,10 @@ function removalOf(
   surplus: MemberId,
   members: ReadonlyMap<MemberId, MemberRecord>,
 ): Removal {
-  const witnesses = record.synced.filter(({ member }) => members.has(member))
-    .map(({ member, added }): Witness => ({
+  const witnesses = record.inSync.filter(({ member }) => members.has(member))
+    .map(({ member, addedVersion }): Witness => ({
       member: members.get(member)!,
-      replicaId: `${member}#${added}`,
+      replicaId: `${member}#${addedVersion}`,
       last: undefined,
       queries: 0,
       dueMs: -Infinity,
@@ -153,7 +153,7 @@ function removalOf(
 function isSame(a: Removal, b: Removal): boolean {
   const sessionsOf = ({ witnesses }: Removal) =>
     witnesses.map(({ member }) => member.session!.number).join();
-  return a.record.number === b.record.number && a.surplus === b.surplus &&
+  return a.record.version === b.record.version && a.surplus === b.surplus &&
     sessionsOf(a) === sessionsOf(b);
 }
 
@@ -169,7 +169,7 @@ function isConfirmed(removal: Removal): boolean {
 function hasConfirmed({ record, surplus, target }: Removal, { member, last }: Witness): boolean {
   const isSurplus = member.id === surplus;
   // The application's own data has no log: a response shows that its process still runs.
-  if (record.stored === undefined) return isSurplus || last !== undefined;
+  if (record.storeGeneration === undefined) return isSurplus || last !== undefined;
   if (last === null) return isSurplus;
   return last?.[0] === target[0] && (isSurplus || last[1] >= target[1]);
 }

@@ -5,10 +5,10 @@ import { ReplicaRetention } from "./replica_retention.ts";
 const stateOf = (record = {}, members = {}) => ({
   members: [..."abc"].map((id, i) => ({ id, addr: id, session: { number: i }, ...members[id] })),
   partitions: [{
-    number: 9,
-    synced: [..."abc"].map((member) => ({ member, added: 1 })),
-    data: true,
-    stored: 1,
+    version: 9,
+    inSync: [..."abc"].map((member) => ({ member, addedVersion: 1 })),
+    hasData: true,
+    storeGeneration: 1,
     ...record,
   }],
 });
@@ -22,7 +22,11 @@ function pending(initial = stateOf()) {
   const respond = (ends, queries = retention.queries(0)) => {
     for (const query of queries) {
       const last = ends[query.member];
-      const report = { partition: 0, copy: `${query.member}#${+!!last}`, last: last ?? [5, 7] };
+      const report = {
+        partition: 0,
+        replicaId: `${query.member}#${+!!last}`,
+        last: last ?? [5, 7],
+      };
       retention.settled(query, last === undefined ? undefined : [report], 0);
     }
   };
@@ -42,10 +46,20 @@ describe("ReplicaRetention", () => {
       [true, "its member is down", { c: undefined }, stateOf({}, { c: DOWN })],
       [true, "its disk has failed", { c: [4, 1] }, stateOf({}, { c: { disk: "fails" } })],
       [true, "it is cut off", { c: [4, 1] }, stateOf({}, { c: { quarantine: { cause: "link" } } })],
-      [true, "it lags", { a: undefined }, stateOf({ synced: [{ member: "a", added: 1 }] })],
-      [true, "there is no data", { a: undefined }, stateOf({ data: undefined })],
-      [true, "providers respond", { a: null, c: undefined }, stateOf({ stored: undefined })],
-      [false, "a provider does not respond", { a: undefined }, stateOf({ stored: undefined })],
+      [true, "it lags", { a: undefined }, stateOf({ inSync: [{ member: "a", addedVersion: 1 }] })],
+      [true, "there is no data", { a: undefined }, stateOf({ hasData: undefined })],
+      [
+        true,
+        "providers respond",
+        { a: null, c: undefined },
+        stateOf({ storeGeneration: undefined }),
+      ],
+      [
+        false,
+        "a provider does not respond",
+        { a: undefined },
+        stateOf({ storeGeneration: undefined }),
+      ],
       [false, "another member does not respond", { b: undefined }],
       [false, "its own log is unknown", { c: undefined }],
       [false, "another member lacks its replica", { b: null }],
@@ -53,7 +67,7 @@ describe("ReplicaRetention", () => {
       [false, "another log ends in an earlier epoch", { b: [4, 9] }],
       [false, "it has not accepted the others' epoch", { a: [6, 8], b: [6, 8] }],
       [false, "all others are down", {}, stateOf({}, { a: DOWN, b: DOWN })],
-      [false, "the partition is in recovery", {}, stateOf({ doubt: true })],
+      [false, "the partition is in recovery", {}, stateOf({ recovering: true })],
     ]
   ) {
     it(`${expected ? "drops" : "keeps"} a surplus replica if ${when}`, () => {
@@ -81,7 +95,7 @@ describe("ReplicaRetention", () => {
   it("ignores responses to queries from before a change", () => {
     for (
       const change of [
-        [stateOf({ number: 10 })],
+        [stateOf({ version: 10 })],
         [stateOf({}, { a: { session: { number: 10 } } })],
         [stateOf(), "b"],
       ]

@@ -15,9 +15,9 @@ import { memberOf, memberWithSession, type Revocation, type State } from "../sta
 export function withRevocations(before: State, after: State, command: Command): State {
   if (after === before || !hasFeature(before, "readLeases")) return after;
   const { revocations: old = [], ...rest } = after;
-  const kept = old.filter(({ session, number }) =>
+  const kept = old.filter(({ session, version }) =>
     memberWithSession(after, session) !== undefined &&
-    !(command.type === "revoked" && command.session === session && number <= command.through)
+    !(command.type === "revoked" && command.session === session && version <= command.through)
   );
   const added = revocationsOf(before, after);
   if (kept.length === old.length && added.length === 0) return after;
@@ -28,11 +28,13 @@ export function withRevocations(before: State, after: State, command: Command): 
 function revocationsOf(before: State, after: State): readonly Revocation[] {
   if (before.partitions === after.partitions) return [];
   const bySession = new Map<number, number[]>();
-  before.partitions.forEach(({ synced, stored, doubt }, partition) => {
-    const remaining = after.partitions[partition]!.synced;
-    if (remaining === synced || stored === undefined || doubt === true) return;
-    for (const { member, added } of synced) {
-      if (remaining.some((one) => one.member === member && one.added === added)) continue;
+  before.partitions.forEach(({ inSync, storeGeneration, recovering }, partition) => {
+    const remaining = after.partitions[partition]!.inSync;
+    if (remaining === inSync || storeGeneration === undefined || recovering === true) return;
+    for (const { member, addedVersion } of inSync) {
+      if (remaining.some((one) => one.member === member && one.addedVersion === addedVersion)) {
+        continue;
+      }
       const session = memberOf(after, member)?.session?.number;
       // A session that this command opens has had no lease.
       if (session === undefined || session === after.version) continue;
@@ -40,6 +42,6 @@ function revocationsOf(before: State, after: State): readonly Revocation[] {
     }
   });
   return [...bySession].map(([session, partitions]) =>
-    Object.freeze({ session, number: after.version, partitions: Object.freeze(partitions) })
+    Object.freeze({ session, version: after.version, partitions: Object.freeze(partitions) })
   );
 }

@@ -6,19 +6,19 @@ const members = [{ id: "a", session: { number: 1 } }, { id: "b", session: { numb
   id: "c",
 }];
 const on = (names, more) => ({
-  stored: 5,
-  synced: [...names].map((member) => ({ member, added: 3 })),
+  storeGeneration: 5,
+  inSync: [...names].map((member) => ({ member, addedVersion: 3 })),
   ...more,
 });
 const partitions = [
   on("abc"),
   on("ab"),
-  on("ab", { doubt: true }),
-  on("ab", { stored: undefined }),
+  on("ab", { recovering: true }),
+  on("ab", { storeGeneration: undefined }),
 ];
 const before = { level: 3, version: 9, members, partitions };
 const after = { ...before, version: 10, partitions: partitions.map(() => on("a")) };
-const revocations = [{ session: 2, number: 10, partitions: [0, 1] }];
+const revocations = [{ session: 2, version: 10, partitions: [0, 1] }];
 
 describe("a revocation", () => {
   it("starts when a live member loses a replica that it may read, from level 3 on", () => {

@@ -81,14 +81,14 @@ export interface TermStart {
 /** What a new controller writes first. */
 export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStart): Document {
   const before = stored?.state ?? NO_STATE;
-  const base = Math.max(versionAt(wallMs), before.version, lost?.version ?? 0) +
+  const baseVersion = Math.max(versionAt(wallMs), before.version, lost?.version ?? 0) +
     Math.floor((1 + draw) * 2 ** 18);
   if (stored !== undefined && lost === undefined) {
-    return withState(stored, Object.freeze({ ...before, version: base }));
+    return withState(stored, Object.freeze({ ...before, version: baseVersion }));
   }
   const bootstrapped = (from: State, cluster: string): Document => ({
-    state: reduce(from, { type: "found", cluster, base, ...shape }, 1).state,
-    gaps: [[0, base]],
+    state: reduce(from, { type: "bootstrap", cluster, baseVersion, ...shape }, 1).state,
+    gaps: [[0, baseVersion]],
   });
   if (lost === undefined) {
     return bootstrapped(NO_STATE, `${hex(wallMs / 1_000, 9)}${hex(draw * 2 ** 24, 6)}.1`);

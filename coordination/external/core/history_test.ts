@@ -40,7 +40,7 @@ describe("the history of a cluster in etcd", () => {
         const repaired = begin({ stored, lost: all.at(-1)!.state, wallMs: NOW_MS - 60_000 });
         for (const { state } of [...all, stored]) {
           assertEquals(compareHistory(state, repaired), "follows");
-          assert(repaired.state.base > state.version && repaired.state.anew);
+          assert(repaired.state.baseVersion > state.version && repaired.state.rebootstrapped);
         }
       }),
       { seed: 1, numRuns: 200 },
@@ -61,7 +61,7 @@ describe("the history of a cluster in etcd", () => {
   it("prefers the members' state to a recent continuation of one that missed their deploy", () => {
     const backup = begin({});
     const { version, cluster } = backup.state;
-    const live = (id, number) => ({ id, session: { number, start: id } });
+    const live = (id, number) => ({ id, session: { number, processId: id } });
     const lost = { ...backup.state, version: version + 5, members: [live("running", version + 1)] };
     const fork = begin({ stored: backup, wallMs: NOW_MS + 100_000 });
     const [old, fresh] = [live("old", version), live("new", fork.state.version + 1)];

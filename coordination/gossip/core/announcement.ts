@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ANNOUNCEMENT } from "../../codec.ts";
 import type { Profile } from "../../core/state.ts";
 import { isProtocolRange } from "../../core/levels.ts";
 
@@ -17,7 +18,7 @@ export interface Announcement extends Profile, Layout {
   /** It is shutting down and gets no assignments. */
   readonly leaving: boolean;
   /** Hexadecimal bitmap of its complete replicas. Only used if `copies` is set. */
-  readonly whole: string;
+  readonly completeReplicas: string;
 }
 
 /** Encodes a set of partitions as a bitmap. */
@@ -28,29 +29,33 @@ export function encodeBitmap(partitions: ReadonlySet<number>, count: number): st
 }
 
 /** Whether a member's replica of a partition is complete. */
-export function isComplete({ copies, whole }: Announcement, partition: number): boolean {
-  return !copies || (parseInt(whole[partition >> 2] ?? "0", 16) >> (partition & 3) & 1) === 1;
+export function isComplete(
+  { hasAppData, completeReplicas }: Announcement,
+  partition: number,
+): boolean {
+  return !hasAppData ||
+    (parseInt(completeReplicas[partition >> 2] ?? "0", 16) >> (partition & 3) & 1) === 1;
 }
 
 /** Parses a received announcement. Returns `undefined` if it is malformed. */
 export function parseAnnouncement(text: string | undefined): Announcement | undefined {
   let it: Partial<Record<keyof Announcement, unknown>> | null;
   try {
-    it = JSON.parse(text ?? "");
+    it = ANNOUNCEMENT.decode(JSON.parse(text ?? ""));
   } catch {
     return undefined;
   }
   if (typeof it !== "object" || it === null) return undefined;
-  const { addr, zone, weight, services, metadata, replicas, minReplicas, copies, durable } = it;
-  const { partitions, hash, leaving, whole, protocols } = it;
-  const fits = [addr, hash, whole, zone ?? ""].every((one) => typeof one === "string") &&
-    [copies, durable, leaving].every((one) => typeof one === "boolean") &&
+  const { addr, zone, weight, services, metadata, replicas, minReplicas, hasAppData, durable } = it;
+  const { partitions, hash, leaving, completeReplicas, protocols } = it;
+  const fits = [addr, hash, completeReplicas, zone ?? ""].every((one) => typeof one === "string") &&
+    [hasAppData, durable, leaving].every((one) => typeof one === "boolean") &&
     typeof weight === "number" && weight >= 0 && weight <= 1_000 &&
     isIn(replicas, 7) && isIn(minReplicas, 7) && isIn(partitions, 4_096) &&
     isStringRecord(services) && isStringRecord(metadata) && isProtocolRange(protocols);
   if (!fits) return undefined;
-  const profile = { addr, weight, services, metadata, replicas, minReplicas, copies, durable };
-  const rest = { partitions, hash, leaving, whole, ...(zone !== undefined && { zone }) };
+  const profile = { addr, weight, services, metadata, replicas, minReplicas, hasAppData, durable };
+  const rest = { partitions, hash, leaving, completeReplicas, ...(zone !== undefined && { zone }) };
   return Object.freeze({
     ...profile,
     ...rest,

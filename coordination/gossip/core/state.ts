@@ -89,15 +89,15 @@ export class StateBuilder {
   }
 
   #recordOf({ name, live, announcement, offlineMs }: KnownMember): MemberRecord {
-    const { whole: _, leaving, partitions: __, hash: ___, ...profile } = announcement;
+    const { completeReplicas: _, leaving, partitions: __, hash: ___, ...profile } = announcement;
     const number = this.#sessionOf(name);
     return Object.freeze({
       ...profile,
       id: idOf(name),
       name,
-      ...(live && { session: Object.freeze({ number, start: "" }) }),
+      ...(live && { session: Object.freeze({ number, processId: "" }) }),
       ...(offlineMs !== undefined && { offlineMs }),
-      ...(leaving && { leaving: "for-good" as const }),
+      ...(leaving && { leaving: "permanently" as const }),
     });
   }
 
@@ -114,35 +114,37 @@ export class StateBuilder {
     const live = members.filter((member) => member.live);
     const announcement = new Map(live.map((member) => [member.name, member.announcement]));
     return this.#tableOf(live, partitions).map((row, partition) => {
-      const behind = row.filter((name) => !isComplete(announcement.get(name)!, partition));
-      const synced = row.filter((name) => !behind.includes(name));
-      if (behind.length > 0) {
+      const lagging = row.filter((name) => !isComplete(announcement.get(name)!, partition));
+      const inSync = row.filter((name) => !lagging.includes(name));
+      if (lagging.length > 0) {
         for (const { name, announcement } of live) {
-          if (announcement.copies && isComplete(announcement, partition) && !row.includes(name)) {
-            synced.push(name);
+          if (
+            announcement.hasAppData && isComplete(announcement, partition) && !row.includes(name)
+          ) {
+            inSync.push(name);
           }
         }
       }
       const before = this.#state.partitions[partition];
-      const places = new Map([...before?.synced ?? [], ...before?.behind ?? []]
+      const places = new Map([...before?.inSync ?? [], ...before?.lagging ?? []]
         .map((replica) => [replica.member, replica]));
       const replicas = (names: readonly string[]): readonly Replica[] =>
         Object.freeze(names.map((name) => {
           const member = idOf(name);
-          return places.get(member) ?? Object.freeze({ member, added: version });
+          return places.get(member) ?? Object.freeze({ member, addedVersion: version });
         }));
-      const [first] = synced;
+      const [first] = inSync;
       return kept<PartitionRecord>(
         before,
         Object.freeze({
-          number: 0, // there are no conditional changes
-          synced: replicas(synced),
-          behind: replicas(behind),
+          version: 0, // there are no conditional changes
+          inSync: replicas(inSync),
+          lagging: replicas(lagging),
           ...(first !== undefined && {
             leader: Object.freeze({
               member: idOf(first),
               session: this.#sessionOf(first),
-              token: 0,
+              epoch: 0,
             }),
           }),
         }),
@@ -190,8 +192,8 @@ function rebalanceOf(
 ): RebalanceRecord | undefined {
   const last = before.rebalance;
   const goesOn = last !== undefined && last.durationMs === undefined;
-  const holders = ({ synced, behind }: PartitionRecord) =>
-    [...synced, ...behind].map(({ member }) => member);
+  const holders = ({ inSync, lagging }: PartitionRecord) =>
+    [...inSync, ...lagging].map(({ member }) => member);
   const moves = before.partitions.flatMap((old, partition): readonly Move[] => {
     if (old === after[partition]) return [];
     const [had, has] = [holders(old), holders(after[partition]!)];
@@ -203,9 +205,9 @@ function rebalanceOf(
   if (moves.length === 0 && !goesOn) return last;
   const startedMs = goesOn ? last.startedMs : nowMs;
   return Object.freeze({
-    number: goesOn ? last.number : number,
+    version: goesOn ? last.version : number,
     startedMs,
     moves: Object.freeze([...goesOn ? last.moves : [], ...moves]),
-    ...(after.every(({ behind }) => behind.length === 0) && { durationMs: nowMs - startedMs }),
+    ...(after.every(({ lagging }) => lagging.length === 0) && { durationMs: nowMs - startedMs }),
   });
 }

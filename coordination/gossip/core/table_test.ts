@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
+import { ANNOUNCEMENT } from "../../codec.ts";
 import { encodeBitmap, isComplete, parseAnnouncement } from "./announcement.ts";
 import { type EligibleMember, tableOf } from "./table.ts";
 
@@ -62,17 +63,17 @@ describe("an announcement", () => {
     metadata: { gpu: "yes" },
     replicas: 3,
     minReplicas: 2,
-    copies: true,
+    hasAppData: true,
     durable: false,
     partitions: 10,
     hash: "xxh64",
     leaving: false,
-    whole: encodeBitmap(new Set([0, 5, 9]), 10),
+    completeReplicas: encodeBitmap(new Set([0, 5, 9]), 10),
   };
 
   it("round-trips, including its complete partitions", () => {
     const read = parseAnnouncement(
-      JSON.stringify({ ...announcement, session: "not theirs to say" }),
+      JSON.stringify({ ...ANNOUNCEMENT.encode(announcement), session: "not theirs to say" }),
     )!;
     assertEquals(read, announcement);
     assertEquals([...Array(12).keys()].filter((id) => isComplete(read, id)), [0, 5, 9]);
@@ -83,7 +84,8 @@ describe("an announcement", () => {
     const fields = [["weight", -1], ["weight", "1"], ["weight", 1e9], ["replicas", 0]] as const;
     const more = [["services", null], ["metadata", { a: 1 }], ["partitions", 1e9]] as const;
     const changed = [...fields, ...more, ["whole", 1], ["zone", 1], ["copies", 1]].map(
-      ([name, value]) => JSON.stringify({ ...announcement, [name as string]: value }),
+      ([name, value]) =>
+        JSON.stringify({ ...ANNOUNCEMENT.encode(announcement), [name as string]: value }),
     );
     for (const text of [...wrong, ...changed]) {
       assertEquals(parseAnnouncement(text), undefined, text);

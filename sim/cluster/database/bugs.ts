@@ -53,7 +53,7 @@ export const databaseBugs: readonly ClusterBug[] = [
   ]),
   bug("old-replica-continues", "A replica from before a load is kept.", [
     "coordination/core/reducer/persistence.ts",
-    "stored: draft.number,",
+    "storeGeneration: draft.version,",
     "",
   ]),
   bug("entries-skip-load", "`entries()` skips a partition that is being loaded.", [

@@ -27,16 +27,16 @@ export class DatabaseInvariants implements Workload {
 
   committed(state: State): void {
     if (state.version <= this.state.version) return;
-    state.partitions.forEach(({ stored, persisted }, partition) => {
+    state.partitions.forEach(({ storeGeneration, persistedGeneration }, partition) => {
       const before = this.state.partitions[partition];
-      if (stored === before?.stored) return;
-      if (persisted === undefined || persisted === stored) {
+      if (storeGeneration === before?.storeGeneration) return;
+      if (persistedGeneration === undefined || persistedGeneration === storeGeneration) {
         return void this.#positions.delete(partition);
       }
       this.#world.count("loads");
       const positions = this.#positions.get(partition);
       if (this.#model.unrepaired.has(partition)) {
-        this.#model.lossyLoads.add(`${partition} ${stored}`);
+        this.#model.lossyLoads.add(`${partition} ${storeGeneration}`);
         this.#positions.delete(partition); // uniqueness now depends on the clock, which may have been set back
       } else if (positions !== undefined) positions.beforeLoad = positions.highest;
     });
@@ -59,11 +59,17 @@ export class DatabaseInvariants implements Workload {
     if (this.#checked === this.#model.tables.contents && nowMs < this.#dueMs) return undefined;
     this.#dueMs = nowMs + CHECK_INTERVAL_MS;
     this.#checked = this.#model.tables.contents;
-    for (const [partition, { persisted, doubt }] of this.state.partitions.entries()) {
-      if (persisted === undefined || doubt) continue;
+    for (
+      const [partition, { persistedGeneration, recovering }] of this.state.partitions.entries()
+    ) {
+      if (persistedGeneration === undefined || recovering) continue;
       const { origin, position } = this.#model.tables.headerOf(partition);
       for (const process of this.#world.living.values()) {
-        const violation = this.#check(process, partition, origin === persisted ? position : 0);
+        const violation = this.#check(
+          process,
+          partition,
+          origin === persistedGeneration ? position : 0,
+        );
         if (violation !== undefined) {
           return `partition ${partition} on ${process.name}: ${violation}`;
         }
@@ -73,11 +79,11 @@ export class DatabaseInvariants implements Workload {
   }
 
   #check(process: Process, partition: number, storedIndex: number): string | undefined {
-    const { synced, stored } = this.state.partitions[partition]!;
+    const { inSync, storeGeneration } = this.state.partitions[partition]!;
     const data = process.strategy && runtimeOf(process)?.data;
     const local = data?.replicas.get(partition);
-    if (!local?.replica.isComplete || local.storedSince !== stored) return undefined;
-    if (!synced.some((one) => replicaId(one) === local.id)) return undefined;
+    if (!local?.replica.isComplete || local.storedSince !== storeGeneration) return undefined;
+    if (!inSync.some((one) => replicaId(one) === local.id)) return undefined;
     const { log } = local.replica;
     if (log.lastIndex < storedIndex) return "the database is ahead of an in-sync replica";
     const texts = local.replica.entries.tables.get("texts\0");
@@ -89,9 +95,10 @@ export class DatabaseInvariants implements Workload {
       if (texts.positionAt(slot) > storedIndex) return "the database lacks a committed write";
     }
     const leader = data!.leaderOf(partition);
-    const isRequired = data!.assignments.state.partitions[partition]!.persisted !== undefined;
+    const isRequired =
+      data!.assignments.state.partitions[partition]!.persistedGeneration !== undefined;
     if (
-      isRequired && leader?.core.isReady && leader.token > (this.#model.epochs.get(partition) ?? 0)
+      isRequired && leader?.core.isReady && leader.epoch > (this.#model.epochs.get(partition) ?? 0)
     ) {
       return "a leader has committed before it fenced the database";
     }

@@ -46,7 +46,9 @@ export class DatabaseTrials implements Workload {
     if (await count() !== 1) return "a call with an id ran again after a load";
     // A partition that was lost during its first copy keeps those rows until it is written again.
     const abandoned = [...model.tables.contents.keys()]
-      .filter((partition) => this.#living[0]!.state!.partitions[partition]!.stored === undefined);
+      .filter((partition) =>
+        this.#living[0]!.state!.partitions[partition]!.storeGeneration === undefined
+      );
     if (abandoned.length > 0) {
       await this.#write("revived", abandoned.map((partition) => keyIn(partition)));
       await this.#settled();

@@ -52,12 +52,12 @@ export class JobsWorkload implements Workload {
 
   committed({ cluster, partitions }: State): void {
     if (cluster !== "") this.#clusters.add(cluster);
-    partitions.forEach(({ lost, stored, loading }, partition) => {
-      if (lost !== undefined) this.#lost.add(partition);
-      if (loading) this.#checkLoad(partition, stored!);
-      if (stored! <= (this.#rewound.get(partition) ?? 0)) return;
-      if (!isLossyLoad(this.#world.living, partition, stored)) return;
-      this.#rewound.set(partition, stored);
+    partitions.forEach(({ lossVersion, storeGeneration, loading }, partition) => {
+      if (lossVersion !== undefined) this.#lost.add(partition);
+      if (loading) this.#checkLoad(partition, storeGeneration!);
+      if (storeGeneration! <= (this.#rewound.get(partition) ?? 0)) return;
+      if (!isLossyLoad(this.#world.living, partition, storeGeneration)) return;
+      this.#rewound.set(partition, storeGeneration);
       // Earlier grants may be among the lost writes. Later ones must exclude each other again.
       for (const [name, holders] of this.#holders) {
         if (partitionOf(name) !== partition) continue;

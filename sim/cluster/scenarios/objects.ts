@@ -61,7 +61,7 @@ class ObjectsWorkload implements Workload, SharedState {
     if (cluster !== "") this.#clusters.add(cluster);
     for (const audit of this.audits) {
       const { leader } = partitions[partitionOf(audit.key)] ?? {};
-      audit.token = this.#clusters.size > 1 ? 0 : Math.max(audit.token, leader?.token ?? 0);
+      audit.token = this.#clusters.size > 1 ? 0 : Math.max(audit.token, leader?.epoch ?? 0);
     }
   }
 

@@ -59,7 +59,8 @@ export const scenario: Scenario = {
       patches: [{
         file: "coordination/raft/group.ts",
         search: "strategyOptions.changed(state);",
-        replace: "strategyOptions.changed(options.isResumed && state.version > state.base + 60\n" +
+        replace:
+          "strategyOptions.changed(options.isResumed && state.version > state.baseVersion + 60\n" +
           "        ? { ...state, pausedUntilMs: 0 } : state);",
       }],
     },

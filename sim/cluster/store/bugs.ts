@@ -20,7 +20,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
       file: "coordination/core/controller_term.ts",
       search: "const detail = incompatibility(state, profile);",
       replace: "const isNewer = (state.level ?? 1) < (profile.protocols?.[1] ?? 1);\n" +
-        '  const detail = isNewer && state.version > state.base + 20 ? "newer" : undefined;',
+        '  const detail = isNewer && state.version > state.baseVersion + 20 ? "newer" : undefined;',
     }],
   },
   // Leaders wait for replica recovery here, so two clusters can be active without leading one partition.
@@ -185,7 +185,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     patches: [{
       file: "coordination/controller/replica_recovery.ts",
       search: "if (newest === undefined)",
-      replace: "if (newest === undefined || synced.length > 0)",
+      replace: "if (newest === undefined || inSync.length > 0)",
     }],
   },
   {

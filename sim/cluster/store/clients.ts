@@ -187,7 +187,7 @@ export class StoreClients implements Workload {
     const led = this.#keys.filter((key) => process.cluster.isLeader(key));
     const reads = new Map(this.#keys.map((key) => [key, this.#history.invoke("leaseRead", key)]));
     const leads = (key: string) =>
-      runtimeOf(process)?.leaderships.tokenOf(partitionOf(key)) !== undefined;
+      runtimeOf(process)?.leaderships.epochOf(partitionOf(key)) !== undefined;
     let ledBefore = led; // as above: a state may be applied while an entry is on its way
     for await (const [key, value] of storeOn(process).entries({ led: true })) {
       if (!leads(key) && !ledBefore.includes(key)) {
@@ -239,5 +239,5 @@ export class StoreClients implements Workload {
 /** Whether the member's own table lists it as an in-sync replica for the key. */
 function isInSync(process: Process, key: string): boolean {
   const record = runtimeOf(process)?.state.partitions[partitionOf(key)];
-  return record?.synced.some(({ member }) => nameOf(member) === process.name) === true;
+  return record?.inSync.some(({ member }) => nameOf(member) === process.name) === true;
 }

@@ -27,13 +27,17 @@ export class CommittedChanges implements Workload {
 
   committed(state: State): void {
     if (state.version <= this.#state.version) return;
-    this.#inSync = state.partitions.map(({ synced, stored, chosen, doubt }, partition) => {
-      const before = this.#state.partitions[partition];
-      if (before?.stored !== stored || before?.chosen !== chosen) {
-        this.#marks[partition] = undefined;
-      }
-      return stored === undefined || doubt === true ? [] : synced.map(replicaId);
-    });
+    this.#inSync = state.partitions.map(
+      ({ inSync, storeGeneration, recoveryVersion, recovering }, partition) => {
+        const before = this.#state.partitions[partition];
+        if (
+          before?.storeGeneration !== storeGeneration || before?.recoveryVersion !== recoveryVersion
+        ) {
+          this.#marks[partition] = undefined;
+        }
+        return storeGeneration === undefined || recovering === true ? [] : inSync.map(replicaId);
+      },
+    );
     this.#state = state;
   }
 
@@ -82,7 +86,8 @@ export class CommittedChanges implements Workload {
     if (this.#world.disks !== undefined && replicas?.journal === undefined) return; // it is still replaying its log
     const local = replicas?.get(partition);
     if (this.#state.partitions[partition]!.loading && !local?.replica.isComplete) return;
-    return local !== undefined && local.storedSince === this.#state.partitions[partition]!.stored &&
+    return local !== undefined &&
+        local.storedSince === this.#state.partitions[partition]!.storeGeneration &&
         this.#inSync[partition]!.includes(local.id)
       ? local.replica
       : undefined;

@@ -31,7 +31,7 @@ export class DiskFaults implements Workload {
     const byOperator = counts["loses"] ?? counts["empties"] ?? counts["removes"] ??
       counts["recovers"];
     if (disks === undefined || this.#hasVolatileData || byOperator !== undefined) return;
-    const lost = partitions.findIndex(({ lost }) => lost !== undefined);
+    const lost = partitions.findIndex(({ lossVersion }) => lossVersion !== undefined);
     if (lost >= 0) this.#world.fail(`partition ${lost} is lost although all disks are intact`);
   }
 

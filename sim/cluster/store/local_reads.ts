@@ -88,7 +88,7 @@ export class LocalReadChecks implements Workload {
       const all = [...living.values()];
       const { level = 1, partitions: [record] } = all[0]!.state!;
       const replicas = all.filter(({ name }) =>
-        record!.synced.some(({ member }) => nameOf(member) === name)
+        record!.inSync.some(({ member }) => nameOf(member) === name)
       );
       const leader = replicas.find(({ strategy }) => strategy!.member === record!.leader?.member);
       const follower = replicas.find((one) => one !== leader && !one.strategy!.controller?.self);
@@ -146,12 +146,16 @@ export class LocalReadChecks implements Workload {
   readonly #remove = async (leader: Process, follower: Process): Promise<void> => {
     const world = this.#world;
     const runtime = runtimeOf(leader)!;
-    const { number: on, synced: before } = runtime.state.partitions[0]!;
-    const synced = before.map(({ member }) => member).filter((id) => nameOf(id) !== follower.name);
+    const { version: expectedVersion, inSync: before } = runtime.state.partitions[0]!;
+    const inSync = before.map(({ member }) => member).filter((id) => nameOf(id) !== follower.name);
     world.report(`drops the replica of ${follower.name}, which does not learn of it`);
     if (this.etcd === undefined) world.isolate(follower);
     else this.etcd.cutUntilMs.set(follower.addr, world.time.nowMs + 3 * leaseMs);
-    await runtime.propose({ type: "assign", changes: [{ partition: 0, on, synced }], atMs: 0 });
+    await runtime.propose({
+      type: "assign",
+      changes: [{ partition: 0, expectedVersion, inSync }],
+      atMs: 0,
+    });
     await this.#increment(leader, 0);
     await sleep(leader, 1);
     world.heal();

@@ -10,7 +10,7 @@ export function majorityLoss(world: ClusterWorld): Workload {
   const named = (member = "") => world.living.values().find(({ name }) => name === nameOf(member));
   return {
     committed({ partitions }) {
-      for (const [partition, { leader, behind }] of isArmed ? partitions.entries() : []) {
+      for (const [partition, { leader, lagging: behind }] of isArmed ? partitions.entries() : []) {
         const spared = [named(leader?.member), named(behind[0]?.member)];
         const [current, lagging] = spared.map((one) =>
           one && replicaOf(one, partition)?.replica.log

@@ -69,9 +69,9 @@ export class Rollback implements Workload {
     const found = new Map(await Array.fromAsync(processes[0]!.cluster.store("s").list()));
     const lost = this.#acknowledged.values().find((key) => !found.has(key));
     if (lost !== undefined) return `the acknowledged write ${lost} is lost`;
-    for (const [partition, { synced }] of processes[0]!.state!.partitions.entries()) {
+    for (const [partition, { inSync }] of processes[0]!.state!.partitions.entries()) {
       const contents = processes.flatMap((process) => replicaOf(process, partition) ?? [])
-        .filter(({ id }) => synced.some((place) => replicaId(place) === id))
+        .filter(({ id }) => inSync.some((place) => replicaId(place) === id))
         .map(({ replica }) => replica.entries.keys().sort().join());
       if (new Set(contents).size > 1) return `the replicas of partition ${partition} differ`;
     }
@@ -97,8 +97,8 @@ export class Rollback implements Workload {
   /** A member may crash between its confirmation and the commit that makes it the only replica. */
   #excuseConfirmedDrops(before: State, after: State): void {
     for (const [partition, number] of this.#droppingAtCrash) {
-      const isNext = before.partitions[partition]!.number === number;
-      if (isNext && after.partitions[partition]!.synced.length === 1) this.#forget(partition);
+      const isNext = before.partitions[partition]!.version === number;
+      if (isNext && after.partitions[partition]!.inSync.length === 1) this.#forget(partition);
     }
   }
 
@@ -144,14 +144,14 @@ export class Rollback implements Workload {
     if (process === undefined) return;
     world.report(`rewinds the disk of ${process.name}`);
     // Rewinding a partition's only replica loses its latest writes.
-    for (const [partition, { synced }] of this.#latest.partitions.entries()) {
-      const [only, other] = synced.map(({ member }) => member);
+    for (const [partition, { inSync }] of this.#latest.partitions.entries()) {
+      const [only, other] = inSync.map(({ member }) => member);
       if (only === process.strategy?.member && other === undefined) this.#forget(partition);
     }
     for (const { partition, member } of planOf(this.#latest).surplus) {
-      const { number, synced, leader } = this.#latest.partitions[partition]!;
+      const { version, inSync, leader } = this.#latest.partitions[partition]!;
       const leads = leader?.member === process.strategy?.member && member !== process.name;
-      if (leads && synced.length === 2) this.#droppingAtCrash.set(partition, number);
+      if (leads && inSync.length === 2) this.#droppingAtCrash.set(partition, version);
     }
     world.kill(process);
     restore();
@@ -192,10 +192,10 @@ export class Rollback implements Workload {
 
 /** Whether an in-sync replica was demoted or lost its member. One that responded is removed instead. */
 function dropsUnreachable(before: State, after: State, partition: number): boolean {
-  const { synced, behind } = after.partitions[partition]!;
-  return before.partitions[partition]!.synced.some((replica) => {
+  const { inSync, lagging } = after.partitions[partition]!;
+  return before.partitions[partition]!.inSync.some((replica) => {
     const isSame = (other: typeof replica) => replicaId(other) === replicaId(replica);
-    return !synced.some(isSame) &&
-      (behind.some(isSame) || memberOf(after, replica.member)?.session === undefined);
+    return !inSync.some(isSame) &&
+      (lagging.some(isSame) || memberOf(after, replica.member)?.session === undefined);
   });
 }

@@ -4,16 +4,28 @@
  * @module
  */
 import type { Clock } from "../../../kit/clock.ts";
+import { type AnyRenaming, UNCHANGED } from "../../../kit/pure/renaming.ts";
 import { type Conn, ConnResetError, type Transport } from "../../transport.ts";
 import { Bundles, readBundles } from "./bundles.ts";
 import { NoResponseError } from "../method.ts";
 import { Outbox } from "../outbox.ts";
+
+/** Translates messages between the names in the code and those on the wire. */
+export interface MessageCodec {
+  readonly request: AnyRenaming;
+  /** @param request In the names of the code. It may be malformed. */
+  readonly responseTo: (request: unknown) => AnyRenaming;
+}
+
+const SAME_NAMES: MessageCodec = { request: UNCHANGED, responseTo: () => UNCHANGED };
 
 /** Options of {@link JsonRpc}. */
 export interface JsonRpcOptions {
   /** Its owner serves and closes it. */
   readonly transport: Pick<Transport, "dial">;
   readonly clock: Clock;
+  /** @default {messages are sent as they are} */
+  readonly codec?: MessageCodec;
   /** Handles a request. If it throws, the caller gets a `NoResponseError` without the cause. */
   readonly handle: (request: unknown, from: string) => unknown;
   /** Schedules a flush. Messages sent before it runs share one frame. @default {queueMicrotask} */
@@ -57,7 +69,9 @@ export class JsonRpc {
       });
       this.#streams.set(addr, stream = created);
     }
-    return stream.request(request, timeoutMs);
+    const { codec = SAME_NAMES } = this.#options;
+    const { decode } = codec.responseTo(request);
+    return stream.request(codec.request.encode(request as never), timeoutMs, decode);
   }
 
   /** Serves the requests on a stream that another member opened. */
@@ -76,9 +90,12 @@ export class JsonRpc {
     }
   }
 
-  async #respond(bundles: Bundles, id: number, request: unknown, conn: Conn): Promise<void> {
+  async #respond(bundles: Bundles, id: number, message: unknown, conn: Conn): Promise<void> {
+    const { codec = SAME_NAMES, handle } = this.#options;
     try {
-      bundles.push(id, await this.#options.handle(request, conn.remoteAddr));
+      const request = codec.request.decode(message);
+      const response = await handle(request, conn.remoteAddr);
+      bundles.push(id, codec.responseTo(request).encode(response as never));
     } catch {
       bundles.push(id, undefined);
     }
@@ -126,12 +143,17 @@ class Stream {
     this.#conn.then((conn) => this.#read(conn), (error) => this.end(error));
   }
 
-  request(request: unknown, timeoutMs: number): Promise<unknown> {
+  request(request: unknown, timeoutMs: number, decode: AnyRenaming["decode"]): Promise<unknown> {
     const id = ++this.#lastId;
     const sentMs = this.#usedMs = this.#clock.now();
     return new Promise((resolve, reject) => {
       this.#bundles.push(id, request);
-      this.#pending.set(id, { sentMs, timeoutMs, resolve, reject });
+      this.#pending.set(id, {
+        sentMs,
+        timeoutMs,
+        resolve: (response) => resolve(decode(response)),
+        reject,
+      });
       if (sentMs + timeoutMs < this.#dueMs) this.#scheduleCheck(sentMs + timeoutMs);
     });
   }
