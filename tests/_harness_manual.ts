@@ -36,6 +36,7 @@ export async function saved(name: string, blocks: readonly string[]): Promise<st
   // Where runtimes were installed, that folder is a package of its own: import by path.
   const folder = `.runtimes/manual/${runtime}/${name}/`;
   const base = new URL("..", import.meta.url).href;
+  const { exports } = JSON.parse(readFileSync(`${root}deno.json`, "utf8"));
   for (const code of blocks) {
     const path = root + folder + /^\/\/ (\S+)/.exec(code)![1];
     await mkdir(dirname(path), { recursive: true });
@@ -43,8 +44,8 @@ export async function saved(name: string, blocks: readonly string[]): Promise<st
       path,
       code.replaceAll(/"(\.[./\w]*\/\w+)"/g, '"$1.ts"')
         .replaceAll(
-          /"@ck\/cluster(?:\/(\w+))?"/g,
-          (_, sub) => `"${base}${sub ? `${sub}/` : ""}mod.ts"`,
+          /"@ck\/cluster([^"]*)"/g,
+          (_, path) => `"${new URL(exports[`.${path}`], base)}"`,
         ),
     );
   }
