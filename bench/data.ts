@@ -5,6 +5,7 @@
  * `mixed`, default reads with 5 % writes and a Hono route that reads twice, beside one Redis;
  * `queue`, beside BullMQ on it; `queue-clients`, only its rows for client workers; `queue-limits`, the cost of limits per key;
  * `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
+ * `encryption`, writes with and without it;
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause. With `persist`, on a PostgreSQL
  * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues` and `postgres-recovery`.
@@ -20,6 +21,7 @@ import { backup } from "./data/backup.ts";
 import type { Bench, Rows } from "./data/bench.ts";
 import { besideRedis, reads } from "./data/beside_redis.ts";
 import { capacity } from "./data/capacity.ts";
+import { encryption } from "./data/encryption.ts";
 import { plainRoute } from "./data/http.ts";
 import { mounted } from "./data/mounted.ts";
 import { observed } from "./data/observed.ts";
@@ -39,6 +41,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["memory", (bench) => besideRedis(bench, false)],
   ["disk", (bench) => besideRedis(bench, true)],
   ["mounted", mounted],
+  ["encryption", encryption],
   ["reads", reads],
   ["mixed", readMostly],
   ["capacity", capacity],

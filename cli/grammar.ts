@@ -26,6 +26,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
     value: "PATH",
     help: "holds the secret (default CK_SECRET, or that of up)",
   },
+  encryption: { value: "MODE", help: "preferred, required or off (default CK_ENCRYPTION)" },
   members: { value: "N", help: "how many, 1 to 26 (default 3)" },
   port: { value: "N", help: "of the first, the others follow; 0: free ones (default 7946)" },
   "app-port": { value: "N", help: "the PORT of the first copy (default: free ones from 3000)" },
@@ -51,6 +52,7 @@ export interface Command {
 }
 
 const REMOTE_OPTIONS = ["url", "json", "timeout", "dir", "ca", "cert", "key"];
+const SECRET_OPTIONS = ["secret-file", "encryption", ...REMOTE_OPTIONS];
 
 /** By name, in the order of the help. */
 const DEFINITIONS = {
@@ -75,35 +77,35 @@ const DEFINITIONS = {
   jobs: {
     help: "list jobs; show NAME lists its last runs, run NAME starts one now",
     rest: "[show|run NAME]",
-    options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
+    options: ["prefix", ...SECRET_OPTIONS],
   },
   queues: {
     help: "list queues; verbs: pause, resume, failed, show, retry, remove",
     rest: "[VERB QUEUE [ID [KEY]]]",
-    options: ["prefix", "limit", "all", "secret-file", ...REMOTE_OPTIONS],
+    options: ["prefix", "limit", "all", ...SECRET_OPTIONS],
   },
   locks: {
     help: "show who holds and awaits locks and singleton tasks",
-    options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
+    options: ["prefix", ...SECRET_OPTIONS],
   },
   stores: {
     help: "show stores, object kinds and each member's memory",
-    options: ["prefix", "secret-file", ...REMOTE_OPTIONS],
+    options: ["prefix", ...SECRET_OPTIONS],
   },
   get: {
     help: "print a value",
     argument: "STORE KEY",
-    options: ["secret-file", ...REMOTE_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   keys: {
     help: "list a store's keys",
     argument: "STORE",
-    options: ["prefix", "limit", "secret-file", ...REMOTE_OPTIONS],
+    options: ["prefix", "limit", ...SECRET_OPTIONS],
   },
   objects: {
     help: "list the objects of a kind that are live or stored",
     argument: "KIND",
-    options: ["prefix", "limit", "secret-file", ...REMOTE_OPTIONS],
+    options: ["prefix", "limit", ...SECRET_OPTIONS],
   },
   plan: {
     help: "show what would move, and move nothing",
@@ -112,30 +114,30 @@ const DEFINITIONS = {
   drain: {
     help: "move everything off a member, so that it can be stopped",
     argument: "NAME",
-    options: ["secret-file", ...REMOTE_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   remove: {
     help: "evict a member that is down, so that its replicas are replaced now",
     argument: "MEMBER",
-    options: ["secret-file", ...REMOTE_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   backup: {
     help: "save stores, settings, objects, jobs and queues; - is standard output",
     argument: "FILE",
-    options: ["secret-file", ...REMOTE_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   restore: {
     help: "load a backup into a cluster without data; - is standard input",
     argument: "FILE",
-    options: ["secret-file", ...REMOTE_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   "cancel-restore": {
     help: "end an unfinished restore, and delete what it has loaded",
-    options: ["secret-file", ...REMOTE_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   recover: {
     help: "continue without members that are permanently lost",
-    options: ["yes", "secret-file", ...REMOTE_OPTIONS],
+    options: ["yes", ...SECRET_OPTIONS],
   },
   completion: {
     help: "print the completion script for bash, zsh or fish",
@@ -174,6 +176,7 @@ export function helpOf(name = ""): readonly string[] {
     "",
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
     "The secret is in --secret-file, else CK_SECRET, else CLUSTER_SECRET, else that of up.",
+    "CK_ENCRYPTION=required refuses to send anything unencrypted that needs the secret.",
     "up reads CK_CLUSTER_NAME and CK_DIR. NO_COLOR or TERM=dumb disables colour.",
     "Exit codes: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.",
     `More: ${PROGRAM} COMMAND --help, ${PROGRAM} --version`,

@@ -52,7 +52,14 @@ export async function connect<M extends object>(
   { secret, timeoutMs }: ExecuteOptions,
 ): Promise<MemberConnection<M>> {
   const { addr, tls } = remote.endpoint;
-  const protocols = new Protocols(secured(http2(tls && { tls }), { secret, refused() {} }));
+  const protocols = new Protocols(
+    secured(http2(tls && { tls }), {
+      secret,
+      encryption: remote.encryption,
+      isClient: true,
+      refused() {},
+    }),
+  );
   const conn = await dialWithin(protocols.transport(protocol), addr, DIAL_TIMEOUT_MS)
     .catch(async (error) => {
       await protocols.close();
@@ -139,17 +146,24 @@ export class Operator {
     return (await Array.fromAsync(this.results<T>(request)))[0]!;
   }
 
-  /** Executes an admin operation. Where there is no handshake, as at an `api()` without `routes()` or an older member, it sends the secret over HTTP. */
+  /** Executes an admin operation. Where there is no handshake, as at an `api()` without `routes()` or an older member, it sends the secret over HTTP, unless encryption is required. */
   async executeOrPost(path: string, body: object): Promise<void> {
     try {
       await this.result({ type: "admin", path, body });
     } catch (error) {
       if (!(error instanceof NoHandshake)) throw error;
       const { addr } = this.#remote.endpoint;
+      const { members } = await this.#remote.status();
       // A member's own port has a handshake, unless it says otherwise: this failure was the network's.
       if (error.outcome === "unreachable" && this.#remote.hasDefaultPath) {
-        const { members } = await this.#remote.status();
         if (members.some((member) => member.addr === addr)) throw error;
+      }
+      const modes = [this.#remote.encryption, ...members.map(({ says }) => says?.encryption)];
+      if (modes.includes("required")) {
+        throw new Failure(
+          "denied",
+          `the secret is not sent over HTTP, as encryption is required, and ${error.message}`,
+        );
       }
       note([`The secret is sent over HTTP, as ${addr} offers no handshake for this command.`]);
       await this.#remote.execute(path, body, this.#options);

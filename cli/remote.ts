@@ -12,6 +12,7 @@ import { Failure } from "./failure.ts";
 import { portsOf, readTextFile } from "./state_dir.ts";
 import { exchange, type ExchangeOptions, type JsonResponse } from "./http.ts";
 import type { Invocation } from "./invocation.ts";
+import { type Encryption, isEncryption } from "../kit/secrets.ts";
 
 /** The timeout of a read, after which the next member is tried. */
 const READ_TIMEOUT_MS = 10_000;
@@ -25,6 +26,8 @@ export interface ExecuteOptions {
 
 /** Reads from the first member that answers, and stays with it. Admin requests go to that member and are never retried. */
 export class Remote {
+  /** From `--encryption` or `CK_ENCRYPTION`. */
+  readonly encryption: Encryption;
   readonly #invocation: Invocation;
   readonly #tls: ExchangeOptions["tls"];
   readonly #closed = new AbortController();
@@ -33,6 +36,15 @@ export class Remote {
   /** @throws {Failure} When an address or a file is invalid. */
   constructor(invocation: Invocation, addresses: readonly string[] = addressesOf(invocation)) {
     this.#invocation = invocation;
+    const encryption = invocation.all("encryption").at(-1) ??
+      (process.env.CK_ENCRYPTION || "preferred");
+    if (!isEncryption(encryption)) {
+      throw new Failure(
+        "usage",
+        "--encryption and CK_ENCRYPTION must be preferred, required or off",
+      );
+    }
+    this.encryption = encryption;
     this.#tls = Object.fromEntries(
       ["ca", "cert", "key"].flatMap((name) =>
         invocation.all(name).map((at) => [name, readTextFile(at)])

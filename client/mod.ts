@@ -6,6 +6,7 @@
 export { createClient } from "./create.ts";
 export type { ClusterClient } from "./client.ts";
 export type { ClientOptions } from "./options.ts";
+export type { Encryption } from "../kit/secrets.ts";
 export type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
 export type {
   AddOptions,

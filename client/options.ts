@@ -9,6 +9,7 @@ import type { Logger } from "../kit/logger.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { shown } from "../kit/pure/words.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
+import { checkEncryption, type Encryption } from "../kit/secrets.ts";
 
 /** Options of {@link createClient}. Give `endpoints` or `etcd`. Times are whole milliseconds. */
 export interface ClientOptions {
@@ -30,6 +31,8 @@ export interface ClientOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** The cluster's secret, for `store()`, `objects()` and `queue()`; not in a browser. It is proven, and never sent. */
   readonly secret?: string | undefined;
+  /** The use of `secret` for encryption, as on a member. @default {"preferred"} */
+  readonly encryption?: Encryption;
   /** For members with `tls`; not in a browser. */
   readonly tls?: ClientTlsOptions;
   /** Receives the failures of queue workers; `false` discards them. @default {LogTape, or else the console} */
@@ -47,7 +50,7 @@ export type Settings =
 /** The longest time that can be set. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 const ACTION = "create a client";
-const COMMON = ["clusterName", "timeoutMs", "tls", "secret", "logger", "signal"];
+const COMMON = ["clusterName", "timeoutMs", "tls", "secret", "encryption", "logger", "signal"];
 const OVER_HTTP = ["endpoints", "discover", "cacheTtlMs", "connectTimeoutMs", "headers"];
 
 /** The address of the page, in a browser. */
@@ -92,6 +95,7 @@ export function settingsOf(options: ClientOptions): Settings {
       "Cannot create a client with 'secret' in a browser: keep it on your server",
     );
   }
+  checkEncryption(ACTION, secret, options.encryption);
   const { logger = false } = options;
   if (
     logger !== false && (typeof logger?.warn !== "function" || typeof logger.error !== "function")

@@ -14,7 +14,7 @@ import { warnAboutEnvironment } from "./start/environment_warnings.ts";
 import { onProcessExit } from "./start/process_exit.ts";
 import { announceExit, serveExits } from "../coordination/exits.ts";
 import { Persistence } from "../store/server/persistence.ts";
-import { secured } from "../transport/rpc/secret.ts";
+import { memberTransport } from "./start/member_transport.ts";
 import { systemEnvironment } from "../coordination/environment.ts";
 
 /** Options of {@link createRuntime}. */
@@ -39,7 +39,7 @@ export function createRuntime(
     CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
-  const { hooks, provide, secret, acceptedSecrets, logger } = rest;
+  const { hooks, provide, secret, logger } = rest;
   if (simulatedHost === undefined) warnAboutEnvironment(options(), seeds);
   const name = simulatedHost?.name ?? rest.name ?? addr;
   const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment(keepAlive);
@@ -56,6 +56,7 @@ export function createRuntime(
       : !provide.durable,
     announce: (profile) => runtime.propose({ type: "update", name, profile }),
   });
+  const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);
   const runtime: MemberRuntime = new MemberRuntime({
     options: options(),
     name,
@@ -72,6 +73,7 @@ export function createRuntime(
       isClosing,
     },
     persistence,
+    unencryptedConnections: () => streams.unencryptedConnections,
     strategy: (calls) =>
       create({
         ...calls,
@@ -81,18 +83,10 @@ export function createRuntime(
         random,
         defer,
         name,
-        transport: secured((simulatedHost?.transport ?? transport)!, {
-          secret,
-          acceptedSecrets,
-          refused: (from) => logger.warn("refused a stream without the cluster's secret", { from }),
-        }),
+        transport: streams,
         ...(simulatedHost === undefined && {
           newTransport: () =>
-            secured(http2(rest.tls && { tls: rest.tls }), {
-              secret,
-              acceptedSecrets,
-              refused: () => {},
-            }),
+            memberTransport(http2(rest.tls && { tls: rest.tls }), options(), clock),
         }),
         profile: () => ({ ...profileOf(options(), addr, false), ...persistence.profile }),
         seeds: simulatedHost?.seeds ?? seeds,

@@ -23,6 +23,7 @@ import { seedsOf } from "./start/option_checks.ts";
 import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
+import { routeGuardOf } from "../transport/secure/route_guard.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
 const MAX_STREAMS = 8_192;
@@ -171,6 +172,9 @@ export class Lifecycle {
     const [module, create] = await loading;
     const { createRuntime } = runtimeModule = module;
     if (this.#closing !== undefined) throw new StoppedError("start");
+    if (this.transport && this.direct === undefined && this.options.secret === undefined) {
+      routeGuardOf(this.transport)!.warnIfOpen("cluster", this.addr, this.options.logger.warn);
+    }
     const monitor = monitorOf(this.#cluster);
     const runtime = this.runtime = createRuntime(this.#cluster, {
       options: () => this.options,

@@ -61,6 +61,8 @@ export interface MemberRuntimeOptions extends Environment {
   /** A unique ID of this process, used to deduplicate store writes. */
   readonly writer: string;
   readonly persistence: Persistence;
+  /** Counts the open streams that neither the secret nor TLS encrypts. */
+  readonly unencryptedConnections: () => number;
   /** Loads or deletes the application's data for a partition. */
   readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
   readonly emit: (event: ClusterEvent) => void;
@@ -86,6 +88,7 @@ export class MemberRuntime implements DataContext {
   readonly #inventory: LocalInventory;
   readonly clients: ClientService;
   readonly persistence: Persistence;
+  readonly unencryptedConnections: () => number;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
   readonly clock: StrategyOptions["clock"];
   readonly wallMs: DataContext["wallMs"];
@@ -122,6 +125,7 @@ export class MemberRuntime implements DataContext {
     this.coordination = options.options.coordination;
     this.options = options.options;
     this.persistence = options.persistence;
+    this.unencryptedConnections = options.unencryptedConnections;
     this.#views = new Views(options.name);
     this.#localView = { state: NO_STATE, view: this.#views.of(NO_STATE) };
     this.strategy = options.strategy({

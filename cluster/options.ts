@@ -25,12 +25,12 @@ import {
   listenersOf,
   memberOptions,
   providerOf,
-  secretOf,
   text,
 } from "./start/option_checks.ts";
-import { acceptedSecretsOf } from "./start/accepted_secrets.ts";
+import { secretOptionsOf } from "./start/secret_options.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
+import type { Encryption } from "../kit/secrets.ts";
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {
@@ -82,7 +82,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly listeners?: ClusterListeners;
   /** Migrates data stored in your own files or tables. Requires `replicas`; not with `gossip()`. */
   readonly provide?: DataProvider;
-  /** Authenticates members. Line breaks around it are dropped. @default {CK_SECRET} or `CLUSTER_SECRET`, or none: anyone who reaches the port can join */
+  /** Authenticates members and encrypts their traffic. Line breaks around it are dropped. @default {CK_SECRET} or `CLUSTER_SECRET`, or none: anyone who reaches the port can join */
   readonly secret?: string;
   /**
    * Up to 8 more secrets that members and HTTP callers may present, to rotate `secret` without downtime.
@@ -90,7 +90,9 @@ export interface ClusterOptions extends MemberOptions {
    * @default {CK_ACCEPTED_SECRETS} one a line, or none
    */
   readonly acceptedSecrets?: readonly string[];
-  /** Mutual TLS between members. */
+  /** The use of `secret` for encryption. Set `"required"` once no peer is older than 0.4.0. @default {CK_ENCRYPTION} or `"preferred"` */
+  readonly encryption?: Encryption;
+  /** TLS between members. It is mutual with `Cluster.join()`; a mounted member also needs `secret`, unless its server verifies clients. */
   readonly tls?: ClientTlsOptions;
   /** The log destination; `false` disables logging. @default {logtape()} and warnings on the console while LogTape is not configured */
   readonly logger?: Logger | false;
@@ -123,6 +125,7 @@ const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   provide: true,
   secret: true,
   acceptedSecrets: true,
+  encryption: true,
   tls: true,
   logger: true,
   registry: true,
@@ -242,8 +245,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     hooks,
     listeners: listenersOf(options),
     provide,
-    secret: secretOf(options),
-    acceptedSecrets: acceptedSecretsOf(options, secretOf(options)),
+    ...secretOptionsOf(options),
     tls,
     logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isSimulated)),
     registry: options.registry,

@@ -9,6 +9,7 @@ import type { MemberHooks } from "./hook_calls.ts";
 import type { DataProvider } from "./handoff/provider.ts";
 import type { ClusterListeners } from "./observe/event_map.ts";
 import type { Member } from "../coordination/view.ts";
+import type { Encryption } from "../kit/secrets.ts";
 
 /** The attributes that a member advertises. */
 export interface MemberOptions {
@@ -45,6 +46,7 @@ export interface ResolvedOptions {
   readonly provide: DataProvider | undefined;
   readonly secret: string | undefined;
   readonly acceptedSecrets: readonly string[];
+  readonly encryption: Encryption;
   readonly tls: ClientTlsOptions | undefined;
   readonly logger: Logger;
   readonly registry: Registry | undefined;

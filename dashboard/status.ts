@@ -38,6 +38,10 @@ export interface SelfReport {
   readonly health: Health;
   readonly votes?: boolean | undefined;
   readonly hearsMajority?: boolean | undefined;
+  /** Its `encryption` option, if it has a secret. */
+  readonly encryption?: string | undefined;
+  /** Its open connections that are not encrypted, if it has a secret. */
+  readonly unencryptedConnections?: number | undefined;
   /** The position of its stored state, compared lexicographically. */
   readonly position?: readonly number[] | undefined;
 }

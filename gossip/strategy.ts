@@ -268,6 +268,8 @@ export interface GossipStrategy {
    * it.
    */
   readonly exchangeTimeoutMs?: number;
+  /** Whether the protocol has keys of its own, so that a node needs no `secret`. @default {false} */
+  readonly authenticatesPeers?: boolean;
   /** Generates a unique name for an unnamed node. If absent, nodes require a name. */
   newName?(random: Prng): string;
   /**

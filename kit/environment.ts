@@ -22,7 +22,8 @@ export type MemberVariable =
   | "CK_DIR"
   | "CK_SEEDS"
   | "CK_SECRET"
-  | "CK_ACCEPTED_SECRETS";
+  | "CK_ACCEPTED_SECRETS"
+  | "CK_ENCRYPTION";
 
 interface DenoPermissions {
   readonly permissions: { querySync(permission: object): { readonly state: string } };

@@ -17,6 +17,7 @@ import { LocalName } from "./lifecycle/local_names.ts";
 import { Reports } from "./status/reports.ts";
 import { Tally } from "../kit/pure/tally.ts";
 import { View } from "./view/view.ts";
+import { gossipTransport } from "./driver/secret.ts";
 
 /** Callbacks from a node's components to the node. */
 export interface NodeSelf {
@@ -56,8 +57,8 @@ const owners = new WeakMap<Transport, string>();
  * @throws {RangeError} When the protocol rejects the name or address.
  */
 export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodeParts {
-  const { name, advertiseAddr, clusterName, clock, transport, limits, logger } = options;
-  const owner = owners.get(transport);
+  const { name, advertiseAddr, clusterName, clock, limits, logger } = options;
+  const owner = owners.get(options.transport);
   if (owner !== undefined) {
     throw new TypeError(
       `Cannot create a node as 'transport' must be its own: current value is that of node ${owner}`,
@@ -73,6 +74,10 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   });
   const reports = new Reports({ name, logger, clock, usesConsole: options.usesConsole });
   const [counted, refused, observersFailed] = [new Tally(), new Tally(), new Tally()];
+  const transport = gossipTransport(options, (from, message) => {
+    refused.add("secret");
+    reports.security(message, { from });
+  });
   const { state, generation = options.generation } = core;
   const itself = Object.freeze({ name, addr: advertiseAddr, self: true, state, generation });
   // Callbacks reach later components through `parts`; none runs before it is initialized.
@@ -159,6 +164,6 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     refused,
     observersFailed,
   });
-  owners.set(transport, name);
+  owners.set(options.transport, name);
   return parts;
 }

@@ -42,3 +42,4 @@ export type {
 export type { AddressFailure } from "../gossip/strategy.ts";
 export type { StreamCounts } from "./driver/streams.ts";
 export type { Peer, PeerState } from "../shard/peer.ts";
+export type { SecretOptions } from "../transport/secure/secret_options.ts";

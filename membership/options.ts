@@ -26,6 +26,7 @@ import type { Logger } from "../kit/logger.ts";
 import { shown } from "../kit/pure/words.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { assertFunction, assertOptions, assertRange } from "../kit/pure/arguments.ts";
+import { checkSecretOptions, type SecretOptions } from "../transport/secure/secret_options.ts";
 
 /** A transport, perhaps one that is mounted in a server. */
 export interface NodeTransport extends Transport {
@@ -61,7 +62,7 @@ export interface NodeLimits {
 }
 
 /** Options of {@link Node}. */
-export interface NodeOptions {
+export interface NodeOptions extends SecretOptions {
   /**
    * The node's unique name: 1 to 255 bytes of UTF-8 without control characters. A node that
    * restarts with the same name replaces its previous generation, even at another address. Required
@@ -151,6 +152,8 @@ const known: { readonly [Option in keyof Required<NodeOptions>]: true } = {
   sharder: true,
   transport: true,
   tls: true,
+  secret: true,
+  acceptedSecrets: true,
   discovery: true,
   resolver: true,
   logger: true,
@@ -225,6 +228,7 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   const { generation = generated === undefined ? Date.now() : 1 } = options;
   integer("generation", generation, 0, Number.MAX_SAFE_INTEGER - 1);
 
+  const secrets = checkSecretOptions("create a node", options);
   const custom = methods("transport", options.transport, ["serve", "send", "dial", "close"]);
   if (custom !== undefined && options.tls !== undefined) {
     throw new TypeError(
@@ -239,6 +243,7 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
     clusterName,
     gossip,
     sharder,
+    ...secrets,
     transport,
     discovery,
     resolver,

@@ -105,3 +105,4 @@ export type {
 export type { LogDamage } from "./storage_error.ts";
 export type { FileSystem, OpenFile, OpenMode } from "../kit/files/file_system.ts";
 export type { LockOwner, ProcessTable } from "../kit/lock/process_table.ts";
+export type { SecretOptions } from "../transport/secure/secret_options.ts";

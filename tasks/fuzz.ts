@@ -12,6 +12,7 @@ import { fuzzTargets as scuttlebuttTargets } from "../gossip/scuttlebutt/tests/_
 import { raftTargets } from "../raft/wire/_harness_fuzz.ts";
 import { help, integerFlag, parseOrExit, usage } from "./usage.ts";
 import { seeded } from "../kit/pure/_harness_seeded.ts";
+import { noiseTargets } from "../transport/secure/_harness_fuzz.ts";
 
 /** CPU time limit for one input. All inputs are small, so exceeding it is a failure. */
 const MAX_INPUT_MS = 2_000;
@@ -68,7 +69,12 @@ const { values } = parseOrExit("fuzz", () =>
   }));
 const inputs = integerFlag("fuzz", "inputs", values.inputs, 1);
 const seed = integerFlag("fuzz", "seed", values.seed);
-const allTargets: readonly FuzzTarget[] = [...fuzzTargets, ...scuttlebuttTargets, ...raftTargets];
+const allTargets: readonly FuzzTarget[] = [
+  ...fuzzTargets,
+  ...scuttlebuttTargets,
+  ...raftTargets,
+  ...noiseTargets,
+];
 const targets = allTargets.filter(({ name }) =>
   values.target === undefined || name === values.target || name.startsWith(`${values.target} `)
 );

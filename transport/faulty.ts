@@ -14,6 +14,7 @@ import {
   UnreachableError,
 } from "./transport.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
+import { inheritRouteGuard } from "./secure/route_guard.ts";
 
 /** Options of {@link faulty}. Probabilities are 0…1 and drawn independently for each packet, dial and write. */
 export interface FaultyOptions {
@@ -180,6 +181,7 @@ export function faulty(transport: Transport, options: FaultyOptions): Transport 
   }
 
   return {
+    ...inheritRouteGuard(transport),
     get stats(): TransportStats {
       const stats = transport.stats;
       return Object.freeze({ ...stats, packetsDropped: stats.packetsDropped + dropped });

@@ -67,6 +67,8 @@ export interface FrameReaderOptions {
    * for packets and 64 MiB for streams are safe choices.
    */
   readonly maxFrameBytes: number;
+  /** Whether a payload is returned in parts as it arrives, so that nothing is buffered. @default {false} */
+  readonly partialFrames?: boolean;
 }
 
 /**
@@ -86,6 +88,7 @@ export interface FrameReaderOptions {
  */
 export class FrameReader {
   readonly #maxFrameBytes: number;
+  readonly #partialFrames: boolean;
   readonly #header = new Uint8Array(LARGE_HEADER_BYTES);
   #headerFilled = 0;
   /** Length of the payload in progress; −1 while the header is incomplete. */
@@ -99,13 +102,14 @@ export class FrameReader {
    *
    * @throws {RangeError} When the cap is not an integer from 0 to 2³²−1.
    */
-  constructor({ maxFrameBytes }: FrameReaderOptions) {
+  constructor({ maxFrameBytes, partialFrames = false }: FrameReaderOptions) {
     assertRange("read frames", "maxFrameBytes", maxFrameBytes, {
       type: "integer",
       min: 0,
       max: LARGE_MAX_BYTES,
     });
     this.#maxFrameBytes = maxFrameBytes;
+    this.#partialFrames = partialFrames;
   }
 
   /** The error, once {@link push} has found the body malformed. It is never cleared. */
@@ -141,9 +145,12 @@ export class FrameReader {
       }
       const missing = this.#length - this.#payloadFilled;
       const end = Math.min(chunk.length, at + missing);
-      if (this.#payloadFilled === 0 && end - at === missing) {
+      if (end - at === missing && (this.#payloadFilled === 0 || this.#partialFrames)) {
         this.#payload = chunk.slice(at, end);
-        this.#payloadFilled = missing;
+        this.#payloadFilled = this.#length;
+      } else if (this.#partialFrames) {
+        payloads.push(chunk.slice(at, end));
+        this.#payloadFilled += end - at;
       } else {
         this.#append(chunk.subarray(at, end));
       }

@@ -35,6 +35,7 @@ import {
   type TransportStats,
   UnreachableError,
 } from "./transport.ts";
+import { ROUTE_GUARD, RouteGuard } from "./secure/route_guard.ts";
 
 /** Hono's application, as `app.route()` takes it. */
 export type Hono = App;
@@ -102,6 +103,7 @@ class Http2 implements Http2Transport {
   readonly #sender: PacketSender;
   readonly #acceptor: Acceptor;
   readonly #dialled: OutboundConns;
+  readonly [ROUTE_GUARD]: RouteGuard;
   #served = false;
   #closed = false;
   readonly fetch: (request: Request, env?: unknown) => Promise<Response>;
@@ -119,7 +121,8 @@ class Http2 implements Http2Transport {
       { dial: this.#open.bind(this), responds: (to) => this.#pool.responds(to) },
     );
     this.#sender = new PacketSender({ pool: this.#pool, negotiator, counters, options });
-    this.#acceptor = new Acceptor({ counters, options });
+    const guard = this[ROUTE_GUARD] = new RouteGuard(options.tls);
+    this.#acceptor = new Acceptor({ counters, options, guard });
     const app = this.#acceptor.routes();
     this.fetch = async (request, env) => await app.fetch(request, env as object);
     // Streams of `fetch`, `Deno.serve` and `Bun.serve` have no unref(). Their users dial again.

@@ -152,7 +152,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
 
   it("never sends the secret, and repeats only what is safe", async () => {
     using proxy = await proxyTo(a.self.addr);
-    await using far = await clientAt(proxy.addr, { discover: false });
+    await using far = await clientAt(proxy.addr, { discover: false, encryption: "off" });
     const store = far.store("repeats");
     proxy.mute();
     const calls = Promise.allSettled([
@@ -170,6 +170,14 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     assertEquals([await store.get("plain"), await store.get("named")], [1, 1]);
     const bytes = Buffer.concat(proxy.sent);
     assert(bytes.includes("repeats") && !bytes.includes(secret));
+  });
+
+  it("encrypts its calls", async () => {
+    using proxy = await proxyTo(a.self.addr);
+    await using far = await clientAt(proxy.addr, { discover: false });
+    await far.store("cards").set("ada", "a card number");
+    assertEquals(await a.store("cards").get("ada"), "a card number");
+    assert(!Buffer.concat(proxy.sent).includes("cards"));
   });
 
   it("adds tasks with a member's options, and rejects bad ones as a member does", async () => {

@@ -50,9 +50,11 @@ export class Session {
 
   /** @param lowLatency Whether to try a plain TCP stream before HTTP. */
   constructor(context: ClientContext, lowLatency: boolean = false) {
-    const { secret, tls, endpoints } = (this.context = context).settings;
+    const { secret, encryption, tls, endpoints } = (this.context = context).settings;
     const over = (base: Transport) => {
-      const protocols = new Protocols(secured(base, { secret, refused() {} }));
+      const protocols = new Protocols(
+        secured(base, { secret, encryption, isClient: true, refused() {} }),
+      );
       this.#protocols.push(protocols);
       return protocols.transport(CLIENT_PROTOCOL);
     };

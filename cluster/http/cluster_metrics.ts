@@ -99,6 +99,10 @@ function gauges(context: HttpContext): Table<PulledOptions["read"]> {
     ],
     hook_queue_length: ["Hooks that wait or run", () => runtime()?.assignments.waiting ?? 0],
     http_streams: ["Open streams of views and events", () => counts.streams],
+    unencrypted_connections: [
+      "Open connections to members and clients that neither the secret nor TLS encrypts",
+      () => runtime()?.unencryptedConnections() ?? 0,
+    ],
     epoch: ["Version of the view", () => cluster.version],
     raft_term: ["Term of the controller", () => controller()?.term],
     raft_commit_index: ["Last index committed", () => controller()?.commitIndex],

@@ -1,12 +1,14 @@
 import { aliasedVariable, isGranted, readVariable } from "../../kit/environment.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
+import { warnIfShort } from "../../kit/secrets.ts";
 
-/** Warns where a member starts without a setting that the environment may have been meant to supply. */
+/** Warns where a member starts with a short secret, or without a setting that the environment may have been meant to supply. */
 export function warnAboutEnvironment(
   { secret, discovery, coordination, logger }: ResolvedOptions,
   seeds: readonly string[],
 ): void {
+  if (secret !== undefined) warnIfShort(secret, (message) => logger.warn(message));
   const value = secret ?? aliasedVariable("SECRET");
   if (value === null) {
     logger.warn(

@@ -4,7 +4,7 @@
  * @module
  */
 import { addressTexts, readAddress } from "../../kit/addresses.ts";
-import { aliasedVariable, trimSecret } from "../../kit/environment.ts";
+import { aliasedVariable } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Backend } from "../../coordination/coordination.ts";
@@ -45,19 +45,6 @@ export function hooksOf({ hooks = {} }: Unchecked, { hold }: Backend): MemberHoo
       { partitionUnassigned: (event) => hold(partitionUnassigned.call(hooks, event)) }),
     ...(leaderElected && { leaderElected: leaderElected.bind(hooks) }),
   };
-}
-
-/** The secret. No message shows it. */
-export function secretOf(
-  { secret = aliasedVariable("SECRET") || undefined }: Unchecked,
-): string | undefined {
-  try {
-    return text("secret", typeof secret === "string" ? trimSecret(secret) : secret);
-  } catch {
-    throw new TypeError(
-      "Cannot create a member as 'secret' must be a string of 1 to 200 characters, without a line break",
-    );
-  }
 }
 
 export function providerOf({ provide, replicas }: Unchecked): DataProvider | undefined {

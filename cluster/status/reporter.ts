@@ -55,7 +55,7 @@ export class Reporter {
 
   /** What this member sees now. */
   report({ viewHash: known, eventsUpTo }: StatusRequest): Report {
-    const { view, strategy, health, clock, moving } = this.runtime;
+    const { view, strategy, health, clock, moving, options } = this.runtime;
     const viewHash = this.#hashOf(view);
     const position = strategy.remembered?.position;
     this.#trackVersion();
@@ -68,6 +68,11 @@ export class Reporter {
         health,
         votes: strategy.hasVote,
         hearsMajority: strategy.hasQuorum,
+        ...(options.secret !== undefined &&
+          {
+            encryption: options.encryption,
+            unencryptedConnections: this.runtime.unencryptedConnections(),
+          }),
         ...(position !== undefined && { position }),
       },
       viewAgeMs: clock.now() - this.#changedMs,

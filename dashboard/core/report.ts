@@ -36,6 +36,8 @@ const REPORT = record({
     health: record({ status: text, ready: flag, reasons: list(text) }),
     votes: optional(flag),
     hearsMajority: optional(flag),
+    encryption: optional(text),
+    unencryptedConnections: optional(number),
     position: optional(list(number)),
   }),
   viewAgeMs: number,

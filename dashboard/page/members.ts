@@ -36,7 +36,11 @@ export function members(status: Status): Markup {
 
 function row(member: MemberStatus, status: Status, bar: Bar): Markup {
   const { name, addr, state, weight = 1, says, differs, answers } = member;
-  const notes = [roleOf(member, status), weight !== 1 && `weight ${weight}`].filter(Boolean);
+  const notes = [
+    roleOf(member, status),
+    weight !== 1 && `weight ${weight}`,
+    says?.unencryptedConnections && `unencrypted connections: ${says.unencryptedConnections}`,
+  ].filter(Boolean);
   const viewVersion = says?.version && `version ${says.version}`;
   return markup`<tr data-member="${name}" data-state="${state}">
 <th scope="row"><b>${name}</b> <small>${addr !== name && addr}</small></th>

@@ -43,6 +43,7 @@ export function swim(options: SwimOptions | SwimPreset = {}): GossipStrategy {
     name: "swim",
     protocolVersion: 2, // memberlist's default
     exchangeTimeoutMs: settings.streamTimeoutMs,
+    authenticatesPeers: settings.keyring !== undefined && settings.verifyIncoming,
     create: (context: GossipContext): GossipCore => new SwimCore(settings, context),
   });
 }

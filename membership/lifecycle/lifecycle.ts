@@ -5,6 +5,7 @@ import { OperationError } from "../driver/driver.ts";
 import { StateTransitionError } from "../errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { ResolvedNodeOptions } from "../options.ts";
+import { warnAboutSecret } from "../driver/secret.ts";
 
 /** Begins to gossip. @throws {Error} When the transport cannot serve; nothing changed. */
 export function begin(
@@ -14,6 +15,7 @@ export function begin(
   const { advertiseAddr, clusterName, minClusterSize } = options;
   driver.run();
   reports.log("info", "the node started", { advertiseAddr, clusterName });
+  warnAboutSecret(options, (message) => reports.security(message));
   // Nodes without routes use in-memory networks, and a process may have several of those.
   if (options.transport.routes !== undefined) localName.enter();
   isolation.begin();

@@ -66,6 +66,11 @@ export class Reports {
     });
   }
 
+  /** Warns about a weak set-up, or a peer without the secret. */
+  security(message: string, fields: LogFields = {}): void {
+    this.#logThrottled(message, "warn", message, fields, true);
+  }
+
   /** Logs a warning from the gossip protocol. */
   warning(subject: string, detail: string): void {
     this.#logThrottled(`warning ${subject}`, "warn", "the gossip protocol reported a warning", {

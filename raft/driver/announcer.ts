@@ -13,6 +13,7 @@ import { UnreachableError } from "../../transport/transport.ts";
 import type { NodeId } from "../core/entry.ts";
 import type { RaftNodeEventMap } from "../node/node_events.ts";
 import type { ResolvedRaftNodeOptions } from "../node/node_options.ts";
+import { SecretError } from "../../transport/rpc/secret.ts";
 
 /** Each reason is logged at most once per period. */
 const LOG_PERIOD_MS = 10_000;
@@ -69,12 +70,18 @@ export class Announcer {
   /** Logs a failed dial. Closed streams are routine, and rejections are reported separately. */
   unreachable(member: NodeId, error: unknown): void {
     if (!(error instanceof UnreachableError)) return;
-    const subject = `unreachable ${member} ${error.status}`;
+    const subject = `unreachable ${member} ${error instanceof SecretError || error.status}`;
     const fields = { member, error: error.message };
     // 503 ends when the peer has started. Any other status needs a change to its server.
-    const needsOperator = error.status !== undefined && error.status !== 503;
+    const needsOperator = error instanceof SecretError ||
+      error.status !== undefined && error.status !== 503;
     if (needsOperator) this.watchers.changedSoon();
     this.#warn("a member cannot be reached", subject, fields, needsOperator);
+  }
+
+  /** Warns about a weak set-up, or a peer without the secret. */
+  security(message: string, fields: LogFields = {}): void {
+    this.#warn(message, message, fields, true);
   }
 
   /** Throttled, because a failure may recur on every heartbeat. */

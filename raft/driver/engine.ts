@@ -27,6 +27,7 @@ import { Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
 import { type KnownConfig, memberAsOf, removalOf } from "./removal.ts";
 import { Snapshots } from "./snapshots.ts";
+import { withSecret } from "./secret.ts";
 
 /** A leadership transfer that a caller waits for. */
 export interface PendingTransfer {
@@ -257,7 +258,7 @@ export class Engine<Result> {
   #createTransport(feed: (input: RaftInput) => void, opened: OpenedLog): RaftTransport {
     const { options } = this;
     return new RaftTransport({
-      transport: options.transport,
+      transport: withSecret(options, this.announcer),
       clock: options.clock,
       random: options.random,
       ...(!Reflect.get(options, USES_DENO_FETCH) && { defer: options.defer }),

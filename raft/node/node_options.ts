@@ -18,6 +18,7 @@ import { SNAPSHOT_CHUNK_BYTES } from "../transport/snapshot_stream.ts";
 import { defaultTransportLimits, type RaftTransportLimits } from "../transport/raft_transport.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
+import { checkSecretOptions, type SecretOptions } from "../../transport/secure/secret_options.ts";
 
 /** An initial voter. */
 export interface Founder {
@@ -28,7 +29,7 @@ export interface Founder {
 }
 
 /** Options of {@link RaftNode.open}. All times in milliseconds, all sizes in bytes. */
-export interface RaftNodeOptions<Result = unknown> {
+export interface RaftNodeOptions<Result = unknown> extends SecretOptions {
   /**
    * The unique node ID, 1 to 255 bytes. A member that loses its storage must rejoin under a new ID.
    */
@@ -262,6 +263,8 @@ const OTHERS = [
   "formerClusterName",
   "address",
   "transport",
+  "secret",
+  "acceptedSecrets",
   "log",
   "snapshots",
   "stateMachine",
@@ -357,6 +360,7 @@ export function resolveRaftNodeOptions<Result>(
   return {
     ...options,
     ...resolved,
+    ...checkSecretOptions("open a node", options),
     transport: options.transport ?? http2(),
     clock: options.clock ?? systemClock(),
     random: options.random ?? cryptoRandom(),

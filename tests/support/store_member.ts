@@ -7,6 +7,7 @@ import {
   raft,
   type RaftCoordinationOptions,
 } from "../../cluster/mod.ts";
+import type { Encryption } from "../../kit/secrets.ts";
 
 /** Options of `join`. */
 export interface MemberStart extends RaftCoordinationOptions {
@@ -17,6 +18,7 @@ export interface MemberStart extends RaftCoordinationOptions {
   readonly partitions?: number;
   readonly replicas?: number;
   readonly secret?: string;
+  readonly encryption?: Encryption;
   readonly maxDataBytes?: number;
   /** Whether it runs in a Hono app on the runtime's default server. @default {false} */
   readonly isMounted?: boolean;
@@ -36,8 +38,18 @@ async function mounted(options: ClusterOptions, port: number): Promise<Cluster> 
 
 export const member = {
   async join(
-    { port, seeds, hosts, partitions = 64, replicas = 3, maxDataBytes, secret, isMounted, ...rest }:
-      MemberStart,
+    {
+      port,
+      seeds,
+      hosts,
+      partitions = 64,
+      replicas = 3,
+      maxDataBytes,
+      secret,
+      encryption,
+      isMounted,
+      ...rest
+    }: MemberStart,
   ) {
     const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
     const options = {
@@ -47,6 +59,7 @@ export const member = {
       replicas,
       ...(maxDataBytes !== undefined && { maxDataBytes }),
       ...(secret !== undefined && { secret }),
+      ...(encryption !== undefined && { encryption }),
       logger: { debug: silent, info: silent, warn: silent, error: silent },
     };
     const signal = AbortSignal.timeout(90_000);

@@ -14,6 +14,8 @@ import { type Conn, ConnResetError } from "../transport.ts";
 export interface FramedOptions {
   /** Maximum frame size in both directions, since the peer probably has the same limit. */
   readonly maxFrameBytes: number;
+  /** See {@link FrameReader}. A handshake can then refuse a stranger at its first bytes. @default {false} */
+  readonly partialFrames?: boolean;
   /** Whether to acknowledge incoming data with an empty frame. @default {false} */
   readonly acknowledges?: boolean;
   /** Otherwise, chooses the data to acknowledge. */
@@ -26,8 +28,8 @@ export interface FramedOptions {
 
 /** Wraps a raw body connection to frame its writes and decode its reads. */
 export function framed(body: Conn, options: FramedOptions): Conn {
-  const { maxFrameBytes } = options;
-  const reader = new FrameReader({ maxFrameBytes });
+  const { maxFrameBytes, partialFrames = false } = options;
+  const reader = new FrameReader({ maxFrameBytes, partialFrames });
   let payloads: Uint8Array[] = [];
   let isAckPending = false;
 

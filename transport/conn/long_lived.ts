@@ -1,8 +1,10 @@
 import type { Transport } from "../transport.ts";
+import { inheritRouteGuard } from "../secure/route_guard.ts";
 
 /** A transport that dials every stream with the hint `longLived`. */
 export function withLongLivedStreams(base: Transport): Transport {
   return {
+    ...inheritRouteGuard(base),
     get stats() {
       return base.stats;
     },

@@ -23,6 +23,7 @@ import {
 } from "../transport.ts";
 import { PREFACE, RAW_PREFACE } from "./sniff.ts";
 import { SocketConn } from "./socket_conn.ts";
+import { inheritRouteGuard } from "../secure/route_guard.ts";
 
 const CONNECT_TIMEOUT_MS = 2_000;
 const HANDSHAKE_TIMEOUT_MS = 3_000;
@@ -75,6 +76,7 @@ export class DirectStreams {
       return base.close();
     };
     return {
+      ...inheritRouteGuard(base),
       get stats() {
         return base.stats;
       },

@@ -13,7 +13,7 @@ import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/
 import { DelayedAck } from "../liveness/delayed_ack.ts";
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
-import { httpVersionMajor, isNodeEnv, remoteAddrOf } from "./http_version.ts";
+import { httpVersionMajor, isNodeEnv, rawPathOf, remoteAddrOf } from "./http_version.ts";
 import { PacketReceiver } from "./packet_receiver.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
@@ -27,30 +27,33 @@ import {
   STREAM_PATH,
   TRUNCATED_FRAME,
 } from "./protocol.ts";
+import { isFromOutside, type RouteGuard } from "../secure/route_guard.ts";
+import { UntrustedBodies } from "./untrusted_bodies.ts";
 
 /** Timeout for receiving a packet request. ckit's clients give up after 5 s. */
 const RECEIVE_TIMEOUT_MS = 10_000;
-
-/** Browsers and reverse proxies add these. Members reach each other directly, and the public must not. */
-const OUTSIDE_HEADERS = ["origin", "forwarded", "x-forwarded-for", "x-real-ip"];
 
 /** Options of {@link Acceptor}. */
 export interface AcceptorOptions {
   readonly counters: Counters;
   readonly options: ResolvedHttp2Options;
+  readonly guard: RouteGuard;
 }
 
 /** Validates requests in ckit's order and dispatches packets and connections to the handlers. */
 export class Acceptor {
   readonly #counters: Counters;
   readonly #options: ResolvedHttp2Options;
+  readonly #guard: RouteGuard;
+  readonly #untrusted = new UntrustedBodies();
   readonly #conns = new Set<Conn>();
   readonly #http1 = new Map<string, Accepted>();
   #handlers: TransportHandlers | undefined;
   readonly #receiving = { bytes: 0 };
   #requests = 0;
 
-  constructor({ counters, options }: AcceptorOptions) {
+  constructor({ counters, options, guard }: AcceptorOptions) {
+    this.#guard = guard;
     this.#counters = counters;
     this.#options = options;
   }
@@ -74,15 +77,22 @@ export class Acceptor {
   /** Creates the routes. As in ckit, the HTTP/2 endpoints accept any method. */
   routes(): Hono {
     const app = new Hono();
-    app.all(MESSAGE_PATH, (c) => this.#message(c, this.#refusal(c)));
-    app.all(STREAM_PATH, (c) => this.#stream(c));
-    app.post(PACKETS_PATH, (c) => this.#message(c, this.#http1Refusal(c)));
-    app.post(OPEN_PATH, (c) => this.#openHttp1(c));
-    app.post(UPLOAD_PATH, async (c) => {
+    const notFound = () => new Response(null, { status: 404 });
+    // Routers decode and normalize paths in ways that a proxy's rule may not expect.
+    const route = (
+      method: string,
+      path: string,
+      handle: (c: Context) => Response | Promise<Response>,
+    ) => app.on(method, path, (c) => rawPathOf(c.req.raw, c.env) === path ? handle(c) : notFound());
+    route("ALL", MESSAGE_PATH, (c) => this.#message(c, this.#refusal(c)));
+    route("ALL", STREAM_PATH, (c) => this.#stream(c));
+    route("POST", PACKETS_PATH, (c) => this.#message(c, this.#http1Refusal(c)));
+    route("POST", OPEN_PATH, (c) => this.#openHttp1(c));
+    route("POST", UPLOAD_PATH, async (c) => {
       const accepted = this.#http1.get(c.req.header(ID_HEADER) ?? "");
       return new Response(null, { status: await accepted?.upload(c) ?? GONE });
     });
-    app.all(`${BASE_PATH}*`, () => new Response(null, { status: 404 }));
+    app.all(`${BASE_PATH}*`, notFound);
     return app;
   }
 
@@ -95,7 +105,7 @@ export class Acceptor {
   }
 
   #http1Refusal(c: Context): number | undefined {
-    if (OUTSIDE_HEADERS.some((name) => c.req.header(name) !== undefined)) return 421;
+    if (isFromOutside(c.req.raw)) return 421;
     if (this.#handlers === undefined) return 503;
     return c.req.header("content-type") === CONTENT_TYPE ? undefined : 400;
   }
@@ -120,6 +130,7 @@ export class Acceptor {
       maxBodyBytes: this.#options.maxBodyBytes,
       maxReceivingBytes: this.#options.maxReceivingBytes,
       receiving: this.#receiving,
+      untrusted: this.#guard.hasSecret ? this.#untrusted : undefined,
       counters: this.#counters,
       packet: (bytes) => this.#handlers?.packet(bytes, from),
     });
@@ -143,6 +154,7 @@ export class Acceptor {
   #openHttp1(c: Context): Response {
     const status = this.#http1Refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
+    this.#guard.inspect(c.req.raw, c.env);
     const accepted = new Accepted(c, this.#counters, () => {
       this.#http1.delete(accepted.id);
       this.#conns.delete(accepted.conn);
@@ -157,6 +169,7 @@ export class Acceptor {
   #stream(c: Context): Response | Promise<Response> {
     const status = this.#refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
+    this.#guard.inspect(c.req.raw, c.env);
     const closed = Promise.withResolvers<void>();
     const onClosed = () => {
       this.#conns.delete(body);
@@ -189,6 +202,7 @@ export class Acceptor {
     const conn = framed(body, {
       maxFrameBytes: this.#options.maxFrameBytes,
       acknowledges: c.req.header(ACK_HEADER) !== undefined,
+      partialFrames: this.#guard.hasSecret,
       delayedAck: new DelayedAck(),
       onSent: (bytes) => this.#counters.connectionBytesSent += bytes,
       onReceived: (bytes) => this.#counters.connectionBytesReceived += bytes,
@@ -243,6 +257,7 @@ function receiveFromNode(stream: ServerHttp2Stream, receiver: PacketReceiver): P
       resolve(status);
     };
     const timer = setTimeout(() => finish(400), RECEIVE_TIMEOUT_MS);
+    receiver.onEvicted = () => finish(503);
     stream.on("data", (chunk: Uint8Array) => {
       if (hasResponded) return;
       const refused = receiver.push(
@@ -266,15 +281,17 @@ async function receiveFromFetch(
 ): Promise<number> {
   if (body === null) return receiver.end();
   const reader = body.getReader();
-  let timedOut = false;
-  const timer = setTimeout(() => {
-    timedOut = true;
+  let failure: number | undefined;
+  const fail = (status: number) => {
+    failure = status;
     reader.cancel().catch(() => {});
-  }, RECEIVE_TIMEOUT_MS);
+  };
+  const timer = setTimeout(() => fail(400), RECEIVE_TIMEOUT_MS);
+  receiver.onEvicted = () => fail(503);
   try {
     for (;;) {
       const { done, value } = await reader.read();
-      if (done) return timedOut ? 400 : receiver.end();
+      if (done) return failure ?? receiver.end();
       const refused = receiver.push(value);
       if (refused !== undefined) {
         reader.cancel().catch(() => {});

@@ -9,6 +9,7 @@ import { hostPort } from "../../kit/pure/ip.ts";
 export interface NodeEnv {
   readonly incoming: {
     readonly httpVersionMajor: number;
+    readonly url?: string;
     readonly socket?: { readonly remoteAddress?: string; readonly remotePort?: number };
   };
   readonly outgoing: unknown;
@@ -55,6 +56,12 @@ export function remoteAddrOf(request: Request, env: unknown): string {
     return formatAddr(from?.address, from?.port);
   }
   return "unknown";
+}
+
+/** Returns the path as the client spelled it. `Bun.serve` has already resolved `\` and `..` in it. */
+export function rawPathOf(request: Request, env: unknown): string {
+  const target = (isNodeEnv(env) ? env.incoming.url : undefined) ?? request.url;
+  return /^(?:[\w+]+:\/\/[^/]*)?([^?]*)/.exec(target)![1]!;
 }
 
 interface DenoInfo {

@@ -5,6 +5,7 @@
  */
 import type { Counters } from "../_counters.ts";
 import { FrameReader } from "../frame.ts";
+import type { UntrustedBodies } from "./untrusted_bodies.ts";
 
 /** Options of {@link PacketReceiver}. */
 export interface PacketReceiverOptions {
@@ -15,12 +16,16 @@ export interface PacketReceiverOptions {
   readonly receiving: { bytes: number };
   /** The limit on `receiving.bytes`. */
   readonly maxReceivingBytes: number;
+  /** A further limit, for a member with a secret. */
+  readonly untrusted: UntrustedBodies | undefined;
   /** Receives each packet. */
   readonly packet: (bytes: Uint8Array) => void;
 }
 
 /** Delivers each packet as soon as it is complete, even if the rest of the body is malformed. */
 export class PacketReceiver {
+  /** Called when the request must end to make room for newer ones. */
+  onEvicted: () => void = () => {};
   readonly #options: PacketReceiverOptions;
   readonly #reader: FrameReader;
   #bytes = 0;
@@ -28,6 +33,7 @@ export class PacketReceiver {
   constructor(options: PacketReceiverOptions) {
     this.#options = options;
     this.#reader = new FrameReader({ maxFrameBytes: options.maxPacketBytes });
+    options.untrusted?.add(this);
   }
 
   /** Consumes a chunk. Returns a status if the body is rejected. */
@@ -37,6 +43,7 @@ export class PacketReceiver {
     receiving.bytes += chunk.length;
     if (this.#bytes > maxBodyBytes) return 400;
     if (receiving.bytes > maxReceivingBytes) return 503;
+    if (this.#options.untrusted?.charge(this, chunk.length) === false) return 503;
     try {
       for (const packet of this.#reader.push(chunk)) {
         this.#options.counters.packetsReceived++;
@@ -56,6 +63,7 @@ export class PacketReceiver {
 
   /** Subtracts this body from the shared byte count. */
   release(): void {
+    this.#options.untrusted?.delete(this);
     this.#options.receiving.bytes -= this.#bytes;
     this.#bytes = 0;
   }

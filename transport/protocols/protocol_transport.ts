@@ -14,6 +14,7 @@ import type {
 } from "../transport.ts";
 import { PrefixedConn } from "./prefixed_conn.ts";
 import { named, negotiate } from "./negotiation.ts";
+import { inheritRouteGuard } from "../secure/route_guard.ts";
 
 /** A protocol's handlers and open connections. */
 export class Service {
@@ -77,6 +78,7 @@ export class ProtocolTransport implements Transport {
   constructor(transport: Transport, options: ProtocolTransportOptions) {
     this.#transport = transport;
     this.#options = options;
+    Object.assign(this, inheritRouteGuard(transport));
   }
 
   /** The underlying transport's totals for all protocols. */

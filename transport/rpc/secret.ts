@@ -1,206 +1,216 @@
 /**
- * Mutual challenge-response authentication of streams with the cluster's secret.
- *
- * The client starts with {@link NO_SECRET}, or with {@link SECRET} and 16 random bytes. The server responds {@link ACCEPTED}, with a secret followed by
- * 16 random bytes of its own and a proof: HMAC-SHA-256 of its role and both nonces. The client then sends its proof. Any other status is a refusal.
- *
- * Each end proves its primary secret, and accepts a proof of any of its secrets. If the primaries differ, the server confirms the client's proof with
- * another {@link ACCEPTED}, so that a refusal reaches the caller of `dial`. A peer with one secret never gets that far, and sees nothing new.
+ * Authenticates and encrypts streams with a shared secret.
  *
  * @module
  */
-import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { PrefixedConn } from "../protocols/prefixed_conn.ts";
+import type { Encryption } from "../../kit/secrets.ts";
 import {
-  type Conn,
-  type DialOptions,
-  type Transport,
-  type TransportHandlers,
-  UnreachableError,
-} from "../../transport/transport.ts";
+  ACCEPTED,
+  CHALLENGE,
+  HandshakeStream,
+  NEEDS_ENCRYPTION,
+  NEEDS_SECRET,
+  NO_SECRET,
+  NONCE_BYTES,
+  SECRET,
+  UNEXPECTED_SECRET,
+  WRONG_SECRET,
+} from "../secure/handshake_stream.ts";
+import { acceptHmac, dialHmac } from "../secure/hmac_handshake.ts";
+import { deriveKey } from "../secure/keys.ts";
+import {
+  acceptNoise,
+  dialNoise,
+  isOffer,
+  newOffer,
+  type NoiseSettings,
+  type Outcome,
+} from "../secure/noise_handshake.ts";
+import { routeGuardOf } from "../secure/route_guard.ts";
+import { SealedConn } from "../secure/sealed_conn.ts";
+import { type Conn, type DialOptions, type Transport, UnreachableError } from "../transport.ts";
 
-const NO_SECRET = 0xd0;
-const SECRET = 0xd1;
-const ACCEPTED = 0;
-const NEEDS_SECRET = 2;
-const UNEXPECTED_SECRET = 3;
-const WRONG_SECRET = 4;
-
-const NONCE_BYTES = 16;
-const PROOF_BYTES = 32;
-/** The timeout of each handshake step. */
-const TIMEOUT_MS = 5_000;
-
-const REASONS: ReadonlyMap<number | undefined, string> = new Map([
+const REASONS: ReadonlyMap<number, string> = new Map([
   [NEEDS_SECRET, "needs the cluster's secret: give it as 'secret' or CLUSTER_SECRET"],
   [UNEXPECTED_SECRET, "belongs to a cluster without a secret"],
   [WRONG_SECRET, "has another secret"],
+  [NEEDS_ENCRYPTION, "cannot encrypt, and 'encryption' is required: upgrade @ck/cluster on it"],
 ]);
+
+/**
+ * `opening` precedes the dialler's nonce; `shareTransport()` recognizes Raft by its first byte.
+ * `maxPending` is below the transport's limit on connections, which strangers thus cannot exhaust.
+ */
+const PROTOCOLS = {
+  cluster: { opening: [SECRET], maxPending: 1_024 },
+  gossip: { opening: [SECRET], maxPending: 128 },
+  raft: { opening: [0xce, SECRET], maxPending: 64 },
+};
 
 /** The peer rejected this member's secret, or failed to authenticate. */
 export class SecretError extends UnreachableError {}
 
 /** Options of {@link secured}. */
 export interface SecuredOptions {
-  /** The primary secret, which this end proves. */
+  /** The primary secret, which this end proves when it dials. */
   readonly secret: string | undefined;
   /** Other secrets that a peer may prove. */
   readonly acceptedSecrets?: readonly string[];
-  /** Fills bytes with cryptographically secure random numbers. @default {crypto.getRandomValues} */
-  readonly fill?: (bytes: Uint8Array<ArrayBuffer>) => void;
-  /** Called for a peer with a missing or wrong secret; not for a handshake that is interrupted. */
-  readonly refused: (from: string) => void;
+  /** @default {"preferred"} */
+  readonly encryption?: Encryption | undefined;
+  /** @default {"cluster"} */
+  readonly protocol?: keyof typeof PROTOCOLS;
+  /** Whether this end is never dialled, and so need not know the peer's primary secret. @default {false} */
+  readonly isClient?: boolean;
+  /** Called with a log message for a refused peer; not for a handshake that is interrupted. */
+  readonly refused: (from: string, message: string) => void;
+  /** Receives the packets, which are not authenticated. @default {undefined} they are dropped */
+  readonly onPacket?: (bytes: Uint8Array, from: string) => void;
 }
 
-/** A transport that connects only peers that accept each other's primary secret, or that both have none. */
-export function secured(transport: Transport, options: SecuredOptions): Transport {
-  const { secret, refused, fill = (bytes) => void crypto.getRandomValues(bytes) } = options;
-  const keys = (secret === undefined ? [] : [secret, ...options.acceptedSecrets ?? []])
-    .map((one) => new TextEncoder().encode(one));
-  const nonce = () => {
-    const bytes = new Uint8Array(NONCE_BYTES);
-    fill(bytes);
-    return bytes;
+/** A transport of authenticated streams. It sends no packets. */
+export interface SecuredTransport extends Transport {
+  /** The open streams that neither Noise nor TLS encrypts. */
+  readonly unencryptedConnections: number;
+}
+
+interface Settings extends NoiseSettings {
+  readonly secrets: readonly string[];
+  readonly opening: readonly number[];
+}
+
+/** Connects only members that accept each other's primary secret, or that both have none. */
+export function secured(transport: Transport, options: SecuredOptions): SecuredTransport {
+  const { secret, protocol = "cluster", refused, onPacket = () => {} } = options;
+  const { opening, maxPending } = PROTOCOLS[protocol];
+  const secrets = secret === undefined ? [] : [secret, ...options.acceptedSecrets ?? []];
+  const guard = routeGuardOf(transport);
+  if (guard !== undefined && secret !== undefined) guard.hasSecret = true;
+  const settings: Settings = {
+    secrets,
+    opening,
+    keys: secrets.map((one) => deriveKey(one, protocol)),
+    encryption: options.encryption ?? "preferred",
+    hasTls: guard?.hasVerifiedTls ?? false,
+    isClient: options.isClient ?? false,
   };
+  const pending = new Set<Conn>();
+  let unencryptedConnections = 0;
+
+  function established(stream: HandshakeStream, { protection }: Outcome, signal?: AbortSignal) {
+    if (protection === "tls") return stream.rest();
+    if (protection !== undefined) return new SealedConn(stream.rest(), protection);
+    let isOpen = true;
+    const onDone = () => {
+      if (isOpen) unencryptedConnections--;
+      isOpen = false;
+      signal?.removeEventListener("abort", onDone);
+    };
+    unencryptedConnections++;
+    signal?.addEventListener("abort", onDone);
+    return stream.rest(onDone);
+  }
+
+  async function accept(conn: Conn, handle: (conn: Conn) => void): Promise<void> {
+    // Refusing the newest instead would let idle strangers lock the members out.
+    if (pending.add(conn).size > maxPending) {
+      const [oldest] = pending;
+      pending.delete(oldest!);
+      oldest!.abort(new Error("Too many handshakes are pending"));
+    }
+    const stream = new HandshakeStream(conn);
+    let outcome: Outcome;
+    try {
+      outcome = await acceptHandshake(stream, settings);
+      if (outcome.status !== ACCEPTED) {
+        refused(conn.remoteAddr, refusalMessage(outcome.status));
+        await conn.write(Uint8Array.of(outcome.status));
+        // The peer ends the stream once it has the status. After close(), it could send on and on.
+        await stream.take(NONCE_BYTES + 1).catch(() => {});
+        return conn.abort();
+      }
+    } finally {
+      pending.delete(conn);
+    }
+    return handle(established(stream, outcome));
+  }
+
+  async function dial(to: string, dialOptions?: DialOptions): Promise<Conn> {
+    const conn = await transport.dial(to, dialOptions);
+    const stream = new HandshakeStream(conn);
+    try {
+      const outcome = await dialHandshake(stream, settings);
+      if (outcome.status === ACCEPTED) return established(stream, outcome, dialOptions?.signal);
+      const reason = REASONS.get(outcome.status) ??
+        (protocol === "cluster" ? "is not a cluster member" : "has no secret");
+      throw new SecretError(to, `${to} ${reason}`);
+    } catch (cause) {
+      conn.abort(cause);
+      if (cause instanceof UnreachableError) throw cause;
+      const hint = protocol === "cluster" ? "" : ", as a node without a secret does";
+      const message = `${to} ended the stream during the handshake${hint}`;
+      throw new UnreachableError(to, message, { cause });
+    }
+  }
+
   return {
     get stats() {
       return transport.stats;
     },
-    serve: (handlers: TransportHandlers) =>
+    get unencryptedConnections() {
+      return unencryptedConnections;
+    },
+    serve: (handlers) =>
       transport.serve({
-        packet: () => {}, // packets are not authenticated, and members send none
-        connection: async (conn) => {
-          const reader = new Reader(conn);
-          const status = await serverHandshake(reader, keys, nonce);
-          if (status !== ACCEPTED) {
-            refused(conn.remoteAddr);
-            await conn.write(Uint8Array.of(status));
-            return await conn.close();
-          }
-          return handlers.connection(reader.rest());
-        },
+        packet: onPacket,
+        connection: (conn) => accept(conn, (conn) => handlers.connection(conn)),
       }),
     send: () => {},
-    dial: async (to: string, dialOptions?: DialOptions) => {
-      const conn = await transport.dial(to, dialOptions);
-      const reader = new Reader(conn);
-      try {
-        const status = await clientHandshake(reader, keys, nonce);
-        if (status === ACCEPTED) return reader.rest();
-        throw new SecretError(to, `${to} ${REASONS.get(status) ?? "is not a cluster member"}`);
-      } catch (error) {
-        conn.abort(error);
-        if (error instanceof UnreachableError) throw error;
-        throw new UnreachableError(to, `${to} ended the stream during the handshake`, {
-          cause: error,
-        });
-      }
-    },
+    dial,
     close: () => transport.close(),
     [Symbol.asyncDispose]: () => transport.close(),
   };
 }
 
-type Nonce = () => Uint8Array<ArrayBuffer>;
-
-/** @returns The server's status, or `WRONG_SECRET` if its proof is invalid. */
-async function clientHandshake(
-  reader: Reader,
-  keys: readonly Uint8Array[],
-  nonce: Nonce,
-): Promise<number> {
-  const { conn } = reader;
-  const [key] = keys;
-  if (key === undefined) {
-    await conn.write(Uint8Array.of(NO_SECRET));
-    return (await reader.take(1))[0]!;
+async function dialHandshake(stream: HandshakeStream, settings: Settings): Promise<Outcome> {
+  const { secrets, opening, encryption } = settings;
+  if (secrets.length === 0) {
+    await stream.conn.write(Uint8Array.of(NO_SECRET));
+    return withoutNoise((await stream.take(1))[0]!, settings);
   }
-  const own = nonce();
-  await conn.write(Uint8Array.of(SECRET, ...own));
-  const [status] = await reader.take(1);
-  if (status !== ACCEPTED) return status!;
-  const other = await reader.take(NONCE_BYTES);
-  const given = await reader.take(PROOF_BYTES);
-  const proven = keys.findIndex((one) => equal(given, proof(one, "accepts", own, other)));
-  if (proven < 0) {
-    // A blank proof reveals nothing, and lets the other end tell a wrong secret from a peer that shuts down.
-    await conn.write(new Uint8Array(PROOF_BYTES)).then(() => reader.take(1)).catch(() => {});
-    return WRONG_SECRET;
-  }
-  await conn.write(proof(key, "dials", own, other));
-  return proven === 0 ? ACCEPTED : (await reader.take(1))[0]!;
+  const offer = newOffer();
+  await stream.conn.write(Uint8Array.of(...opening, ...offer));
+  const status = (await stream.take(1))[0]!;
+  if (status === CHALLENGE) return await dialNoise(stream, settings, offer);
+  if (status !== ACCEPTED) return { status };
+  if (encryption === "required") return { status: NEEDS_ENCRYPTION };
+  return withoutNoise(await dialHmac(stream, secrets, offer), settings);
 }
 
-/** @returns The status. The caller sends a refusal. */
-async function serverHandshake(
-  reader: Reader,
-  keys: readonly Uint8Array[],
-  nonce: Nonce,
-): Promise<number> {
-  const { conn } = reader;
-  const [key] = keys;
-  const [kind] = await reader.take(1);
-  if (kind !== NO_SECRET && kind !== SECRET) throw new Error("The peer is not a cluster member");
-  if (key === undefined) {
-    if (kind === SECRET) return UNEXPECTED_SECRET;
-    await conn.write(Uint8Array.of(ACCEPTED));
-    return ACCEPTED;
+/** The caller sends a refusal. */
+async function acceptHandshake(stream: HandshakeStream, settings: Settings): Promise<Outcome> {
+  const { secrets, opening, encryption } = settings;
+  const first = await stream.take(opening.length);
+  const hasSecret = opening.every((byte, at) => first[at] === byte);
+  if (secrets.length === 0) {
+    if (hasSecret) return { status: UNEXPECTED_SECRET };
+    if (first[0] !== NO_SECRET) throw new Error("The peer is not a cluster member");
+    await stream.conn.write(Uint8Array.of(ACCEPTED));
+    return withoutNoise(ACCEPTED, settings);
   }
-  if (kind === NO_SECRET) return NEEDS_SECRET;
-  const other = await reader.take(NONCE_BYTES);
-  const own = nonce();
-  await conn.write(Uint8Array.of(ACCEPTED, ...own, ...proof(key, "accepts", other, own)));
-  const given = await reader.take(PROOF_BYTES);
-  const proven = keys.findIndex((one) => equal(given, proof(one, "dials", other, own)));
-  if (proven < 0) return WRONG_SECRET;
-  if (proven > 0) await conn.write(Uint8Array.of(ACCEPTED));
-  return ACCEPTED;
+  if (!hasSecret) return { status: NEEDS_SECRET };
+  const nonce = await stream.take(NONCE_BYTES);
+  if (isOffer(nonce)) return await acceptNoise(stream, settings, nonce);
+  if (encryption === "required") return { status: NEEDS_ENCRYPTION };
+  return withoutNoise(await acceptHmac(stream, secrets, nonce), settings);
 }
 
-function proof(
-  key: Uint8Array,
-  role: "accepts" | "dials",
-  dialler: Uint8Array,
-  other: Uint8Array,
-): Uint8Array {
-  const digest = nodeCrypto().createHmac("sha256", key).update(role).update(dialler).update(other);
-  return Uint8Array.from(digest.digest());
+function withoutNoise(status: number, { hasTls }: Settings): Outcome {
+  return { status, protection: hasTls ? "tls" : undefined };
 }
 
-/** Compares in constant time. */
-function equal(a: Uint8Array, b: Uint8Array): boolean {
-  let difference = a.length ^ b.length;
-  for (let i = 0; i < b.length; i++) difference |= (a[i] ?? 0) ^ b[i]!;
-  return difference === 0;
-}
-
-/** Reads exact numbers of bytes, and keeps the surplus for the stream. */
-class Reader {
-  readonly conn: Conn;
-  #bytes: Uint8Array = new Uint8Array();
-
-  constructor(conn: Conn) {
-    this.conn = conn;
-  }
-
-  async take(count: number): Promise<Uint8Array> {
-    this.conn.setReadDeadline(TIMEOUT_MS);
-    while (this.#bytes.length < count) {
-      const more = await this.conn.read();
-      if (more === undefined) throw new Error("The stream ended during the handshake");
-      const all = new Uint8Array(this.#bytes.length + more.length);
-      all.set(this.#bytes);
-      all.set(more, this.#bytes.length);
-      this.#bytes = all;
-    }
-    this.conn.setReadDeadline(undefined);
-    const taken = this.#bytes.subarray(0, count);
-    this.#bytes = this.#bytes.subarray(count);
-    return taken;
-  }
-
-  /** The stream from here on. */
-  rest(): Conn {
-    return new PrefixedConn(this.conn, this.#bytes, () => {});
-  }
+function refusalMessage(status: number): string {
+  return status === NEEDS_ENCRYPTION
+    ? `refused a peer that ${REASONS.get(status)}`
+    : "refused a stream without the cluster's secret";
 }

@@ -62,7 +62,7 @@ describe("several secrets", () => {
           await conn.write(Uint8Array.of(7));
           assertEquals([...(await conn.read())!], [7], `${own} dials ${other}`);
         } else await assertRejects(() => client.dial("b:1"), SecretError, "has another secret");
-        assertEquals(refusals, connects ? 0 : 1, `${own} dials ${other}`);
+        assertEquals(refusals, other.includes(own[0]!) ? 0 : 1, `${own} dials ${other}`);
       }
     }
   });

@@ -10,6 +10,8 @@ import { guarded } from "./guard.ts";
 import { assertLimits, limitingBodies, MAX_LIMITS, timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort } from "./listen_types.ts";
 import { deferringUpgrades, websocket } from "../websocket/bun.ts";
+import { verifiedRequests } from "../secure/route_guard.ts";
+import { defaultLogger, notify } from "../../kit/logger.ts";
 
 export type { Listener, ListenOptions, ServerTlsOptions } from "./listen_types.ts";
 
@@ -77,10 +79,15 @@ export async function listenWith(
   options.signal?.throwIfAborted();
   const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // Strips IPv6 brackets.
   const fetch = guarded(
-    limitingBodies((request, env) => options.fetch(request, env), options.maxBodyBytes),
+    limitingBodies((request, env) => {
+      if (options.tls?.requestClientCert) verifiedRequests.add(request);
+      return options.fetch(request, env);
+    }, options.maxBodyBytes),
   );
   try {
-    return await listenHere({ ...options, hostname, fetch }, member);
+    const listener = await listenHere({ ...options, hostname, fetch }, member);
+    warnIfCaIsUnused(options, listener);
+    return listener;
   } catch (cause) {
     options.signal?.throwIfAborted();
     if (cause instanceof TypeError || cause instanceof RangeError) throw cause; // Already descriptive.
@@ -88,6 +95,17 @@ export async function listenWith(
     const { message } = cause as Error;
     throw new Error(`Cannot listen on ${address} as the system refuses it: ${message}`, { cause });
   }
+}
+
+function warnIfCaIsUnused({ tls }: ListenOptions, { addr }: Listener): void {
+  if (tls === undefined || tls.requestClientCert !== undefined) return;
+  notify("tls.certificates", () => {
+    if ((tls.certificates?.() ?? tls).ca === undefined) return;
+    defaultLogger(false).warn(
+      "listen() has a 'ca' but admits clients without a certificate: set 'tls.requestClientCert' to true for mutual TLS, or to false if that is intended",
+      { addr },
+    );
+  });
 }
 
 const KNOWN: readonly string[] = [

@@ -8,6 +8,7 @@ export interface ServerTlsOptions extends TlsCredentials {
   readonly certificates?: () => TlsCredentials;
   /**
    * Whether clients must present a certificate signed by {@link TlsCredentials.ca} (mutual TLS).
+   * Leaving it unset beside a `ca` logs a warning.
    *
    * @default {false}
    */

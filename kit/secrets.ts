@@ -1,0 +1,84 @@
+/**
+ * Validation of the options about secrets. No message shows a secret.
+ *
+ * @module
+ */
+import { trimSecret } from "./environment.ts";
+import { misuse } from "./pure/options.ts";
+import { shown } from "./pure/words.ts";
+
+/**
+ * The use of a secret for encryption.
+ *
+ * - `"preferred"` encrypts, unless the peer is older than 0.4.0 or has `"off"`.
+ * - `"required"` always encrypts, and refuses older peers. Only this resists a downgrade.
+ * - `"off"` only authenticates, unless the peer has `"required"`.
+ */
+export type Encryption = "preferred" | "required" | "off";
+
+/** Each costs a trial decryption per handshake. */
+const MAX_ACCEPTED_SECRETS = 8;
+const MIN_GOOD_SECRET_CHARS = 16;
+
+/** Returns the secret without surrounding line breaks. @throws {TypeError} When it is malformed. */
+export function checkSecret(action: string, secret: unknown): string | undefined {
+  if (secret === undefined) return undefined;
+  if (isSecret(secret)) return trimSecret(secret);
+  throw new TypeError(
+    `Cannot ${action} as 'secret' must be a string of 1 to 200 characters, without a line break`,
+  );
+}
+
+/** @throws {TypeError} When one is malformed, there are too many, or there is no primary secret. */
+export function checkAcceptedSecrets(
+  action: string,
+  secrets: unknown,
+  primary: string | undefined,
+  { source = "'acceptedSecrets'", primarySource = "'secret'" }: {
+    readonly source?: string;
+    readonly primarySource?: string;
+  } = {},
+): readonly string[] {
+  const error = (rule: string) => new TypeError(`Cannot ${action} as ${source} ${rule}`);
+  if (secrets === undefined) secrets = [];
+  if (!Array.isArray(secrets) || secrets.length > MAX_ACCEPTED_SECRETS) {
+    throw error(`must be a list of up to ${MAX_ACCEPTED_SECRETS} secrets`);
+  }
+  if (secrets.length > 0 && primary === undefined) {
+    throw error(`needs a primary secret: give it as ${primarySource}`);
+  }
+  if (Array.from(secrets).every(isSecret)) return Object.freeze(secrets.map(trimSecret));
+  throw error("must hold strings of 1 to 200 characters, without a line break");
+}
+
+/** Whether a value is an {@link Encryption}. */
+export function isEncryption(value: unknown): value is Encryption {
+  return value === "preferred" || value === "required" || value === "off";
+}
+
+/** @throws {TypeError} When the value is unknown, or `"required"` without a secret. */
+export function checkEncryption(
+  action: string,
+  secret: string | undefined,
+  value: unknown = "preferred",
+): Encryption {
+  if (!isEncryption(value)) {
+    const rule = `'encryption' must be "preferred", "required" or "off"`;
+    throw new TypeError(misuse(action, rule, shown(value)));
+  }
+  if (value !== "required" || secret !== undefined) return value;
+  throw new TypeError(`Cannot ${action} as required 'encryption' needs a 'secret'`);
+}
+
+/** Warns if the secret is short enough to be guessed from a recorded handshake. */
+export function warnIfShort(secret: string, warn: (message: string) => void): void {
+  if (secret.length >= MIN_GOOD_SECRET_CHARS) return;
+  warn(
+    `the secret has fewer than ${MIN_GOOD_SECRET_CHARS} characters, so it can be guessed from recorded traffic: make one with 'openssl rand -base64 32'`,
+  );
+}
+
+function isSecret(value: unknown): value is string {
+  // deno-lint-ignore no-control-regex
+  return typeof value === "string" && /^[^\u0000-\u001f\u007f]{1,200}$/u.test(trimSecret(value));
+}

@@ -1,0 +1,24 @@
+import { nodeCrypto } from "../../kit/node_crypto.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
+import { hmac } from "./noise.ts";
+
+/** The protocols that a secret protects. Each has keys of its own. */
+export type KeyPurpose = "cluster" | "gossip" | "gossip packets" | "raft";
+
+/** Needs 16 MiB. The salt is fixed, since a salt from the peer would let strangers cause the work. */
+const COST = { N: 2 ** 14, r: 8, p: 1 };
+const SALT = "@ck/cluster secret 1";
+const MAX_CACHED_SECRETS = 32;
+
+const stretched = new Map<string, Uint8Array>();
+
+/**
+ * Derives a key of 32 bytes. A process stretches each secret once, and does so synchronously, which
+ * keeps simulations deterministic.
+ */
+export function deriveKey(secret: string, purpose: KeyPurpose): Uint8Array {
+  const master = stretched.get(secret) ??
+    nodeCrypto().scryptSync(new TextEncoder().encode(secret), SALT, 32, COST);
+  trimOldest(stretched.set(secret, master), MAX_CACHED_SECRETS);
+  return hmac(master, purpose);
+}
