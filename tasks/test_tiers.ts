@@ -24,6 +24,7 @@ const SLOW: readonly RegExp[] = [
   /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps|lock_failover))_test/,
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
+  /^tests\/security\//,
   /^cluster\/inventory\//,
   /^kit\/lock\//,
   /^(adapters\/socket\.io|messaging\/channel\/(channel|sockets))_test/,

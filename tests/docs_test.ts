@@ -228,9 +228,7 @@ const PROGRAMS = [
     async test(code) {
       using folder = temporaryFolder();
       await run(
-        `const [ca, cert, key] = ["ca", "node", "node-key"]
-        .map((name) => Deno.readTextFileSync(\`tests/testdata/tls/\${name}.pem\`));
-      const [tls, command, signal] = [{ ca, cert, key }, Uint8Array.of(7), undefined];
+        `const [secret, command, signal] = [crypto.randomUUID(), Uint8Array.of(7), undefined];
       const orders = { apply: (all) => all.map(({ command }) => command[0]), snapshot: () => [], restore() {} };
       ${
           code.replaceAll(/.*id: "[bc]".*\n/g, "").replaceAll(
