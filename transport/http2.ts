@@ -16,6 +16,7 @@ import {
   KEEP_ALIVE,
   type ResolvedHttp2Options,
   resolveHttp2Options,
+  TLS_CLIENT,
 } from "./http2/options.ts";
 import { PacketSender } from "./http2/packet_sender.ts";
 import { STREAM_PATH } from "./http2/protocol.ts";
@@ -53,8 +54,8 @@ export interface Http2Transport extends Transport {
 }
 
 /**
- * Creates the HTTP/2 transport, with `node:http2` sessions (`fetch` on Deno) for outgoing traffic
- * and Hono routes for incoming traffic. It falls back to HTTP/1.1 for servers without HTTP/2.
+ * Creates the HTTP/2 transport, with a session to each peer for outgoing traffic and Hono routes
+ * for incoming traffic. It falls back to HTTP/1.1 for servers without HTTP/2.
  *
  * It opens no port: mount {@link Http2Transport.routes} on a server and call `serve()`. Packets to
  * an unresponsive peer are dropped and counted in {@link TransportStats}.
@@ -85,6 +86,7 @@ export function http2(options: Http2Options = {}): Http2Transport {
   return new Http2({
     ...resolveHttp2Options(options),
     keepAlive: Reflect.get(options, KEEP_ALIVE),
+    usesTlsClient: Reflect.get(options, TLS_CLIENT),
   });
 }
 
@@ -182,15 +184,15 @@ class Http2 implements Http2Transport {
     }
     const cancelled = Promise.withResolvers<never>();
     const abort = () => {
-      request.cancel();
       cancelled.reject(scope.reason);
+      request.cancel();
     };
     scope.addEventListener("abort", abort, { once: true });
     if (scope.aborted) abort();
     try {
       const { status, refused, unsent, connectError, cause } = await Promise.race([
-        request.result,
         cancelled.promise,
+        request.result,
       ]);
       if (status === 200) return { session, request };
       request.cancel();

@@ -6,9 +6,14 @@ import { UnreachableError } from "../transport.ts";
 /** Begins to connect a socket. @throws {UnreachableError} When the address is malformed. */
 export type Connector = (to: string, credentials: TlsCredentials | undefined) => Socket;
 
+/** The {@link Connector} for cleartext. */
+export function connectTcp(to: string): Socket {
+  return connect(targetOf(to));
+}
+
 /** Loads `node:tls` only if it is needed. */
 export async function connectorFor(tls: ClientTlsOptions | undefined): Promise<Connector> {
-  if (tls === undefined) return (to) => connect(targetOf(to));
+  if (tls === undefined) return connectTcp;
   const [secure, { tlsOptions }] = await Promise.all([
     import("node:tls"),
     import("../http2/node_client.ts"),

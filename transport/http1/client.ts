@@ -37,6 +37,7 @@ export class Http1Client {
     return new Promise<number>((resolve) =>
       this.#pool.post(to, {
         path: PACKETS_PATH,
+        isBrief: true,
         chunks: [body],
         length: body.length,
         timeoutMs: this.#options.packetTimeoutMs,

@@ -5,9 +5,9 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import type { Socket } from "node:net";
 import { timeout, unref } from "../../kit/timeout.ts";
 import type { Connector } from "../conn/connector.ts";
+import { type LightSocket, nativeSocket } from "../conn/light_socket.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
 import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "../http2/options.ts";
@@ -29,6 +29,8 @@ export interface PostOptions extends Partial<ResponseHandlers> {
   readonly headers?: string;
   /** Identifies a series of requests. After a large one, its socket is reserved for that series. */
   readonly owner?: string;
+  /** Whether a new socket would probably carry only this request, and so must be cheap. */
+  readonly isBrief?: boolean;
   /** The beginning of the body. */
   readonly chunks: readonly Uint8Array[];
   readonly length: number;
@@ -48,7 +50,7 @@ export interface Post {
 }
 
 interface Pooled {
-  readonly socket: Socket;
+  readonly socket: LightSocket;
   readonly credentials: TlsCredentials | undefined;
   owner?: string | undefined;
   idleSinceMs: number;
@@ -61,7 +63,7 @@ export class SocketPool {
   readonly #options: ResolvedHttp2Options;
   readonly #connect: Connector;
   readonly #liveness: LivenessMonitor;
-  readonly #open = new Set<Socket>();
+  readonly #open = new Set<LightSocket>();
   readonly #idle = new Map<string, Pooled[]>();
   #sweeper: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
@@ -75,7 +77,7 @@ export class SocketPool {
   /** @throws {UnreachableError} When the address is malformed, or the pool is closed. */
   post(to: string, request: PostOptions): Post {
     const { path, headers = "", chunks, length, timeoutMs, owner } = request;
-    const pooled = this.#take(to, owner);
+    const pooled = this.#take(to, request);
     if (length > BULK_BYTES) pooled.owner = owner;
     const { socket } = pooled;
     let unsentBytes = chunks.reduce((rest, chunk) => rest - chunk.length, length);
@@ -140,7 +142,7 @@ export class SocketPool {
     for (const socket of this.#open) socket.destroy();
   }
 
-  #take(to: string, owner: string | undefined): Pooled {
+  #take(to: string, { owner, isBrief = false }: PostOptions): Pooled {
     if (this.#isClosed) throw new UnreachableError(to, "The transport is closed");
     const credentials = this.#options.tls?.certificates?.() ?? this.#options.tls;
     const idle = this.#idle.get(to) ?? [];
@@ -148,12 +150,13 @@ export class SocketPool {
       if (isFresh(pooled) && sameCredentials(pooled.credentials, credentials)) return pooled;
       pooled.socket.destroy();
     }
-    return this.#dial(to, credentials);
+    return this.#dial(to, credentials, isBrief);
   }
 
-  #dial(to: string, credentials: TlsCredentials | undefined): Pooled {
+  #dial(to: string, credentials: TlsCredentials | undefined, isBrief: boolean): Pooled {
     const { connectTimeoutMs, tls } = this.#options;
-    const socket = this.#connect(to, credentials);
+    const native = isBrief && tls === undefined ? nativeSocket(to) : undefined;
+    const socket: LightSocket = native ?? this.#connect(to, credentials);
     const pooled: Pooled = { socket, credentials, idleSinceMs: 0, onData() {}, onClose() {} };
     const timer = timeout(
       connectTimeoutMs,

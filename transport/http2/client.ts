@@ -1,5 +1,6 @@
 /**
- * The interface between sessions and HTTP/2 clients: `node:http2` on Node and Bun, `fetch` on Deno.
+ * The interface between sessions and HTTP/2 clients: `h2c/` in cleartext, and with TLS `node:http2`
+ * on Node and Bun, and `fetch` on Deno.
  *
  * @module
  */

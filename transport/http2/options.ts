@@ -44,8 +44,8 @@ export interface Http2Options {
   /** TLS towards peers. Default: cleartext HTTP/2 with prior knowledge, as ckit without TLS. */
   readonly tls?: ClientTlsOptions;
   /**
-   * Timeout for opening a session, including TLS. For Deno, where the first request opens it, see
-   * `docs/modules/transport.md`.
+   * Timeout for opening a session, including TLS. For TLS on Deno, where the first request opens it,
+   * see `transport/README.md`.
    *
    * @default {2000}
    */
@@ -59,8 +59,8 @@ export interface Http2Options {
   /**
    * Timeout for the peer's SETTINGS frame after connecting and any TLS handshake. It is long
    * because the kernel accepts connections for a busy process, and reconnecting would only lengthen
-   * its backlog. On Deno, the sum of {@link connectTimeoutMs} and {@link packetTimeoutMs} applies
-   * instead.
+   * its backlog. With TLS on Deno, the sum of {@link connectTimeoutMs} and {@link packetTimeoutMs}
+   * applies instead.
    *
    * @default {30000}
    */
@@ -136,6 +136,13 @@ export interface Http2Options {
    */
   readonly idleTimeoutMs?: number;
   /**
+   * Maximum sessions without a request, at least 1. The least recently used are closed beyond it.
+   * A limit below the number of peers saves memory at both ends, and costs handshakes.
+   *
+   * @default {512}
+   */
+  readonly maxIdleSessions?: number;
+  /**
    * Time without incoming data after which a session with open connections sends a PING. A POST
    * timeout triggers one immediately. Idle sessions are never pinged. This bounds the wait for a
    * blocked peer: a dead connection to a responsive one is replaced within seconds in any case.
@@ -174,10 +181,13 @@ export interface Http2Options {
 export type ResolvedHttp2Options =
   & Required<Omit<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">>
   & Pick<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">
-  & { readonly keepAlive?: KeepAlive };
+  & { readonly keepAlive?: KeepAlive; readonly usesTlsClient?: boolean };
 
 /** The key of an internal option of `http2()`: the {@link KeepAlive} of the member that owns the transport. */
 export const KEEP_ALIVE: unique symbol = Symbol("keepAlive");
+
+/** The key of an internal option of `http2()`: uses the client for TLS in cleartext, where tests can see its frames. */
+export const TLS_CLIENT: unique symbol = Symbol("tlsClient");
 
 const DEFAULTS = {
   connectTimeoutMs: 2_000,
@@ -194,6 +204,7 @@ const DEFAULTS = {
   maxConnections: 256,
   maxRequests: 1_024,
   idleTimeoutMs: 900_000,
+  maxIdleSessions: 512,
   pingAfterMs: 60_000,
   pingTimeoutMs: 5_000,
   minBackoffMs: 100,

@@ -128,9 +128,9 @@ export class PacketSender {
     }
     const late = Promise.withResolvers<undefined>();
     const timer = timeout(this.#options.packetTimeoutMs, () => {
+      late.resolve(undefined); // first, or the cancelled result would look like a hang-up
       posted.cancel();
       session.ping();
-      late.resolve(undefined);
     });
     const result = await Promise.race([posted.result, late.promise]);
     clearTimeout(timer);

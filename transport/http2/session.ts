@@ -22,6 +22,8 @@ export interface SessionOptions {
   readonly firstFrameTimeoutMs: number;
   /** Starts to watch the session for a stall. */
   readonly watch: (target: Watched) => Watch;
+  /** Called whenever its last stream has ended. */
+  readonly onIdle: () => void;
   /** Called once, when the session has closed. */
   readonly onClosed: () => void;
   /** Called once, before `onClosed`, if the session failed before the peer sent anything. */
@@ -87,6 +89,11 @@ export class Session {
   /** Streams open now. */
   get active(): number {
     return this.#active;
+  }
+
+  /** Whether it is established, and only waits for another request. */
+  get isIdle(): boolean {
+    return this.hasResponded && !this.#retired && this.#active === 0;
   }
 
   /** Whether one more request may be opened on it. */
@@ -219,6 +226,7 @@ export class Session {
     else if (lost) this.retire();
     this.#unwatchIfIdle();
     if (this.#retired && this.#active === 0) this.#end();
+    else if (this.isIdle) this.#options.onIdle();
   }
 
   #unwatchIfIdle(): void {

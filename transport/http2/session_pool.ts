@@ -139,6 +139,7 @@ export class SessionPool {
         ? this.#options.connectTimeoutMs + this.#options.packetTimeoutMs
         : this.#options.settingsTimeoutMs,
       watch: (target) => this.#liveness.watch(address, target),
+      onIdle: () => this.#trim(),
       onRetired: () => {
         entry.sessions.delete(session);
       },
@@ -154,6 +155,14 @@ export class SessionPool {
     this.#open.add(session);
     session.start();
     return session;
+  }
+
+  #trim(): void {
+    const { maxIdleSessions } = this.#options;
+    if (this.#open.size <= maxIdleSessions) return;
+    const idle = [...this.#open].filter((session) => session.isIdle);
+    idle.sort((a, b) => b.lastUsedAt - a.lastUsedAt);
+    for (const session of idle.slice(maxIdleSessions)) session.retire();
   }
 
   #failed(entry: Entry): void {

@@ -15,7 +15,6 @@ describe("SessionPool", needs("net"), () => {
     const address = await unusedAddr();
     const { now } = performance;
     try {
-      // On Deno a session connects with its first request.
       await pool.acquire(address).then((session) => session.destroy(), () => {});
       assertEquals(pool.size, 1);
       performance.now = () => now.call(performance) + 120_000;

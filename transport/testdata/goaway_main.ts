@@ -4,6 +4,7 @@
  */
 import { until } from "../tests/_harness_conformance.ts";
 import { rawServer } from "../tests/_harness_frames.ts";
+import { TLS_CLIENT } from "../http2/options.ts";
 import { http2 } from "../mod.ts";
 
 const SESSIONS = 20;
@@ -14,7 +15,10 @@ const ROUNDS = 3;
 const server = await rawServer((stream) =>
   stream.on("end", () => stream.respond({ ":status": 200 }, { endStream: true }))
 );
-const transports = Array.from({ length: SESSIONS }, () => http2());
+const transports = Array.from(
+  { length: SESSIONS },
+  (_, i) => http2({ [TLS_CLIENT]: i % 2 === 0 } as object),
+);
 let expected = 0;
 for (let round = 0; round < ROUNDS; round++) {
   for (let post = 0; post < POSTS; post++) {

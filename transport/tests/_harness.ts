@@ -177,9 +177,10 @@ export async function unusedAddr(): Promise<string> {
 export async function http2Fixture(
   listenOn: typeof listen,
   decorated: (transport: Transport) => Transport = (transport) => transport,
+  dialler: object = {},
 ): Promise<Fixture> {
   const inner = http2();
-  const a = decorated(http2());
+  const a = decorated(http2(dialler));
   const b = decorated(inner);
   const listener = await listenOn({ fetch: inner.fetch });
   const hanging = await rawServer(() => {});

@@ -14,12 +14,13 @@ import {
 import { needs } from "../../tests/_needs.ts";
 import { isDeno, rawServer, relay, until } from "./_harness.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
+import { TLS_CLIENT } from "../http2/options.ts";
 import { listen } from "../server/listen.ts";
 import { UnreachableError } from "../transport.ts";
 import { Program, thisRuntime } from "../../tests/support/program.ts";
 
 /** Runs a check with a transport, then closes the transport and the check's resources. */
-async function using(
+async function withTransport(
   options: Http2Options,
   check: (transport: Http2Transport, open: Opener) => Promise<void>,
 ): Promise<void> {
@@ -60,7 +61,11 @@ const packet = Uint8Array.of(1);
 const accepted: Parameters<typeof rawServer>[0] = (stream) =>
   stream.respond({ ":status": 200 }, { endStream: true });
 
-describe("http2 client", needs("net", "read", "run"), () => {
+function clientTests(usesTlsClient: boolean): void {
+  const isFetch = usesTlsClient && isDeno;
+  const using: typeof withTransport = (options, check) =>
+    withTransport({ ...options, [TLS_CLIENT]: usesTlsClient }, check);
+
   it("a 500 response fails only that packet", () =>
     using({}, async (transport, open) => {
       const server = await open.server((stream) =>
@@ -204,7 +209,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       });
       transport.send(listener.addr, packet);
       // fetch adds default headers, which are minimized.
-      const own = isDeno ? ["accept", "accept-encoding", "accept-language", "user-agent"] : [];
+      const own = isFetch ? ["accept", "accept-encoding", "accept-language", "user-agent"] : [];
       assertEquals(
         (await seen.promise).sort(),
         [...own, ...(isDeno ? ["content-length"] : []), "content-type"].sort(),
@@ -255,7 +260,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
 
   it(
     "a session that runs out of stream ids is replaced",
-    { skip: isDeno },
+    { skip: isDeno || !usesTlsClient },
     () =>
       using({}, async (transport, open) => {
         const server = await open.server(accepted);
@@ -300,7 +305,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
 
   it(
     "waits for a busy peer's first frame without reconnecting",
-    { skip: isDeno },
+    { skip: isFetch },
     () =>
       using({ packetTimeoutMs: 300 }, async (transport, open) => {
         const server = await open.server(accepted);
@@ -319,7 +324,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
 
   it(
     "settingsTimeoutMs limits the wait for the first frame, regardless of further sends",
-    { skip: isDeno },
+    { skip: isFetch },
     () =>
       using(
         { packetTimeoutMs: 50, settingsTimeoutMs: 200, minBackoffMs: 1 },
@@ -345,7 +350,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
       const path = await open.relay(server.addr);
       const conn = await transport.dial(path.addr);
       // Each ping waits for the previous acknowledgement. fetch pings with a request.
-      await until(() => (isDeno ? requests - 1 : server.sessions[0]!.pings) >= 3);
+      await until(() => (isFetch ? requests - 1 : server.sessions[0]!.pings) >= 3);
       assertEquals(transport.stats.openConnections, 1);
       path.blackHole = true;
       assertEquals(await conn.read().catch((error: Error) => error.name), "ConnResetError");
@@ -377,7 +382,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
           return begin.call(this, { port: 1, host: "nowhere.test", lookup: () => {} });
         };
         try {
-          await assertRejects(() => transport.dial("127.0.0.1:1"), UnreachableError);
+          await assertRejects(() => transport.dial("localhost:1"), UnreachableError);
         } finally {
           Socket.prototype.connect = connect;
         }
@@ -396,7 +401,7 @@ describe("http2 client", needs("net", "read", "run"), () => {
   // fetch enforces the limit without exposing it, and queues the excess.
   it(
     "the peer's limit of concurrent streams opens another session",
-    { skip: isDeno },
+    { skip: isFetch },
     () =>
       using({}, async (transport, open) => {
         const server = await open.server(
@@ -443,6 +448,25 @@ describe("http2 client", needs("net", "read", "run"), () => {
         UnreachableError,
       );
       assertMatch(error.message, /within (50|100) ms/);
+    }));
+}
+
+describe("http2 client for cleartext", needs("net", "read", "run"), () => clientTests(false));
+describe("http2 client for TLS", needs("net", "read", "run"), () => clientTests(true));
+
+describe("http2 client", needs("net", "read", "run"), () => {
+  it("closes the least recently used session beyond maxIdleSessions, and no busy one", () =>
+    withTransport({ maxIdleSessions: 2 }, async (transport, open) => {
+      const busy = await open.server((stream) => stream.respond({ ":status": 200 }));
+      await transport.dial(busy.addr);
+      const [a, b, c] = await Promise.all([1, 2, 3].map(() => open.server(accepted)));
+      for (const [sent, server] of [a, b, a, c, a, c].entries()) {
+        transport.send(server.addr, packet);
+        await until(() => transport.stats.packetsSent > sent);
+      }
+      await until(() => b.sessions[0].destroyed);
+      await transport.dial(busy.addr);
+      assertEquals([a, c, busy].map(({ sessions }) => sessions.length), [1, 1, 1]);
     }));
 
   it("rejects options out of range", () => {

@@ -1,10 +1,15 @@
 import { transportConformance } from "./_conformance.ts";
 import { http2Fixture, isDeno } from "./_harness.ts";
+import { TLS_CLIENT } from "../http2/options.ts";
 import { listenNode } from "../server/node_server.ts";
 import { listen } from "../server/listen.ts";
 
 transportConformance("http2 on the runtime's server", {
   create: () => http2Fixture(listen),
+  permissions: ["net"],
+});
+transportConformance("http2 with the client for TLS", {
+  create: () => http2Fixture(listen, undefined, { [TLS_CLIENT]: true }),
   permissions: ["net"],
 });
 // Its node:http2 crashes when a client sends GOAWAY.
