@@ -19,6 +19,12 @@ const LONG_BYTES = 2048;
 /** A sentinel that matches no entry, because no prefix has the highest code. */
 const TAKEN = 0xffff_ffff;
 
+// The dictionaries are larger than most packets, so all calls share them. No call reads an entry
+// that it has not written or cleared.
+const table = /* @__PURE__ */ new Uint32Array(MAX_CODE + MAX_SLOTS);
+const starts = /* @__PURE__ */ new Uint32Array(MAX_CODE + 1);
+const lengths = /* @__PURE__ */ new Uint16Array(MAX_CODE + 1);
+
 /**
  * Compresses to the same bytes as Go's `compress/lzw`.
  *
@@ -47,7 +53,7 @@ export function lzwEncodeWithin(input: Uint8Array, maxBytes: number): Uint8Array
   // For long inputs, a direct-mapped table precedes the slots: code → (first successor byte,
   // combined code). Most push/pull lookups hit it.
   const firsts = input.length < LONG_BYTES ? 0 : MAX_CODE;
-  const table = new Uint32Array(firsts + slots);
+  table.fill(0, 0, firsts + slots);
   let current = input[0] ?? 0;
 
   for (let i = 1; i <= input.length; i++) {
@@ -129,10 +135,7 @@ export interface LzwDecodeOptions {
  */
 export function lzwDecode(input: Uint8Array, { maxBytes }: LzwDecodeOptions): Uint8Array {
   // An entry expands to the previous code's expansion plus one byte, so it is stored as a range of
-  // the output. Short inputs never reach the high codes.
-  const codes = Math.min(MAX_CODE + 1, FIRST_FREE + Math.ceil(input.length * 8 / FIRST_WIDTH));
-  const starts = new Uint32Array(codes);
-  const lengths = new Uint16Array(codes);
+  // the output.
   let output = new Uint8Array(Math.min(maxBytes, Math.max(64, input.length * 4)));
   let filled = 0;
   let width = FIRST_WIDTH;
