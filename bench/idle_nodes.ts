@@ -1,14 +1,15 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N] [--dist FOLDER]`: the memory and
- * traffic of an idle node in a large cluster, mounted in a default server. Three nodes are measured, each in its own
- * process; the others share one, so that a small machine is not overloaded. It needs Linux, and
- * builds `dist/` first, unless `--dist` names another build.
- * Wire bytes are those of the loopback interface, so nothing else may use that.
+ * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N] [--dist FOLDER] [--import NAME]`: the
+ * memory and traffic of an idle node in a large cluster, mounted in a default server. Three nodes
+ * are measured, each in its own process; the others share one, so that a small machine is not
+ * overloaded. It needs Linux, and builds `dist/` first unless `--dist` names another build. Wire
+ * bytes are those of the loopback interface, so nothing else may use that.
  *
  * @module
  */
 import { delay } from "@std/async";
+import { cpSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
@@ -39,16 +40,32 @@ const statsOf = async ({ port }: Server): Promise<Stats> =>
 const numberIn = (path: string, pattern: RegExp): number =>
   Number(pattern.exec(Deno.readTextFileSync(path))![1]);
 const wireBytes = (): number => numberIn("/proc/net/dev", /\blo:\s*(\d+)/);
-const residentMb = ({ pid }: Server): number =>
-  numberIn(`/proc/${pid}/status`, /VmRSS:\s+(\d+)/) * 1_024 / 1e6;
+const memoryMb = (servers: readonly Server[], field: "VmRSS" | "RssAnon"): number =>
+  median(servers.map(({ pid }) => numberIn(`/proc/${pid}/status`, RegExp(`${field}:\\s+(\\d+)`)))) *
+  1_024 / 1e6;
+
+/** Lays out a user's project. Outside `node_modules`, Deno would keep its own parse of each file. */
+function install(folder: string, dist: string): void {
+  const copy = (from: string, to = from) =>
+    cpSync(resolve(rootFolder, from), resolve(folder, to), { recursive: true });
+  copy("bench/footprint", ".");
+  copy("node_modules/hono");
+  copy("node_modules/@hono/node-server");
+  copy(dist, "node_modules/@ck/cluster/dist");
+  copy("package.json", "node_modules/@ck/cluster/package.json");
+  Deno.writeTextFileSync(`${folder}/package.json`, "{}");
+}
 
 async function measure(name: RuntimeName, count: number, seconds: number): Promise<number[]> {
   await using programs = new AsyncDisposableStack();
+  const cwd = Deno.makeTempDirSync();
+  programs.defer(() => rmSync(cwd, { recursive: true }));
+  install(cwd, values.dist ?? "dist");
   const command = await runtime(name);
   const flags = name === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
   const start = async (...args: string[]): Promise<Server> => {
-    const all = [...flags, "bench/footprint/server.mjs", ...args];
-    const program = programs.use(new Program([command, ...all], { cwd: rootFolder }));
+    const all = [...flags, "server.mjs", ...args];
+    const program = programs.use(new Program([command, ...all], { cwd }));
     const line = () => /^\{"port".*$/m.exec(program.output)?.[0];
     await eventually("a server has started", line);
     const server: Server = JSON.parse(line()!);
@@ -59,10 +76,10 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
   const nodes: Server[] = [];
   while (nodes.length < Math.min(count, SAMPLES)) {
     const seeds = nodes.slice(0, 1).map(({ port }) => `127.0.0.1:${port}`);
-    nodes.push(await start(`${dist}mod.js`, ...seeds));
+    nodes.push(await start(values.import, ...seeds));
   }
-  const args = [dist, `${count - nodes.length}`, `127.0.0.1:${nodes[0]!.port}`];
-  const peers = new Program([command, ...flags, `${rootFolder}bench/footprint/peers.mjs`, ...args]);
+  const args = [`${count - nodes.length}`, `127.0.0.1:${nodes[0]!.port}`];
+  const peers = new Program([command, ...flags, "peers.mjs", ...args], { cwd });
   await programs.use(peers).waitFor(
     "all join",
     () => peers.out.includes("all have joined"),
@@ -77,11 +94,12 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
   const [wireAfter, after] = [wireBytes(), await stats()];
   const growth = (field: keyof Stats) =>
     after.reduce((sum, one, at) => sum + one[field] - before[at]![field], 0);
-  const bareMb = median(bare.map(residentMb));
+  const bareMb = memoryMb(bare, "VmRSS");
   return [
     Math.min(...[...before, ...after].map(({ peers }) => peers)),
     bareMb,
-    median(nodes.map(residentMb)) - bareMb,
+    memoryMb(nodes, "VmRSS") - bareMb,
+    memoryMb(nodes, "RssAnon") - memoryMb(bare, "RssAnon"),
     ...[growth("bytesSent"), growth("connectionBytesSent"), (wireAfter - wireBefore) * wireShare]
       .map((bytes) => bytes / nodes.length / seconds),
   ];
@@ -95,6 +113,7 @@ const { values, positionals } = parseOrExit("measure", () =>
     options: {
       nodes: { type: "string", default: "151" },
       dist: { type: "string" },
+      import: { type: "string", default: "@ck/cluster" },
       seconds: { type: "string", default: "120" },
     },
   }));
@@ -104,11 +123,10 @@ if (positionals.some((name) => !RUNTIMES.includes(name))) {
 const count = integerFlag("measure", "nodes", values.nodes, 1);
 const seconds = integerFlag("measure", "seconds", values.seconds, 1);
 if (values.dist === undefined) await build();
-const dist = `${resolve(rootFolder, values.dist ?? "dist")}/`;
 endProgramsAtExit();
 console.log(
-  "| runtime | smallest view | server alone, MB | added, MB | packets, B/s | state exchanges, B/s | " +
-    `on the wire, B/s |\n| --- |${" ---: |".repeat(6)}`,
+  "| runtime | smallest view | server alone, MB | added, MB | of that private, MB | " +
+    `packets, B/s | state exchanges, B/s | on the wire, B/s |\n| --- |${" ---: |".repeat(7)}`,
 );
 for (const name of positionals.length > 0 ? positionals : RUNTIMES) {
   const figures = await measure(name as RuntimeName, count, seconds);

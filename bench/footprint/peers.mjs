@@ -1,15 +1,15 @@
 /**
- * `peers.mjs DIST COUNT SEED`: the unmeasured nodes of a large cluster, in one process. Each has a
+ * `peers.mjs COUNT SEED`: the unmeasured nodes of a large cluster, in one process. Each has a
  * server and a client of its own for the measured nodes. They reach each other in memory.
  */
+import { Node } from "@ck/cluster";
+import { http2, memoryNetwork } from "@ck/cluster/transport";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { serve } from "./serve.mjs";
 
 const JOIN_INTERVAL_MS = 250;
-const [dist, count, seed] = process.argv.slice(2);
-const { Node } = await import(`${dist}mod.js`);
-const { http2, memoryNetwork } = await import(`${dist}transport/mod.js`);
+const [count, seed] = process.argv.slice(2);
 const network = memoryNetwork();
 const localAddrs = new Set();
 
