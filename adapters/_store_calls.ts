@@ -7,7 +7,6 @@
 import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster, Store, StoreOptions } from "../cluster/mod.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import type { MemberContext } from "../coordination/member_context.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
@@ -16,6 +15,7 @@ import { Queue } from "../kit/pure/queue.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { type ClusterOrPromise, whenJoined } from "./_join.ts";
 import type { AdapterOptions } from "./_options.ts";
+import type { Engine } from "../coordination/engine.ts";
 
 const DEFAULT_JOIN_TIMEOUT_MS = 30_000;
 const MAX_WAITING_CALLS = 10_000;
@@ -37,7 +37,7 @@ export class StoreCalls<V> {
   #name = "";
   #store: Store<V> | undefined;
   #failure: Error | undefined;
-  #context: MemberContext | undefined;
+  #context: Engine | undefined;
   #deadlines: Deadlines;
   #longDeadlines: Deadlines;
   #firstTimeoutMs = -Infinity;
@@ -122,7 +122,7 @@ export class StoreCalls<V> {
     }
   }
 
-  #attach(context: MemberContext): void {
+  #attach(context: Engine): void {
     this.#context = context;
     const cutOffMs = context.service("cut-off time", () => trackCutOff(context));
     const deadlines = (timeoutMs: number): Deadlines =>
@@ -143,7 +143,7 @@ export class StoreCalls<V> {
   }
 
   /** The store sees only an abort, so timeouts that outlast a failover are reported to health here. */
-  #timedOut(context: MemberContext): ClusterError {
+  #timedOut(context: Engine): ClusterError {
     const nowMs = context.clock.now();
     if (nowMs - this.#lastTimeoutMs > TIMEOUT_SERIES_GAP_MS + this.#timeoutMs!) {
       this.#firstTimeoutMs = nowMs;
@@ -158,7 +158,7 @@ export class StoreCalls<V> {
   }
 }
 
-function failoverMs({ local }: MemberContext): number {
+function failoverMs({ local }: Engine): number {
   return Math.max(MIN_FAILOVER_MS, 2 * local.leaseMs);
 }
 
@@ -174,7 +174,7 @@ function joinDeadlines(timeoutMs: number): Deadlines {
 }
 
 /** Returns a function that tells how long the member has been without a majority, in ms. */
-function trackCutOff(context: MemberContext): () => number {
+function trackCutOff(context: Engine): () => number {
   let sinceMs: number | undefined;
   const cutOffMs = (): number => {
     const nowMs = context.clock.now();

@@ -17,7 +17,7 @@ import type { Hono } from "../transport/http2.ts";
 import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
 import type { BackupOptions } from "./backup/types.ts";
 import type { ApiOptions } from "./http/limits.ts";
-import { backendOf } from "../coordination/coordination.ts";
+import { assertConsensus, backendOf } from "../coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
 import type { ClusterHealth } from "./observe/health.ts";
 import { type JoinOptions, listenAndJoin } from "./join.ts";
@@ -32,6 +32,13 @@ import { internalsOf } from "./internals.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
+import { ADMIN } from "./admin_endpoint.ts";
+import { backupStream, progressOf, restoreStream } from "./backup/streams.ts";
+import {
+  CREATE_LIFECYCLE,
+  type CreateLifecycle,
+  type MemberLifecycle,
+} from "./member_lifecycle.ts";
 
 /**
  * One member of a cluster. Each key belongs to a partition, and each partition has one leader and several
@@ -51,7 +58,7 @@ import { assertRange } from "../kit/pure/arguments.ts";
  * ```
  */
 export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncDisposable {
-  readonly #lifecycle: Lifecycle;
+  readonly #lifecycle: MemberLifecycle;
   #partitioner: Partitioner | undefined;
 
   /**
@@ -62,7 +69,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   constructor(options: ClusterOptions) {
     super();
-    this.#lifecycle = new Lifecycle(this, resolveOptions(options));
+    const resolved = resolveOptions(options);
+    const create = (options as { [CREATE_LIFECYCLE]?: CreateLifecycle })[CREATE_LIFECYCLE];
+    this.#lifecycle = create?.(this, resolved) ?? new Lifecycle(this, resolved);
   }
 
   /**
@@ -72,11 +81,17 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {Error} When the port is in use, and as `start()` does. Nothing is left open.
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
+    if (options?.thread || options?.maxBlockMs !== undefined) {
+      const loading = import("./thread/join.ts");
+      backendOf(options.coordination!)?.holdForImport?.(loading);
+      return loading.then(({ joinWithThread }) => joinWithThread(Cluster, options));
+    }
     return listenAndJoin(options, (own, { onClosed, direct, keepAlive }) => {
       const cluster = new Cluster(own);
-      cluster.#lifecycle.onClosed = onClosed;
-      cluster.#lifecycle.direct = direct;
-      if (keepAlive !== undefined) cluster.#lifecycle.keepAlive.add(keepAlive);
+      const lifecycle = cluster.#lifecycle as Lifecycle;
+      lifecycle.onClosed = onClosed;
+      lifecycle.direct = direct;
+      if (keepAlive !== undefined) lifecycle.keepAlive.add(keepAlive);
       return cluster;
     });
   }
@@ -191,7 +206,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** A partitioned, replicated key-value store. A name refers to the same store on every member. Not with `gossip()`. @throws {TypeError | RangeError} When the name or an option is invalid. */
   store<V>(name: string, options?: StoreOptions): Store<V> {
-    this.#lifecycle.assertConsensus("use a store");
+    this.#assertConsensus("use a store");
     const store = storeOf<V>(name, options, {
       onStart: internalsOf(this, "use a store").onStart,
       running: (action) => this.#lifecycle.running(action),
@@ -216,7 +231,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * ```
    */
   setting<V>(name: string): Setting<V> {
-    this.#lifecycle.assertConsensus("use a setting");
+    this.#assertConsensus("use a setting");
     const setting = settingOf<V>(
       name,
       (action) => this.#lifecycle.running(action),
@@ -246,9 +261,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * ```
    */
   backup(options: BackupOptions = {}): ReadableStream<Uint8Array> {
-    this.#lifecycle.assertConsensus("back up");
-    const { backups } = this.#lifecycle.running("back up");
-    return backups.backup(options, (promise) => this.#lifecycle.waiting(promise));
+    this.#assertConsensus("back up");
+    const admin = this.#lifecycle.running("back up").connect(ADMIN);
+    return backupStream(
+      (signal) => admin.backup(progressOf(options), { signal }),
+      options,
+      (promise) => this.#lifecycle.waiting(promise),
+    );
   }
 
   /**
@@ -259,18 +278,20 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {ClusterError} `notEmpty`, `badBackup`, `full`, `restoring`, `noLeader`, `upgradePending`.
    */
   async restore(stream: ReadableStream<Uint8Array>, options: BackupOptions = {}): Promise<void> {
-    this.#lifecycle.assertConsensus("restore");
+    this.#assertConsensus("restore");
+    const admin = this.#lifecycle.running("restore").connect(ADMIN);
+    const { signal } = options;
     await this.#lifecycle.waiting(
-      this.#lifecycle.running("restore").backups.restore(stream, options),
+      restoreStream(stream, (read) => admin.restore(read, progressOf(options), { signal })),
     );
   }
 
   /** Ends an unfinished {@link restore}, such as one whose process has died, and deletes what it has loaded. */
   async cancelRestore({ signal }: CallOptions = {}): Promise<void> {
-    this.#lifecycle.assertConsensus("cancel a restore");
+    this.#assertConsensus("cancel a restore");
     signal?.throwIfAborted();
     await this.#lifecycle.waiting(
-      this.#lifecycle.running("cancel a restore").backups.cancelRestore(signal),
+      this.#lifecycle.running("cancel a restore").connect(ADMIN).cancelRestore({ signal }),
     );
   }
 
@@ -319,7 +340,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       this.#lifecycle.addr,
       false,
     );
-    this.#lifecycle.options = { ...this.#lifecycle.options, member };
+    this.#lifecycle.setMember(member);
     await this.#lifecycle.waiting(runtime.propose({
       type: "update",
       name: this.self.name,
@@ -335,13 +356,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Sets a member's `weight` to 0 and resolves once it has no replicas. A restart or removal restores its weight. */
   async drain(member: string, { signal }: CallOptions = {}): Promise<void> {
-    if (member !== this.self.name) this.#lifecycle.assertConsensus("drain another member");
+    if (member !== this.self.name) this.#assertConsensus("drain another member");
     await this.#lifecycle.waiting(drain(this.#lifecycle.running("drain a member"), member, signal));
   }
 
   /** Removes a permanently failed member, without waiting for `evictAfterMs`. @throws {ClusterError} `alive`, `gone` */
   async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
-    this.#lifecycle.assertConsensus("remove a member");
+    this.#assertConsensus("remove a member");
     await this.#lifecycle.waiting(
       remove(this.#lifecycle.running("remove a member"), member, signal),
     );
@@ -353,7 +374,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     to: string,
     { signal }: CallOptions = {},
   ): Promise<void> {
-    this.#lifecycle.assertConsensus("choose a leader");
+    this.#assertConsensus("choose a leader");
     const runtime = this.#lifecycle.running("transfer a leadership");
     await this.#lifecycle.waiting(
       transfer(runtime, { partition: this.#partitionIdOf(of), to }, signal),
@@ -366,7 +387,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   ): Promise<Rebalance> {
     const runtime = this.#lifecycle.running("rebalance");
     // Without consensus every change applies immediately, so no move is pending.
-    if (!this.#lifecycle.hasConsensus) {
+    if (backendOf(runtime.coordination)!.hasConsensus === false) {
       return Object.freeze({ moves: Object.freeze([]), durationMs: 0 });
     }
     if (dryRun) return Object.freeze({ moves: plannedMoves(runtime), durationMs: 0 });
@@ -376,7 +397,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /** Pauses rebalancing for 0 to 86,400,000 ms; repairs continue. 0 ends a pause. */
   async pauseRebalancing(forMs: number, { signal }: CallOptions = {}): Promise<void> {
     assertRange("pause", "forMs", forMs, { min: 0, max: 86_400_000 });
-    this.#lifecycle.assertConsensus("pause rebalancing");
+    this.#assertConsensus("pause rebalancing");
     await this.#lifecycle.waiting(
       this.#lifecycle.running("pause").propose({ type: "pause", forMs, atMs: 0 }, signal),
     );
@@ -389,8 +410,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   async recover({ signal }: CallOptions = {}): Promise<void> {
     const runtime = this.#lifecycle.running("recover");
-    await this.#lifecycle.waiting(runtime.strategy.recover());
+    await this.#lifecycle.waiting(runtime.connect(ADMIN).recover());
     await this.#lifecycle.waiting(awaitLeaders(runtime, signal));
+  }
+
+  #assertConsensus(action: string): void {
+    assertConsensus(this.#lifecycle.options.coordination, action);
   }
 
   get #view(): ClusterView {

@@ -16,6 +16,7 @@ import { announceExit, serveExits } from "../coordination/exits.ts";
 import { Persistence } from "../store/server/persistence.ts";
 import { memberTransport } from "./start/member_transport.ts";
 import { systemEnvironment } from "../coordination/environment.ts";
+import type { ApplicationThread } from "../coordination/member_context.ts";
 
 /** Options of {@link createRuntime}. */
 export interface CreateRuntimeOptions {
@@ -30,13 +31,24 @@ export interface CreateRuntimeOptions {
   readonly create: Awaited<ReturnType<Backend["load"]>>;
   readonly emit: MemberRuntimeOptions["emit"];
   readonly isClosing: () => boolean;
+  readonly application: ApplicationThread | undefined;
 }
 
 /** Assembles the runtime of a member that is starting. */
 export function createRuntime(
   cluster: ClusterAdmin,
-  { options, addr, simulatedHost, transport, keepAlive, seeds, create, emit, isClosing }:
-    CreateRuntimeOptions,
+  {
+    options,
+    addr,
+    simulatedHost,
+    transport,
+    keepAlive,
+    seeds,
+    create,
+    emit,
+    isClosing,
+    application,
+  }: CreateRuntimeOptions,
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, logger } = rest;
@@ -66,6 +78,7 @@ export function createRuntime(
     defer: deferBatched,
     addr,
     writer,
+    application,
     clients: {
       clusterName: rest.clusterName,
       hasSecret: secret !== undefined,
@@ -108,7 +121,7 @@ export function createRuntime(
   }
   serveOperators(cluster, runtime);
   serveExits(runtime);
-  if (simulatedHost === undefined) {
+  if (simulatedHost === undefined && application === undefined) {
     runtime.calls.onStop(onProcessExit((isCertain) => {
       if (isCertain) runtime.calls.stop();
       announceExit(runtime);

@@ -8,15 +8,18 @@ import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
 import type { EarlyCalls } from "./start/early_calls.ts";
+import type { MemberEngine } from "./runtime_context.ts";
 
 /** The internals of a `Cluster`. */
-export interface Internals {
+export interface Internals<Context = MemberEngine> {
+  /** With a simulated thread, the member that is the engine. */
+  readonly inner?: (() => object | undefined) | undefined;
   /** The version of the package copy that created the member. */
   readonly release: string;
   /** Calls `attach` at startup, before the member contacts any peer, or immediately if it has started. */
-  readonly onStart: (attach: (runtime: MemberRuntime) => void) => void;
+  readonly onStart: (attach: (context: Context) => void) => void;
   /** @throws {Error} Before the start. @throws {StoppedError} Once `close()` has drained all work. */
-  readonly running: (action: string) => MemberRuntime;
+  readonly running: (action: string) => Context;
   /** Holds calls while the member starts. */
   readonly early: EarlyCalls;
   /** Advances virtual time, if there is any, until the promise settles. */
@@ -61,6 +64,12 @@ export function internalsOf(cluster: object, action: string): Internals {
     );
   }
   throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
+}
+
+/** For the engine's own components, and for tests. The engine must be on this thread. */
+export function engineInternalsOf(cluster: object, action: string): Internals<MemberRuntime> {
+  const inner = internalsOf(cluster, action).inner?.() ?? cluster;
+  return internalsOf(inner, action) as Internals<MemberRuntime>;
 }
 
 /** For calls that may precede the start. @throws {StoppedError} Once `close()` has drained all work. */

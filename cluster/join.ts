@@ -8,7 +8,6 @@ import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/pure/ip.ts";
 import { KeepAlive } from "../kit/keep_alive.ts";
-import type { Logger } from "../kit/logger.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { reachableAt } from "../coordination/environment.ts";
 import type { Cluster } from "./cluster.ts";
@@ -16,9 +15,10 @@ import { backendOf } from "../coordination/coordination.ts";
 import { type ClusterOptions, resolveOptions } from "./options.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
-import type { LocalCopies } from "./start/local_copies.ts";
+import { LocalCopies } from "./start/local_copies.ts";
 import type { Port } from "./start/port.ts";
 import { closeOnSignals } from "./start/signals.ts";
+import { DEFAULT_LISTEN, replaceMemberAt } from "./start/hot_reload.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
 export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
@@ -39,6 +39,28 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
    * A second SIGINT exits immediately. @default {true}
    */
   readonly closeOnSignals?: boolean;
+  /**
+   * Runs the member's port, coordination and data on a thread of their own, so that a busy event loop
+   * delays no other member. Your code stays on this thread, and the API is the same. The join fails with a
+   * `TypeError` for an option that cannot cross threads, and with an `Error` if the thread cannot start.
+   *
+   * @default {false}
+   * @example
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   *
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", thread: true });
+   * await cluster.store("visits").increment("home");
+   * ```
+   */
+  readonly thread?: boolean;
+  /**
+   * With `thread`: for how many milliseconds a blocked event loop keeps the member's locks, jobs and objects,
+   * 200 to 2 ** 31. The member then lets its lease expire.
+   *
+   * @default {30_000}
+   */
+  readonly maxBlockMs?: number;
   /** Cancels the join and releases all resources. */
   readonly signal?: AbortSignal;
 }
@@ -52,14 +74,13 @@ export interface JoinResources {
   readonly keepAlive?: KeepAlive;
 }
 
-const DEFAULT_LISTEN = ":7946";
-
 /** Opens a port, starts a member there, and closes both together. */
 export async function listenAndJoin(
   options: JoinOptions,
   make: (options: ClusterOptions, resources: JoinResources) => Cluster,
 ): Promise<Cluster> {
-  const { seeds: _, listen: __, closeOnSignals: closes = true, signal, ...own } = options;
+  const { seeds: _, listen: __, thread: ___, closeOnSignals: closes = true, signal, ...own } =
+    options;
   const callOptions = signal === undefined ? {} : { signal };
   signal?.throwIfAborted();
   if (own.coordination !== undefined && backendOf(own.coordination)?.simulatedHost !== undefined) {
@@ -142,34 +163,4 @@ async function meet(
 ): Promise<Discovery> {
   await copies.register(server.port);
   return copies.discovery(splitHostPort(await reachableAt(advertiseAddr, [], signal))!.host);
-}
-
-/** Key of this process's members by `listen` address. Global, because hot reload loads this module again. */
-const OPENED = Symbol.for("@ck/cluster members");
-
-type Opened = Map<string, () => Promise<void>>;
-
-/**
- * Closes this process's previous member on an address, as after a hot reload, and registers the new one.
- *
- * @returns A function that unregisters it.
- */
-async function replaceMemberAt(
-  at: string,
-  close: () => Promise<void>,
-  logger: Logger,
-): Promise<() => void> {
-  const shared = globalThis as { [OPENED]?: Opened };
-  const opened = shared[OPENED] ??= new Map();
-  const before = opened.get(at);
-  if (!/(^|:)0$/.test(at)) opened.set(at, close);
-  if (before !== undefined) {
-    logger.warn(
-      `replacing this process's member on ${at}, as Cluster.join() was called again. Unless this is a hot reload, join once and share the member`,
-    );
-    await before();
-  }
-  return () => {
-    if (opened.get(at) === close) opened.delete(at);
-  };
 }

@@ -1,7 +1,6 @@
 import { hasFeature } from "../coordination/core/features.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
-import { guardListeners } from "../kit/guard.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
@@ -17,13 +16,14 @@ import { MemberHttp } from "./http/member_http.ts";
 import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
 import { defineInternals } from "./internals.ts";
-import type { ResolvedOptions } from "./resolved_options.ts";
+import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { EarlyCalls } from "./start/early_calls.ts";
 import { seedsOf } from "./start/option_checks.ts";
-import { EVENT_TYPES } from "./observe/event_map.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
 import { routeGuardOf } from "../transport/secure/route_guard.ts";
+import type { ApplicationThread } from "../coordination/member_context.ts";
+import { addListeners, type MemberLifecycle } from "./member_lifecycle.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
 const MAX_STREAMS = 8_192;
@@ -37,7 +37,7 @@ export function preloadRuntime(module: NonNullable<typeof runtimeModule>): void 
 }
 
 /** Starts and stops the runtime behind a `Cluster`. */
-export class Lifecycle {
+export class Lifecycle implements MemberLifecycle {
   options: ResolvedOptions;
   readonly simulatedHost: SimulatedHost | undefined;
   readonly transport: Http2Transport | undefined;
@@ -46,6 +46,8 @@ export class Lifecycle {
   /** The member's timers and sockets. */
   readonly keepAlive: KeepAlive = new KeepAlive();
   readonly early: EarlyCalls;
+  /** Set in the engine of a member with `thread: true`. */
+  application: ApplicationThread | undefined;
   addr: string;
   runtime: MemberRuntime | undefined;
   readonly #startListeners: ((runtime: MemberRuntime) => void)[] = [];
@@ -64,15 +66,9 @@ export class Lifecycle {
   constructor(cluster: ClusterAdmin & EventTarget, options: ResolvedOptions) {
     this.#cluster = cluster;
     this.options = options;
-    const { coordination, tls, name, listeners, logger } = this.options;
-    guardListeners(
-      cluster,
-      (error, event) => logger.error("an event listener failed", { event, error }),
-    );
-    for (const type of EVENT_TYPES) {
-      const listener = listeners[type] as EventListener | undefined;
-      if (listener !== undefined) cluster.addEventListener(type, listener.bind(listeners));
-    }
+    const { coordination, tls, name } = this.options;
+    addListeners(cluster, options);
+
     this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
     this.transport = this.simulatedHost === undefined
       ? http2({
@@ -95,7 +91,7 @@ export class Lifecycle {
       waiting: (promise) => this.waiting(promise),
       signalled: (signal) => this.#cause = signal,
       standBy: () => this.standBy(),
-      assertConsensus: (action) => this.assertConsensus(action),
+      assertConsensus: (action) => assertConsensus(coordination, action),
       addMetrics: (metrics) => {
         const unregisterMetrics = metrics.registerIn(this.http.registry, "metrics");
         const { registry } = this.options;
@@ -120,12 +116,16 @@ export class Lifecycle {
     return this.#started;
   }
 
-  get hasConsensus(): boolean {
-    return backendOf(this.options.coordination)!.hasConsensus !== false;
+  get servesCalls(): boolean {
+    return this.#closing === undefined || this.#shutdown?.servesCalls === true;
   }
 
-  assertConsensus(action: string): void {
-    assertConsensus(this.options.coordination, action);
+  setMember(member: MemberOptions): void {
+    this.options = { ...this.options, member };
+  }
+
+  get hasConsensus(): boolean {
+    return backendOf(this.options.coordination)!.hasConsensus !== false;
   }
 
   /** Advances virtual time, or keeps the process alive in standby, until the promise settles. */
@@ -156,7 +156,7 @@ export class Lifecycle {
   }
 
   running(action: string): MemberRuntime {
-    if (this.#closing !== undefined && !this.#shutdown?.servesCalls) throw new StoppedError(action);
+    if (!this.servesCalls) throw new StoppedError(action);
     if (this.runtime !== undefined) return this.runtime;
     throw new Error(`Cannot ${action} as the member must be started first`);
   }
@@ -185,6 +185,7 @@ export class Lifecycle {
       keepAlive: this.keepAlive,
       seeds,
       create,
+      application: this.application,
       isClosing: () => this.#closing !== undefined,
       emit: (event) =>
         detached(() => {
@@ -237,6 +238,7 @@ export class Lifecycle {
     }
     this.#shutdown ??= new Shutdown(runtime, this.#cause);
     await this.#shutdown.drain(permanent, signal);
+    if (this.application !== undefined) await this.application.caughtUp();
     await runtime.close(!permanent);
   }
 }

@@ -48,6 +48,9 @@ import { isTopicRequest } from "../compat/transport/topics.ts";
 import { Views } from "../coordination/view.ts";
 import { featureOf, permits } from "../coordination/core/levels.ts";
 import { upgradePending } from "../coordination/protocol.ts";
+import type { Endpoint } from "../coordination/engine.ts";
+import type { ApplicationThread } from "../coordination/member_context.ts";
+import type { MemberEngine } from "./runtime_context.ts";
 
 /** Options of {@link MemberRuntime}. */
 export interface MemberRuntimeOptions extends Environment {
@@ -56,7 +59,10 @@ export interface MemberRuntimeOptions extends Environment {
   readonly addr: string;
   /** Creates the coordination strategy with the runtime's callbacks. */
   readonly strategy: (
-    calls: Pick<StrategyOptions, "changed" | "sessionChanged" | "unreachable" | "handleRequest">,
+    calls: Pick<
+      StrategyOptions,
+      "changed" | "sessionChanged" | "unreachable" | "fault" | "handleRequest"
+    >,
   ) => Strategy;
   /** A unique ID of this process, used to deduplicate store writes. */
   readonly writer: string;
@@ -67,11 +73,14 @@ export interface MemberRuntimeOptions extends Environment {
   readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
   readonly emit: (event: ClusterEvent) => void;
   readonly clients: ClientServiceOptions;
+  readonly application: ApplicationThread | undefined;
 }
 
 /** A running member. */
-export class MemberRuntime implements DataContext {
+export class MemberRuntime implements DataContext, MemberEngine {
+  readonly application: ApplicationThread | undefined;
   readonly #services = new Map<string, unknown>();
+  readonly #endpoints = new Map<string, unknown>();
   readonly #options: MemberRuntimeOptions;
   readonly #views: Views;
   readonly #events = new EventFeed();
@@ -114,7 +123,8 @@ export class MemberRuntime implements DataContext {
   #closed = false;
 
   constructor(options: MemberRuntimeOptions) {
-    const { clock } = options;
+    const { clock, application } = options;
+    this.application = application;
     const { logger, drainTimeoutMs } = options.options;
     this.#options = options;
     this.clock = clock;
@@ -132,6 +142,7 @@ export class MemberRuntime implements DataContext {
       changed: (state) => this.#changed(state),
       sessionChanged: () => this.#sessionChanged(),
       unreachable: () => this.monitor.unreachable,
+      fault: () => application?.fault,
       handleRequest: (request) =>
         isTopicRequest(request)
           ? this.rpc.handle(request.topic, request.question)
@@ -163,6 +174,7 @@ export class MemberRuntime implements DataContext {
       session: () => this.strategy.holdsLease ? this.strategy.session : undefined,
       untilMs: () => this.strategy.leaseExpiresMs,
       isShuttingDown: () => this.shutdown.hasBegun,
+      caughtUp: application && (() => application.caughtUp()),
       release: (epochs) => this.#send({ type: "release", member: this.strategy.member, epochs }),
     });
     this.assignments = new HandoffCoordinator({
@@ -227,6 +239,22 @@ export class MemberRuntime implements DataContext {
     return this.#services.get(name) as T;
   }
 
+  connect<T>({ name, create }: Endpoint<T>): T {
+    return this.#endpoints.get(name) as T ??
+      this.#endpoints.set(name, create(this as never)).get(name) as T;
+  }
+
+  uniqueName(): string {
+    return this.requests.uniqueName();
+  }
+
+  /** On one thread a lease has no copy. */
+  revoke(): void {}
+
+  isRevoked(): boolean {
+    return false;
+  }
+
   /** A service that was created already. */
   findService<T>(name: string): T | undefined {
     return this.#services.get(name) as T | undefined;
@@ -287,6 +315,7 @@ export class MemberRuntime implements DataContext {
 
   /** Emits `healthChange` if the status changed. */
   #checkHealth(): void {
+    this.application?.publish();
     const before = this.#health;
     this.#health = this.health;
     if (before.status === this.#health.status || !this.#current || this.#closed) return;
@@ -334,6 +363,7 @@ export class MemberRuntime implements DataContext {
   #sessionChanged(): void {
     const { session } = this.strategy;
     if (session === 0) this.#current = false;
+    this.application?.publish();
     this.#applyLatest();
     if (!this.#current) return;
     this.leaderships.update(this.soleReplicas.forLeaderships(this.#localView.state));
@@ -365,6 +395,7 @@ export class MemberRuntime implements DataContext {
 
   /** Proposes a command in the background. */
   #send(command: Command): void {
+    this.application?.publish();
     this.strategy.propose(command).catch((error) => {
       if (!(error instanceof StoppedError)) {
         this.#options.options.logger.error("a command was lost", { command: command.type, error });

@@ -12,11 +12,11 @@ import {
   type PartitionRecord,
   type State,
 } from "../coordination/core/state.ts";
-import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
 import { dueUpgrade } from "../coordination/core/levels.ts";
 import { isPersistenceDue } from "../coordination/core/persistence/loads.ts";
+import type { Engine } from "../coordination/engine.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);
@@ -24,7 +24,7 @@ function noMember(name: string): ClusterError {
 
 /** Moves all replicas off a member. */
 export async function drain(
-  runtime: MemberContext,
+  runtime: Engine,
   name: string,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -50,7 +50,7 @@ export async function drain(
 
 /** Removes a member that is down. */
 export async function remove(
-  runtime: MemberContext,
+  runtime: Engine,
   name: string,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -68,7 +68,7 @@ export async function remove(
 
 /** Transfers a leadership to the given replica, after any pending handoff. */
 export async function transfer(
-  runtime: MemberContext,
+  runtime: Engine,
   { partition, to }: { readonly partition: number; readonly to: string },
   signal?: AbortSignal,
 ): Promise<void> {
@@ -119,7 +119,7 @@ export async function transfer(
 }
 
 /** The moves that a rebalance would make now. */
-export function plannedMoves({ state, view }: MemberContext): readonly PartitionMove[] {
+export function plannedMoves({ state, view }: Engine): readonly PartitionMove[] {
   const named = (id: string | undefined) =>
     id === undefined ? undefined : view.members.find(({ name }) => name === nameOf(id));
   return Object.freeze(
@@ -130,7 +130,7 @@ export function plannedMoves({ state, view }: MemberContext): readonly Partition
 }
 
 /** Ends a pause, and waits until the cluster is balanced. */
-export async function rebalance(runtime: MemberContext, signal?: AbortSignal): Promise<Rebalance> {
+export async function rebalance(runtime: Engine, signal?: AbortSignal): Promise<Rebalance> {
   const moves = plannedMoves(runtime);
   await runtime.propose({ type: "pause", forMs: 0, atMs: 0 }, signal);
   if (moves.length === 0 && !isMoving(runtime.state)) {
@@ -146,7 +146,7 @@ export async function rebalance(runtime: MemberContext, signal?: AbortSignal): P
 }
 
 /** Waits until every partition that has a live candidate has a leader. */
-export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal): Promise<void> {
+export async function awaitLeaders(runtime: Engine, signal?: AbortSignal): Promise<void> {
   await runtime.until(
     (state) => {
       if (dueUpgrade(state) !== undefined || isPersistenceDue(state)) return false;
@@ -165,7 +165,7 @@ export async function awaitLeaders(runtime: MemberContext, signal?: AbortSignal)
 }
 
 /** Resolves once calls can be routed. It does not wait for leaders, which may wait for hooks that make calls. */
-export function awaitPartitionTable(runtime: MemberContext): Promise<void> {
+export function awaitPartitionTable(runtime: Engine): Promise<void> {
   return runtime.until(
     (state) =>
       state.partitions.length > 0 && dueUpgrade(state) === undefined && !isPersistenceDue(state),

@@ -142,6 +142,11 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (typeof options !== "object" || options === null) {
     fail("options", "must be an object", options);
   }
+  if ("thread" in options) {
+    throw new TypeError(
+      "Cannot create a mounted member with 'thread', as your server's sockets belong to its own thread: use Cluster.join(), and mount api() and metricsRoutes()",
+    );
+  }
   assertKnown("create a member", options, Object.keys(KNOWN));
   const coordination = options.coordination ?? raft();
   const backend = backendOf(coordination);

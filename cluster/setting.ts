@@ -8,9 +8,9 @@ import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
 import type { SetSetting } from "../coordination/core/commands.ts";
 import type { SettingRecord } from "../coordination/core/state.ts";
-import type { MemberContext } from "../coordination/member_context.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../store/values.ts";
+import type { Engine } from "../coordination/engine.ts";
 
 /** A value that is replicated to every member: JSON data and `Uint8Array`, at most 1 MiB. */
 export interface Setting<V> {
@@ -35,7 +35,7 @@ const MAX_NAME_LENGTH = 1024;
 /** A setting of a running cluster. */
 export function settingOf<V>(
   name: string,
-  runtime: (action: string) => MemberContext,
+  runtime: (action: string) => Engine,
   waiting: <T>(promise: Promise<T>) => Promise<T>,
 ): Setting<V> {
   if (typeof name !== "string" || name === "" || name.length > MAX_NAME_LENGTH) {
@@ -50,7 +50,7 @@ export function settingOf<V>(
     value: undefined,
   };
   // Cached, so that values stay readable during shutdown.
-  let known: MemberContext | undefined;
+  let known: Engine | undefined;
   const record = () =>
     (known ??= runtime("read a setting")).state.settings.find((one) => one.name === name);
   const current = (): V | undefined => {
@@ -116,11 +116,11 @@ interface Writer {
   last: Promise<unknown>;
 }
 
-const writers = new WeakMap<MemberContext, Writer>();
+const writers = new WeakMap<Engine, Writer>();
 
 /** Serializes and numbers changes, so that deduplication needs only one sequence number per process. */
 function enqueue<T>(
-  runtime: MemberContext,
+  runtime: Engine,
   signal: AbortSignal | undefined,
   change: (id: readonly [string, number]) => Promise<T>,
 ): Promise<T> {
@@ -148,7 +148,7 @@ function enqueue<T>(
 
 /** @returns `false` after a conflicting change. */
 async function write(
-  runtime: MemberContext,
+  runtime: Engine,
   command: SetSetting,
   signal?: AbortSignal,
 ): Promise<boolean> {
@@ -157,7 +157,7 @@ async function write(
   return outcome.done;
 }
 
-function textFor(name: string, value: unknown, member: MemberContext): string | null {
+function textFor(name: string, value: unknown, member: Engine): string | null {
   if (value === undefined) return null;
   const text = encodeValue(value, member, 2 * MAX_BYTES);
   if (new TextEncoder().encode(text).length > MAX_BYTES) throw tooLarge(name);

@@ -27,6 +27,8 @@ export interface Backend {
    * Loads the strategy lazily, to keep the package's entry point light, and returns its factory.
    */
   readonly load: () => Promise<(options: StrategyOptions) => Strategy>;
+  /** The options that create it again on the member's thread. @throws {TypeError} When one cannot cross. */
+  readonly plainOptions?: () => object;
   /** The lease duration, if it is configurable. */
   readonly leaseMs?: number;
   /** Stops virtual time while a hook does real work. */
@@ -43,6 +45,11 @@ export interface SimulatedHost extends Environment {
   readonly addr: string;
   readonly seeds: readonly string[];
   readonly transport: Transport;
+  /** With `thread: true`: the application's own clocks and scheduling, and the delivery of messages in order. */
+  readonly thread?: {
+    readonly application: Environment;
+    readonly deliver: (to: "engine" | "application", act: () => void) => void;
+  } | undefined;
   /** Its disk, if it has one. */
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
   /** Its member has begun to start. Other members may discover it, unless `start` rejects. */

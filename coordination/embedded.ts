@@ -47,6 +47,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
   assertRange("coordinate by Raft", "leaseMs", leaseMs, { min: 500, max: 60_000 });
   return coordination("raft", {
     durable: dir !== undefined,
+    plainOptions: () => ({ dir, leaseMs }),
     leaseMs,
     dir,
     load: async () => {

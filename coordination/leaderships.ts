@@ -38,6 +38,8 @@ export interface LeadershipsOptions {
   /** When the lease expires unless renewed. */
   readonly untilMs: () => number;
   readonly isShuttingDown: () => boolean;
+  /** With the application on another thread: resolves once it has seen all aborts. */
+  readonly caughtUp?: (() => Promise<void>) | undefined;
   /** Commits the release of leaderships. */
   readonly release: (epochs: readonly (readonly [partition: number, epoch: number])[]) => void;
 }
@@ -208,14 +210,15 @@ export class Leaderships {
 
   #handOff(partition: number, epoch: number): void {
     const leadership = this.#led.get(partition);
-    if (leadership === undefined || !this.#options.isShuttingDown()) this.#giveUp(partition, epoch);
+    // Locks must be served while an application on another thread is blocked.
+    const isGradual = this.#options.isShuttingDown() || this.#options.caughtUp !== undefined;
+    if (leadership === undefined || !isGradual) this.#giveUp(partition, epoch);
     else if (leadership.cancelWindDown === undefined) void this.#windDown(partition, leadership);
   }
 
   /** Stops the tiers one after another, then gives the leadership up. */
   async #windDown(partition: number, leadership: Leadership): Promise<void> {
-    const { clock, drainTimeoutMs } = this.#options;
-    leadership.cancelWindDown = clock.setTimer(drainTimeoutMs, () => {
+    leadership.cancelWindDown = this.#afterDrainTimeout(() => {
       for (const { tasks } of Object.values(leadership.scopes)) tasks.clear();
       this.#giveUp(partition, leadership.epoch);
     });
@@ -237,14 +240,28 @@ export class Leaderships {
       this.#releaseSoon();
       return;
     }
-    const { clock, drainTimeoutMs } = this.#options;
     const release = () => {
       cancel();
       this.#ending.delete(partition);
       this.#releaseSoon();
     };
-    const cancel = clock.setTimer(drainTimeoutMs, release);
+    const cancel = this.#afterDrainTimeout(release);
     void ending.then(release);
+  }
+
+  /** Tasks that ignore their signal are abandoned, but not those that a blocked thread has yet to abort. */
+  #afterDrainTimeout(act: () => void): () => void {
+    const { clock, drainTimeoutMs, caughtUp } = this.#options;
+    if (caughtUp === undefined) return clock.setTimer(drainTimeoutMs, act);
+    let isCancelled = false;
+    const cancel = clock.setTimer(
+      drainTimeoutMs,
+      () => void caughtUp().then(() => isCancelled || act()),
+    );
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
   }
 
   #releasing = false;

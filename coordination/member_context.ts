@@ -28,11 +28,27 @@ export type LocalMember = Pick<
   | "hasQuorum"
 >;
 
-/** What the store, jobs and objects may use of a running member. */
+/** What the engine knows of an application that runs on another thread. */
+export interface ApplicationThread {
+  /** For how long its event loop has been blocked, or 0. */
+  readonly blockedMs: number;
+  /** Whether that is long enough to give its jobs to other members. Watchers are notified of a change. */
+  readonly isBlocked: boolean;
+  /** Why the member gives up its session, from `maxBlockMs` on. */
+  readonly fault: string | undefined;
+  /** Resolves once it has handled all earlier messages, or has been blocked for `maxBlockMs`. */
+  caughtUp(): Promise<void>;
+  /** Shows it the present lease and leaderships, before another member can act on their end. */
+  publish(): void;
+}
+
+/** What the engine's modules may use of a running member. */
 export interface MemberContext extends Environment {
   readonly logger: Logger;
   readonly coordination: Coordination;
   readonly local: LocalMember;
+  /** Set with `thread: true`. */
+  readonly application?: ApplicationThread | undefined;
   /** The latest committed state that this member has applied. */
   readonly state: State;
   /** The same state, as the application sees it. */

@@ -59,7 +59,7 @@ const PROBLEM_MS = 30_000;
 /** A peer is reported to the controller after one lease. Health waits until a crash would have ended its session. */
 const LASTING_LEASES = 2.5;
 
-type Context = Pick<MemberContext, "clock" | "logger" | "local" | "rpc" | "state">;
+type Context = Pick<MemberContext, "clock" | "logger" | "local" | "rpc" | "state" | "application">;
 
 /** Options of {@link PeerMonitor}. */
 export interface PeerMonitorOptions {
@@ -117,6 +117,11 @@ export class PeerMonitor {
     return member === this.#context.local.member ? this.#own : this.#reports.get(member);
   }
 
+  /** Whether a member is known to have had the time to declare its object kinds. */
+  hasStarted(member: MemberId): boolean {
+    return this.reportOf(member)?.isStarting === false;
+  }
+
   /** Announces an object kind of this member. */
   declareKind(name: string): void {
     this.#update({ kinds: [...this.#own.kinds, name] });
@@ -165,7 +170,10 @@ export class PeerMonitor {
     const { state, local } = this.#context;
     const name = memberOf(state, local.member)?.name ?? "this member";
     const seconds = (forMs / 1_000).toFixed(1);
-    return `the event loop of ${name} keeps blocking, for up to ${seconds} s: move long synchronous work to a worker, give it more CPU, or set weight: 0`;
+    const remedy = this.#context.application
+      ? ""
+      : "join with thread: true, move long synchronous work to a worker, ";
+    return `the event loop of ${name} keeps blocking, for up to ${seconds} s: ${remedy}give it more CPU, or set weight: 0`;
   }
 
   #updateOwn(elapsedMs: number): void {

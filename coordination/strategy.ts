@@ -49,6 +49,8 @@ export interface StrategyOptions extends Environment {
   readonly changed: (state: State) => void;
   /** Called when the session or the validity of its lease changes. */
   readonly sessionChanged: () => void;
+  /** Why this member must not renew its session now. */
+  readonly fault?: () => string | undefined;
   /** The live members that do not respond to this one. */
   readonly unreachable?: () => readonly MemberId[];
   /** Handles another member's {@link Strategy.request}. */

@@ -6,6 +6,7 @@ import { LazyAbort } from "../kit/lazy_abort.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "./core/grant.ts";
 import type { Timeouts } from "./timeouts.ts";
+import { LazyHeld } from "../coordination/lazy_held.ts";
 
 /** Names the kinds of grants in messages. */
 export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = Object.freeze({
@@ -24,25 +25,6 @@ export function latestLoadOf({ state }: MemberContext, partition: number): numbe
   const { storeGeneration, persistedGeneration = storeGeneration } = state.partitions[partition] ??
     {};
   return storeGeneration === persistedGeneration ? undefined : storeGeneration;
-}
-
-/** `signal` is an own property, so that it can be spread. A getter in an object literal would give each object its own shape. */
-class LazyHeld implements Held {
-  static readonly #SIGNAL: PropertyDescriptor = {
-    enumerable: true,
-    get(this: LazyHeld) {
-      return this.#abort.signal;
-    },
-  };
-  readonly token: number;
-  declare readonly signal: AbortSignal;
-  readonly #abort: LazyAbort;
-
-  constructor(token: number, abort: LazyAbort) {
-    this.token = token;
-    this.#abort = abort;
-    Object.freeze(Object.defineProperty(this, "signal", LazyHeld.#SIGNAL));
-  }
 }
 
 /** A grant that this member has accepted. */

@@ -50,6 +50,7 @@ export class LockClient {
   #isReportDue = false;
   #mustDeclare = false;
   #hadJobs = false;
+  #isBlocked = false;
   #isSending = false;
   #sequence = 0;
   #seen: { readonly state: State; readonly member: MemberId } | undefined;
@@ -145,6 +146,11 @@ export class LockClient {
   update(): void {
     const { context, partition } = this.#options;
     const { state, local: { member } } = context;
+    if (this.#hadJobs && this.#isBlocked !== (context.application?.isBlocked ?? false)) {
+      this.#isBlocked = !this.#isBlocked;
+      this.#mustDeclare = true;
+      void this.#flush();
+    }
     if (state === this.#seen?.state && member === this.#seen.member) return;
     this.#seen = { state, member };
     const epoch = state.partitions[partition]?.leader?.epoch;
@@ -231,7 +237,11 @@ export class LockClient {
       epoch: leader.epoch,
       session,
       number: ++this.#sequence,
-      declarations: declares ? [...this.#declarations] : undefined,
+      declarations: declares
+        ? [...this.#declarations].map((one) =>
+          this.#isBlocked && one.kind === "job" ? { ...one, isBlocked: true } : one
+        )
+        : undefined,
       waits,
       cancels,
       inline: hasFeature(context.state, "inlineLocks") || undefined,

@@ -11,6 +11,7 @@ import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
 
 /** The code of a job or singleton task. */
 export interface Work {
+  /** Resolves to `declined` if it has not started. A singleton task settles only after its abort. */
   readonly run: (held: Held, grant: SingletonGrant | RunGrant) => unknown;
   /** After this long the grant fails, whether or not `run` has settled. Default: no limit. */
   readonly timeoutMs?: number | undefined;
@@ -172,10 +173,7 @@ export class Runner {
       return "declined";
     }
     try {
-      await this.#call(work, hold.held, grant);
-      if (kind === "duty" && !signal.aborted) {
-        await new Promise((resolve) => signal.addEventListener("abort", resolve));
-      }
+      if (await this.#call(work, hold.held, grant) === "declined") return "declined";
       return signal.aborted ? "lost" : "done";
     } catch (error) {
       const isAbortError = signal.aborted &&

@@ -1,4 +1,4 @@
-import type { DataContext } from "../store/partition_data.ts";
+import { type DataContext, isStored } from "../store/partition_data.ts";
 import { groupOf, type PartitionData } from "../store/partition_data.ts";
 import { RECORD } from "./codec.ts";
 import type { Saved } from "./core/grant.ts";
@@ -46,7 +46,7 @@ export class StateStore {
    */
   async read(): Promise<Saved | undefined> {
     const { context, partition, epoch } = this.#options;
-    if (!context.data.isStored(partition)) return new Map();
+    if (!isStored(context.state, partition)) return new Map();
     const data = this.#data = await context.data.lead(partition, epoch);
     if (data === undefined || !await data.settled()) return undefined;
     return new Map(

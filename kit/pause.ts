@@ -31,3 +31,10 @@ export function within<T>(clock: Clock, ms: number, promise: Promise<T>): Promis
   const cancel = clock.setTimer(ms, () => late.resolve(undefined));
   return Promise.race([promise, late.promise]).finally(cancel);
 }
+
+/** Resolves once a signal has aborted. */
+export function untilAborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) =>
+    signal.aborted ? resolve() : signal.addEventListener("abort", () => resolve(), { once: true })
+  );
+}

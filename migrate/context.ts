@@ -4,7 +4,6 @@
  * @module
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { MemberRuntime } from "../cluster/member_runtime.ts";
 import type { Internals } from "../cluster/internals.ts";
 import { RateLimiter } from "../cluster/handoff/rate_limiter.ts";
 import type { DataLimits, DataProvider } from "../cluster/handoff/provider.ts";
@@ -13,6 +12,7 @@ import { LogThrottle } from "../kit/logger.ts";
 import { nextTurn } from "../kit/next_turn.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { wordOf } from "../kit/pure/words.ts";
+import type { MemberEngine } from "../cluster/runtime_context.ts";
 
 /** Options of the service, wherever it is served. */
 export interface MigrationOptions {
@@ -58,7 +58,7 @@ export function checkOptions(
 
 /** A member that serves migration. */
 export class MigrationContext {
-  readonly runtime: MemberRuntime;
+  readonly runtime: MemberEngine;
   readonly provider: DataProvider;
   readonly maxTransfers: number;
   readonly #waiting: Internals["waiting"];
@@ -67,7 +67,7 @@ export class MigrationContext {
   #yieldedMs = 0;
 
   constructor(
-    runtime: MemberRuntime,
+    runtime: MemberEngine,
     { waiting }: Internals,
     { provide, limits, maxTransfers = 8 }: MigrationOptions,
   ) {

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { createServer } from "node:http2";
 import { describe, it } from "node:test";
 import { served, settled, testTls } from "../cluster/http/_harness.ts";
-import { internalsOf } from "../cluster/internals.ts";
+import { engineInternalsOf } from "../cluster/internals.ts";
 import type { DataEntry } from "../cluster/mod.ts";
 import { eventually } from "../coordination/etcd/client/_harness.ts";
 import { needs } from "../tests/_needs.ts";
@@ -197,7 +197,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
   for (const limits of [{ entriesPerSecond: 100 }, { bytesPerSecond: 100_000 }]) {
     it(`respects ${JSON.stringify(limits)} over all calls, in and out`, async () => {
       await using world = await rig({}, Object.assign(new Tables(), { limits }));
-      const { clock } = internalsOf(world.a, "test").running("test");
+      const { clock } = engineInternalsOf(world.a, "test").running("test");
       const calls = [
         (partition: number) =>
           world.client.receivePartition(

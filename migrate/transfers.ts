@@ -32,9 +32,9 @@ export class Transfers {
 
   /** Parses a partition ID, which must have a replica on this member. */
   localPartition(given: string | null): PartitionId {
-    const { view: { partitions }, strategy } = this.migration.runtime;
+    const { view: { partitions }, local } = this.migration.runtime;
     if (this.#closed !== undefined) throw this.#closed;
-    if (partitions.length === 0 || !strategy.hasQuorum) {
+    if (partitions.length === 0 || !local.hasQuorum) {
       throw new ConnectError(
         "this member does not know what it holds now: try again",
         Code.Unavailable,

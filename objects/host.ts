@@ -1,17 +1,16 @@
-import { StreamLink } from "../compat/objects/stream_link.ts";
-import { type LiveObjects, OBJECTS_SERVICE } from "../cluster/inventory/objects.ts";
-import { hasFeature } from "../coordination/core/features.ts";
+import type { LiveObjects } from "../cluster/inventory/objects.ts";
 import { backendOf } from "../coordination/coordination.ts";
-import type { DataContext } from "../store/partition_data.ts";
 import { detached } from "../kit/context.ts";
 import { pause } from "../kit/pause.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";
-import { SOCKET_QUERY } from "./owner/socket_query.ts";
 import { Owner } from "./owner/owner.ts";
 import { LocalLink } from "./wire/link.ts";
-import { serveLinks } from "./wire/rpc_link.ts";
+import { serveLinks } from "./wire/pipe_link.ts";
+import type { Engine } from "../coordination/engine.ts";
+import { OBJECT_QUERIES } from "./engine/queries.ts";
+import { callForClient } from "./gateway/client_call.ts";
 
 const DRAIN_POLL_MS = 5;
 
@@ -19,32 +18,28 @@ const DRAIN_POLL_MS = 5;
 export class Host {
   readonly gateway: Gateway;
   readonly owner: Owner;
-  readonly #context: DataContext;
+  readonly #context: Engine;
   #cancelTick: () => void = () => {};
   #hasWarned = false;
 
-  constructor(context: DataContext) {
-    const { rpc, watchers, drains } = context;
-    const transport = context.protocols.transport("objects");
+  constructor(context: Engine) {
+    const { watchers, drains } = context;
     this.#context = context;
     this.owner = new Owner(context);
     const connect = serveLinks(context, (link) => this.owner.accept(link));
     this.gateway = new Gateway(context, (addr) => {
-      if (addr !== undefined && hasFeature(context.state, "binaryRpc")) return connect(addr);
-      if (addr !== undefined) return new StreamLink(context, transport.dial(addr));
+      if (addr !== undefined) return connect(addr);
       const link = new LocalLink(context);
       this.owner.accept(link.other);
       return link;
     });
-    transport.serve({
-      packet: () => {},
-      connection: (conn) => this.owner.accept(new StreamLink(context, Promise.resolve(conn))),
-    });
-    rpc.respond(
-      SOCKET_QUERY,
+    const { kinds, of } = liveObjectsOf(this.owner);
+    context.connect(OBJECT_QUERIES).serve(
       (partitions) => this.gateway.partitionsWithSockets(partitions),
-    );
-    context.service(OBJECTS_SERVICE, () => liveObjectsOf(this.owner));
+      (request, partition) => callForClient(this.gateway, partition, request),
+      kinds,
+      of,
+    ).catch(() => {}); // the engine has ended
     this.#joinShutdown();
     drains.add((signal) => this.#drain(signal));
     detached(() => this.#tick());

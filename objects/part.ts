@@ -1,5 +1,4 @@
 import type { Internals } from "../cluster/internals.ts";
-import { callForClient } from "./gateway/client_call.ts";
 import { Host } from "./host.ts";
 import { metricsOf } from "./metrics.ts";
 
@@ -14,8 +13,8 @@ export interface ObjectsPart {
 export function objectsPart({ onStart, addMetrics }: Internals): ObjectsPart {
   const part: ObjectsPart = { kinds: new Set() };
   onStart((context) => {
-    const { gateway } = part.host = new Host(context);
-    context.clients.callObject = (request, partition) => callForClient(gateway, partition, request);
+    part.host = new Host(context);
+
     context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.host)));
   });
   return part;

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { isThreaded } from "../tests/support/mode.ts";
 import { sfc32 } from "../kit/pure/prng.ts";
 import { clusterOf, range } from "./_harness.ts";
 import { AWAIT_PENDING_WRITES } from "./client/arguments.ts";
@@ -88,6 +89,7 @@ describe("unawaited calls of one member on one key", () => {
     let sent = 0;
     intercept((send) => (sent++, send()));
     const reads = range(100).map(() => (store.increment("k"), store.get("k")));
+    for (let i = 0; isThreaded() && sent === 0 && i < 10; i++) await undefined;
     assert(sent > 180, `${sent}`);
     // The last eight reads have no backlog behind them, so they take turns and are local.
     assertEquals([await Promise.all(reads), sent], [range(101).slice(1), 192]);

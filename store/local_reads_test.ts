@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { isThreaded } from "../tests/support/mode.ts";
 import { rateLimitStore } from "../adapters/rate-limit.ts";
 import { clusterOf, range } from "./_harness.ts";
 import { AWAIT_PENDING_WRITES } from "./client/arguments.ts";
@@ -13,8 +14,13 @@ async function three(options = {}) {
   await world.advance(2_000);
   const { data, clock } = runtimeOf(follower);
   async function isLocal(key, options) {
+    // Cached reads are counted with the next message to the engine.
+    const counted = () =>
+      isThreaded() && follower.metricsRoutes().request("/metrics", { method: "PUT" });
+    await counted();
     const before = data.stats.of("s").localReads;
     await follower.store("s").get(key, options);
+    await counted();
     return data.stats.of("s").localReads > before;
   }
   return { world, leader, follower, third, isLocal, clock, log: data.replica(0).log };

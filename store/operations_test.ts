@@ -242,7 +242,7 @@ describe("a store's handle", () => {
   for (const clock of ["monotonic", "wall"]) {
     it(`retries no write that its leader may have forgotten, by the ${clock} clock`, async () => {
       const nowMs = { monotonic: 0, wall: 0 };
-      const state = (token) => ({ members: [], partitions: [{ leader: { token } }] });
+      const state = (epoch) => ({ members: [], partitions: [{ leader: { epoch } }] });
       const context = {
         state: state(1),
         clock: { now: () => nowMs.monotonic, setTimer: () => () => {} },

@@ -5,6 +5,7 @@
  */
 import type { MemberContext } from "../coordination/member_context.ts";
 import type { Write } from "./core/change.ts";
+import type { State } from "../coordination/core/state.ts";
 
 export { groupOf } from "./core/keys.ts";
 
@@ -42,11 +43,14 @@ export interface PartitionData {
   settled(): Promise<boolean>;
 }
 
+/** Whether a partition has ever been written to. True during a restore, so that objects and jobs wait for its end. */
+export function isStored({ partitions, restore }: State, partition: number): boolean {
+  return partitions[partition]?.storeGeneration !== undefined || restore !== undefined;
+}
+
 /** A member with access to the data of the partitions that it leads. */
 export interface DataContext extends MemberContext {
   readonly data: {
-    /** Whether the partition has ever been written to. */
-    isStored(partition: number): boolean;
     /** Waits until the partition can be read and written here. `undefined`: that leadership has ended. */
     lead(partition: number, epoch: number): Promise<PartitionData | undefined>;
   };

@@ -1,5 +1,6 @@
 /**
- * The handle of a store. `client/store_calls.ts` turns its methods into operations.
+ * The handle of a store. `client/store_calls.ts` checks and encodes its calls, and
+ * `client/endpoint.ts` turns them into operations.
  *
  * A write then goes through `client/client.ts` to the partition's leader, whose
  * `server/partition_leader.ts` drives `core/leader.ts`; followers apply it in `core/replica.ts`.
@@ -7,13 +8,10 @@
  * @module
  */
 import { IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
-import type { Served } from "./client/call.ts";
 import type { StoreHost } from "./client/member.ts";
-import { declarePolicy } from "./client/policy.ts";
-import { clearEntries, listEntries, localEntries } from "./client/scans.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./client/store_calls.ts";
-import type { Done } from "./core/operation.ts";
 import type { Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
+import { STORES } from "./client/endpoint.ts";
 
 /** The position of each method's options, for calls that wait for the member's start. */
 export const STORE_METHODS = {
@@ -32,8 +30,6 @@ export const STORE_METHODS = {
   entries: "scan",
 } as const;
 
-const ignore = (): void => {};
-const isTrue = (result: Served): boolean => (result as Done).result === "true";
 const rejectUndefined = () =>
   new Promise<never>(() => invalid("a value must not be undefined: use delete()", undefined));
 
@@ -55,24 +51,26 @@ export function storeOf<V>(
   if (options !== undefined && options !== null) configure(name, options, host);
   return Object.freeze<Store<V>>({
     async get(key, options = NO_OPTIONS) {
-      const read = calls.read(calls.enter(options, READ_OPTIONS), key, options);
+      calls.enter(options, READ_OPTIONS);
+      const read = calls.read(key, options);
       return decode<V>(("text" in read ? read : await read).text);
     },
     async entry(key, options = NO_OPTIONS) {
-      const read = calls.read(calls.enter(options, READ_OPTIONS), key, options);
+      calls.enter(options, READ_OPTIONS);
+      const read = calls.read(key, options);
       const { text, expiresAtMs } = "text" in read ? read : await read;
       return text === null ? undefined : entryOf(decode<V>(text)!, expiresAtMs);
     },
     set: (key, value, options: WriteOptions & { readonly [IF_EXISTS]?: boolean } = NO_OPTIONS) =>
       value === undefined
         ? rejectUndefined()
-        : calls.write(options?.[IF_EXISTS] ? "replace" : "set", key, value, options, ignore),
+        : calls.write(options?.[IF_EXISTS] ? "replace" : "set", key, value, options),
     add: (key, value, options = NO_OPTIONS) =>
-      value === undefined ? rejectUndefined() : calls.write("add", key, value, options, isTrue),
-    delete: (key, options = NO_OPTIONS) => calls.write("set", key, undefined, options, ignore),
+      value === undefined ? rejectUndefined() : calls.write("add", key, value, options),
+    delete: (key, options = NO_OPTIONS) => calls.write("set", key, undefined, options),
     take: (key, options = NO_OPTIONS) =>
-      calls.write("take", key, undefined, options, (result) => decode<V>((result as Done).result)),
-    touch: (key, options = NO_OPTIONS) => calls.write("touch", key, undefined, options, isTrue),
+      calls.write("take", key, undefined, options).then(decode<V>),
+    touch: (key, options = NO_OPTIONS) => calls.write("touch", key, undefined, options),
     async increment(key, amount = 1, options = NO_OPTIONS) {
       if (!Number.isFinite(amount)) invalid("'amount' must be a finite number", amount);
       const result = await calls.write(
@@ -80,7 +78,6 @@ export function storeOf<V>(
         key,
         undefined,
         options,
-        (served) => (served as Done).result,
         amount,
       );
       if (typeof result === "string") return entryOf(...JSON.parse(result) as [number, number?]);
@@ -94,7 +91,8 @@ export function storeOf<V>(
     getOrSet: (key, compute, options = NO_OPTIONS) => calls.getOrSet(key, compute, options),
     async *list(options = NO_OPTIONS) {
       const prefix = calls.prefixOf(options, "list");
-      for await (const entries of listEntries(host, prefix, options.signal)) {
+      const pages = calls.stores.list(prefix, { signal: options.signal });
+      for await (const entries of calls.scan(pages)) {
         for (const [key, text] of entries) {
           options.signal?.throwIfAborted();
           yield [key.slice(namespace.length), decode<V>(text)!];
@@ -102,13 +100,15 @@ export function storeOf<V>(
       }
     },
     async clear(options = NO_OPTIONS) {
-      return await clearEntries(host, calls.prefixOf(options, "clear"), options.signal);
+      const prefix = calls.prefixOf(options, "clear");
+      return await host.waiting(calls.stores.clear(prefix, { signal: options.signal }));
     },
     async *entries(options = NO_OPTIONS) {
-      calls.enter(options, ["led", "signal"]);
-      for await (
-        const [key, text] of localEntries(host, namespace, Boolean(options.led), options.signal)
-      ) {
+      calls.enterScan(options, ["led", "signal"]);
+      const entries = calls.stores.entries(namespace, Boolean(options.led), {
+        signal: options.signal,
+      });
+      for await (const [key, text] of calls.scan(entries)) {
         yield [key.slice(namespace.length), decode<V>(text)!];
       }
     },
@@ -128,16 +128,6 @@ function configure(name: string, options: StoreOptions, host: StoreHost): void {
   }
   host.onStart((context) => {
     warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes", "persist"]);
-    const keepsLimits = evict === undefined && maxBytes === undefined;
-    const setsPersist = persist !== undefined && context.data.database !== undefined;
-    if (keepsLimits && !setsPersist) return;
-    const isLimited = maxBytes !== undefined && maxBytes <= Number.MAX_SAFE_INTEGER;
-    declarePolicy(context, {
-      name,
-      evict: evict === "lru",
-      ...(keepsLimits && { keepsLimits }),
-      ...(setsPersist && { persist }),
-      ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
-    });
+    context.connect(STORES).configure(name, evict, maxBytes, persist);
   });
 }

@@ -20,7 +20,7 @@ const LAYERS = [
   ["objects", "migrate", "messaging"],
   ["client"],
   // The entry point `@ck/cluster/metrics` re-exports Raft's metrics, so no module may import it.
-  ["adapters", "cli", "mod.ts", "metrics/mod.ts"],
+  ["adapters", "cli", "mod.ts", "engine.ts", "metrics/mod.ts"],
   ["sim"],
 ];
 const NOT_LIBRARY =

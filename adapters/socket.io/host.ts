@@ -4,12 +4,12 @@ import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { channel, enqueue } from "../../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../../messaging/channel/limits.ts";
 import type { Channel } from "../../messaging/channel/types.ts";
 import { type ClusterOrPromise, whenJoined } from "../_join.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 export type Packet = ClusterMessage | ClusterResponse;
 
@@ -27,7 +27,7 @@ export class Host {
   readonly #key: string;
   readonly #throttle = new LogThrottle(10_000);
   #member: Cluster | undefined;
-  #context: MemberContext | undefined;
+  #context: Engine | undefined;
 
   constructor(cluster: ClusterOrPromise, action: string, key: string) {
     const [joined, ready] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -5,13 +5,13 @@ import process from "node:process";
 import { Readable, Writable } from "node:stream";
 import { setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import { ENTRY_OVERHEAD_BYTES } from "../../store/table/table.ts";
 import { type Done, flatOut, randomText, steadily, VALUE } from "./load.ts";
 
-const engine = () => internalsOf(cluster, "measure").running("measure");
+const engine = () => engineInternalsOf(cluster, "measure").running("measure");
 let stop: () => Promise<Done>;
 let stall: { sinceMs: number; longestMs: number } | undefined;
 

@@ -1,6 +1,6 @@
 /** A member with the OpenTelemetry SDK, whose writes are observed or not. */
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import { CallStats } from "../../store/stats.ts";
@@ -25,7 +25,9 @@ export const functions = {
   /** Observed writes are timed, run in an active span, and share the member with scrapes. */
   async write(isObserved: boolean, callers: number, ms: number): Promise<Done> {
     const store = cluster.store("load");
-    const { writes } = internalsOf(cluster, "measure").running("measure").data.stats.of("load");
+    const { writes } = engineInternalsOf(cluster, "measure").running("measure").data.stats.of(
+      "load",
+    );
     writes.sample = isObserved ? CallStats.prototype.sample : untimed;
     const load = () => flatOut(callers, ms, (key) => store.set(key, VALUE));
     if (!isObserved) return await load();

@@ -5,7 +5,7 @@
  * @module
  */
 import process from "node:process";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { Cluster, etcd, raft } from "../../mod.ts";
 
 /** How a member is. */
@@ -30,7 +30,7 @@ const cluster = await Cluster.join({
     ? { coordination: etcd({ endpoints, leaseMs }) }
     : { coordination: raft({ leaseMs }), seeds },
 });
-const { strategy } = internalsOf(cluster, "measure").running("measure");
+const { strategy } = engineInternalsOf(cluster, "measure").running("measure");
 let last = "";
 setInterval(() => {
   const now = {

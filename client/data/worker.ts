@@ -13,6 +13,7 @@ import { LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost, within } from "../../kit/pause.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { TaskWorker, type WorkerSettings } from "../../messaging/queue/worker.ts";
+import { runnerOf } from "../../messaging/queue/task_runner.ts";
 
 const HEARTBEAT_INTERVAL_MS = 1_000;
 const MIN_TIMEOUT_MS = 1_000;
@@ -57,7 +58,11 @@ export class ClientWorker {
       MIN_TIMEOUT_MS,
       Math.min(Math.ceil(stalledAfterMs / 4), MAX_TIMEOUT_MS),
     );
-    this.#worker = new TaskWorker(this.#hostOf(stopped), settings);
+    this.#worker = new TaskWorker(
+      this.#hostOf(stopped),
+      settings,
+      runnerOf(settings.handler, environment.wallMs),
+    );
     void this.#sendHeartbeats();
   }
 

@@ -3,12 +3,12 @@ import { describe, it } from "node:test";
 import { GOSSIP } from "../../coordination/embedded.ts";
 import { inMemory } from "../../coordination/memory/memory.ts";
 import { levelOf } from "../../coordination/protocol.ts";
-import { internalsOf } from "../internals.ts";
+import { engineInternalsOf } from "../internals.ts";
 import { Cluster, ClusterError, memory } from "../mod.ts";
 import { Machines } from "./_harness.ts";
 import { RaftNode } from "../../raft/mod.ts";
 
-const runtimeOf = (cluster: Cluster) => internalsOf(cluster, "test").running("test");
+const runtimeOf = (cluster: Cluster) => engineInternalsOf(cluster, "test").running("test");
 const level = (cluster: Cluster) => levelOf(runtimeOf(cluster).state);
 const levels = ({ all }: Machines) => all.map(({ cluster }) => level(cluster));
 const configure = { type: "configureStore", name: "pages", evict: true } as const;

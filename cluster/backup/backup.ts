@@ -57,7 +57,7 @@ async function* framesOf(
       const frame = decodeBase64(page.frame);
       [entries, bytes] = [entries + page.entries, bytes + frame.length];
       yield frame;
-      onProgress?.(Object.freeze({ entries, bytes }));
+      await onProgress?.(Object.freeze({ entries, bytes }));
     }
   }
   await context.propose({ type: "advance", past: 0 }, signal);

@@ -10,6 +10,7 @@ import { backUp } from "./backup.ts";
 import { LeaderService } from "./leader_service.ts";
 import { Restore } from "./restore.ts";
 import type { BackupOptions } from "./types.ts";
+import { backupStream, restoreStream } from "./streams.ts";
 
 /** The backups and restores of one member. */
 export class Backups implements BackupCommands {
@@ -46,38 +47,23 @@ export class Backups implements BackupCommands {
     }
   }
 
-  /** @param waiting Lets virtual time pass. */
-  backup(
-    options: BackupOptions,
-    waiting: <T>(promise: Promise<T>) => Promise<T> = (promise) => promise,
-  ): ReadableStream<Uint8Array> {
-    const cancelled = new AbortController();
-    const signal = AbortSignal.any([cancelled.signal, ...options.signal ? [options.signal] : []]);
-    const chunks = backUp(this.#context, this.#leaders, { ...options, signal });
-    return new ReadableStream({
-      async pull(controller) {
-        signal.throwIfAborted();
-        const { done, value } = await waiting(chunks.next());
-        if (done) controller.close();
-        else controller.enqueue(value);
-      },
-      cancel: (reason) => cancelled.abort(reason),
-    }, { highWaterMark: 0 });
+  backup(options: BackupOptions): ReadableStream<Uint8Array> {
+    return backupStream((signal) => this.chunks({ ...options, signal }), options);
   }
 
-  async restore(stream: ReadableStream<Uint8Array>, options: BackupOptions): Promise<void> {
-    if (typeof stream?.getReader !== "function") {
-      throw new TypeError(
-        "Cannot restore as 'stream' must be a ReadableStream, such as blob.stream()",
-      );
-    }
-    const reader = stream.getReader();
-    try {
-      const read = async () => (await abortable(reader.read(), this.#closed.signal)).value;
-      await new Restore(this.#context, this.#leaders).run(read, options);
-    } finally {
-      reader.cancel().catch(() => {}); // its failure is the one that is being thrown
-    }
+  restore(stream: ReadableStream<Uint8Array>, options: BackupOptions): Promise<void> {
+    return restoreStream(stream, (read) => this.load(read, options));
+  }
+
+  chunks(options: BackupOptions): AsyncGenerator<Uint8Array> {
+    return backUp(this.#context, this.#leaders, options);
+  }
+
+  load(read: () => Promise<Uint8Array | undefined>, options: BackupOptions): Promise<void> {
+    return new Restore(this.#context, this.#leaders).run(
+      () => abortable(read(), this.#closed.signal),
+      options,
+    );
   }
 
   cancelRestore(signal?: AbortSignal): Promise<void> {

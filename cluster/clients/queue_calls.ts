@@ -5,13 +5,12 @@
  */
 import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import { awaitOutcome, queueClientOf, servingContext } from "../../jobs/queue/client.ts";
-import { policiesOf } from "../../jobs/queue/policies.ts";
-import { failedPage } from "../../jobs/queue/send.ts";
 import type { AddOptions } from "../../jobs/queue/types.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 import type { StoreHost } from "../../store/client/member.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
 import { type ClientFailedPage, type QueueCall, unpack } from "./protocol.ts";
+import { QUEUES } from "../../jobs/queue/endpoint.ts";
 
 const ACTION = "serve the client's request";
 /** Bounds the wait for a client that has gone. */
@@ -51,7 +50,7 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
     case "configureUnordered": {
       const action = "set the policy of a queue";
       if (!isQueuePolicy(call.policy)) throw new TypeError(`Cannot ${action} as it is malformed`);
-      return await policiesOf(servingContext(host, action, "queuePolicies")).commit(action, {
+      return await servingContext(host, action, "queuePolicies").connect(QUEUES).configure(action, {
         name: queue,
         policy: call.policy,
       }, {});
@@ -61,7 +60,12 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
       const { partition } = call, max = context.state.partitions.length - 1;
       assertRange(ACTION, "partition", partition, { type: "integer", min: 0, max });
       assertRange(ACTION, "cursor", call.cursor, { type: "integer", min: 0, below: END_CURSOR });
-      const { tasks, cursor } = await failedPage(context, queue, partition, call.cursor, undefined);
+      const { tasks, cursor } = await context.connect(QUEUES).failedPage(
+        queue,
+        partition,
+        call.cursor,
+        {},
+      );
       const next = cursor < END_CURSOR
         ? { partition, cursor }
         : { partition: partition + 1, cursor: 0 };

@@ -2,7 +2,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
-import type { WorkerRelay } from "../../jobs/queue/relay.ts";
+import { WorkerRelay } from "../../jobs/queue/relay.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
@@ -24,6 +24,7 @@ import {
   STORE_METHODS,
   unpack,
 } from "./protocol.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** A stream on which no ping arrives for this long is closed. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -49,7 +50,7 @@ export class ClientService {
   /** One promise for all requests, so that they go on in the order of their arrival. */
   #queues: Promise<typeof import("./queue_calls.ts")> | undefined;
 
-  constructor(context: StoreContext, options: ClientServiceOptions) {
+  constructor(context: StoreContext & Engine, options: ClientServiceOptions) {
     const { clock, defer, logger, protocols } = this.#context = context;
     this.#options = options;
     this.#host = {

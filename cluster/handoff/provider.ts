@@ -72,3 +72,6 @@ export interface DataProvider {
   /** Rate limits for outgoing transfers. @default {undefined} no limit */
   readonly limits?: DataLimits;
 }
+
+export const INCOMPLETE_IMPORT =
+  "import() returned before it had taken all entries: loop to their end";

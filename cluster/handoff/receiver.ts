@@ -8,7 +8,7 @@ import type { Clock } from "../../kit/clock.ts";
 import { pause } from "../../kit/pause.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { checksumOf, entryOf, type Page, type PageRequest, type PageResponse } from "./entries.ts";
-import type { DataEntry, DataProvider } from "./provider.ts";
+import { type DataEntry, type DataProvider, INCOMPLETE_IMPORT } from "./provider.ts";
 
 /** Options of {@link receivePartition}. */
 export interface ReceiveOptions {
@@ -58,7 +58,7 @@ export async function receivePartition(options: ReceiveOptions): Promise<void> {
       signal.throwIfAborted();
       if (pages.isComplete) return;
       if (pages.failure === undefined) {
-        throw new Error("import() returned before it had taken all entries: loop to their end");
+        throw new Error(INCOMPLETE_IMPORT);
       }
     } catch (error) {
       if (signal.aborted || pages.failure === undefined) throw error;

@@ -7,6 +7,7 @@ import type { MemberRecord, State } from "../../coordination/core/state.ts";
 import type { Candidate } from "../../coordination/seeds/candidates.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import type { PeerProgress } from "./peer_progress.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** The signal that began a shutdown, or `call` for `close()` and `leave()`. */
 export type ShutdownCause = "SIGTERM" | "SIGINT" | "call";
@@ -19,7 +20,9 @@ const AWAITED: Readonly<Record<ShutdownCause, readonly Candidate["source"][]>> =
 };
 
 /** The other members that are live and not leaving. */
-export function stayingMembers({ state, local }: RuntimeContext): readonly MemberRecord[] {
+export function stayingMembers(
+  { state, local }: Pick<Engine, "state" | "local">,
+): readonly MemberRecord[] {
   return state.members.filter(({ id, session, leaving }) =>
     id !== local.member && session !== undefined && leaving === undefined
   );
@@ -30,7 +33,7 @@ export function hasData({ settings, partitions }: State): boolean {
 }
 
 /** Counts this member's partitions with data that neither a staying member nor the database has. */
-export function lastReplicaCount(context: RuntimeContext): number {
+export function lastReplicaCount(context: Pick<Engine, "state" | "local">): number {
   const staying = new Set(stayingMembers(context).map(({ id }) => id));
   const hasOwnData = context.state.members.some(({ hasAppData }) => hasAppData);
   return context.state.partitions.filter(({ hasData, inSync, persistedGeneration }) =>

@@ -3,14 +3,15 @@
  *
  * @module
  */
-import { type Context, Hono as App } from "hono";
+import { Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
 import { mountStatus } from "../status/monitor.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
 import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
-import type { WatchStreams } from "./streams.ts";
+import { WatchStreams } from "./streams.ts";
+import { addNotFound } from "./not_found.ts";
 
 export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
   const { cluster, counts } = context;
@@ -44,21 +45,7 @@ export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
     return c.json({ error: `members join by themselves: start one with ${how}` }, 501);
   });
 
-  const notFound = (c: Context) => {
-    counts.addRequest("other", 404);
-    return c.json({ error: "there is no such route" }, 404);
-  };
-  app.notFound(notFound);
-  // `app.route()` leaves `notFound` behind. Paths that the app answers, and all others at its root, stay its own.
-  app.use(async (c, next) => {
-    const isMountedBelow = c.req.routePath !== "/*";
-    const { routeIndex } = c.req;
-    await next();
-    if (!isMountedBelow || c.req.routeIndex !== routeIndex || c.res.status !== 404) return;
-    c.res = undefined;
-    c.res = notFound(c);
-  });
-  return app;
+  return addNotFound(app, counts);
 }
 
 /** The routes for clients, loaded on first use. */

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { Hono } from "hono";
 import { describe, it } from "node:test";
+import { isThreaded } from "../../tests/support/mode.ts";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/mod.ts";
 import { Cluster } from "../cluster.ts";
@@ -112,12 +113,15 @@ describe("cluster.api()", () => {
           (await ask(cluster.api(), path)).status
         ),
       );
-    assertEquals(await statuses(new Cluster({ advertiseAddr: "", coordination: memory() })), [
-      200,
-      503,
-      503,
-      503,
-    ]);
+    // Only join() has a thread, and it returns a member that has started.
+    if (!isThreaded()) {
+      assertEquals(await statuses(new Cluster({ advertiseAddr: "", coordination: memory() })), [
+        200,
+        503,
+        503,
+        503,
+      ]);
+    }
     const { coordination, a, b } = await two();
     assertEquals(await statuses(b), [200, 200, 200, 200]);
     coordination.split(["a"], ["<b>"]);

@@ -80,6 +80,12 @@ export class ClusterCounts {
     publish("forward", { cluster: this.#cluster, request, outcome, durationMs });
   }
 
+  /** Counts a call of a hook that was passed to {@link timed}. */
+  addHook(hook: string, durationMs: number, hasFailed: boolean): void {
+    this.hookDurations.get(hook)!.add(durationMs);
+    if (hasFailed) increment(this.hookErrors, hook);
+  }
+
   /** The same hooks, with their times and failures counted. */
   timed(hooks: MemberHooks): MemberHooks {
     const given = HOOKS.filter((hook) => hooks[hook] !== undefined);
@@ -87,21 +93,17 @@ export class ClusterCounts {
   }
 
   #timed(hooks: MemberHooks, hook: typeof HOOKS[number]): (event: HookArgument) => unknown {
-    const durations = new Durations(BOUNDS_MS);
-    this.hookDurations.set(hook, durations);
+    this.hookDurations.set(hook, new Durations(BOUNDS_MS));
     this.hookErrors.set(hook, 0);
     return (event) => {
       const { cluster, partition, signal } = event;
       const startedMs = performance.now();
-      const ended = (error?: unknown) => {
+      const ended = (error?: unknown, hasFailed = false) => {
         const durationMs = performance.now() - startedMs;
-        durations.add(durationMs);
+        this.addHook(hook, durationMs, hasFailed);
         publish("hook", { cluster, hook, partition, durationMs, error });
       };
-      const failed = (error: unknown) => {
-        if (!signal.aborted) increment(this.hookErrors, hook);
-        ended(error);
-      };
+      const failed = (error: unknown) => ended(error, !signal.aborted);
       try {
         const result = Promise.resolve(hooks[hook]!(event as never));
         result.then(() => ended(), failed);

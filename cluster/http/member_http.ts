@@ -8,7 +8,7 @@ import type { Registry } from "../../metrics/registry.ts";
 import { type Hono, metricsRoutes } from "../../metrics/routes.ts";
 import type { ClusterAdmin } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
-import { internalsOf } from "../internals.ts";
+import { engineInternalsOf } from "../internals.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
 import { apiRoutes } from "./api.ts";
 import { clusterMetrics } from "./cluster_metrics.ts";
@@ -16,13 +16,14 @@ import { ClusterCounts } from "./counts.ts";
 import { metricsJson } from "./documents.ts";
 import type { ApiOptions } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** The API, the metrics and `forward()` of one member. */
 export class MemberHttp {
   readonly #context: HttpContext;
   readonly registry: Registry;
   #runtime: MemberRuntime | undefined;
-  #forward: typeof import("./forward.ts") | undefined;
+
   readonly counts: ClusterCounts;
   /** Removes the metrics from the user's registry. Idempotent. */
   readonly unregisterMetrics: () => void;
@@ -35,7 +36,7 @@ export class MemberHttp {
     this.unregisterMetrics = options.registry
       ? own.registerIn(options.registry, "a cluster")
       : () => {};
-    internalsOf(cluster, "serve HTTP").onStart((runtime) => {
+    engineInternalsOf(cluster, "serve HTTP").onStart((runtime) => {
       this.#runtime = runtime;
       runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), this.unregisterMetrics);
     });
@@ -60,18 +61,31 @@ export class MemberHttp {
   }
 
   /** See `Cluster.forward()`. */
-  async forward(of: Parameters<ClusterAdmin["leader"]>[0], request: Request): Promise<Response> {
-    const { cluster, options: { tls } } = this.#context;
-    const startedMs = performance.now();
-    const { forwarded } = this.#forward ??= await import("./forward.ts");
-    const { response, outcome } = await forwarded(request, {
-      view: cluster,
-      leader: () => cluster.partitions.length === 0 ? undefined : cluster.leader(of),
-      subscribe: (change) => this.#runtime?.watchers.subscribe(change, () => {}) ?? (() => {}),
-      tls,
-      timeoutMs: 10_000,
-    });
-    this.counts.addForward(request, outcome, performance.now() - startedMs);
-    return response;
+  forward(of: Parameters<ClusterAdmin["leader"]>[0], request: Request): Promise<Response> {
+    return forward(this.#context, of, request);
   }
+}
+
+let forwarding: typeof import("./forward.ts") | undefined;
+
+/** See `Cluster.forward()`. It runs on the application side. */
+export async function forward(
+  { cluster, options: { tls }, counts, runtime }: Pick<HttpContext, "cluster" | "options"> & {
+    readonly counts: Pick<ClusterCounts, "addForward">;
+    readonly runtime: () => Engine | undefined;
+  },
+  of: Parameters<ClusterAdmin["leader"]>[0],
+  request: Request,
+): Promise<Response> {
+  const startedMs = performance.now();
+  const { forwarded } = forwarding ??= await import("./forward.ts");
+  const { response, outcome } = await forwarded(request, {
+    view: cluster,
+    leader: () => cluster.partitions.length === 0 ? undefined : cluster.leader(of),
+    subscribe: (change) => runtime()?.watchers.subscribe(change, () => {}) ?? (() => {}),
+    tls,
+    timeoutMs: 10_000,
+  });
+  counts.addForward(request, outcome, performance.now() - startedMs);
+  return response;
 }

@@ -63,10 +63,14 @@ export class LocalInventory {
   }
 
   get #objects(): LiveObjects | undefined {
-    return this.#context.findService(OBJECTS_SERVICE);
+    // A report does not wait for a blocked application.
+    return this.#context.application?.blockedMs
+      ? undefined
+      : this.#context.findService(OBJECTS_SERVICE);
   }
 
-  #report({ details, prefix, limit }: InventoryQuery): Inventory {
+  async #report({ details, prefix, limit }: InventoryQuery): Promise<Inventory> {
+    const kinds = await this.#objects?.kinds() ?? [];
     const service = this.#context.findService<{ readonly inventory: JobsInventory }>(JOB_SERVICE);
     const work = service?.inventory ?? NO_JOBS;
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
@@ -86,7 +90,7 @@ export class LocalInventory {
         singletons: selected(this.#holders(work, "duty")),
       }),
       stores: selected(this.#stores()),
-      kinds: selected(this.#objects?.kinds() ?? []),
+      kinds: selected(kinds),
       queues: details ? withLastFailures(this.#context, queues) : queues,
       memory: [this.#memory()],
       traffic: this.traffic.samples,

@@ -7,14 +7,15 @@ import type { KindStatus } from "../../dashboard/core/inventory.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { groupOf } from "../../store/core/keys.ts";
+import type { Returned } from "../../coordination/engine.ts";
 
 /** The name of the member's {@link LiveObjects}. */
 export const OBJECTS_SERVICE = "live objects";
 
 /** What `objects/` tells of its activations. */
 export interface LiveObjects {
-  kinds(): readonly KindStatus[];
-  of(kind: string): readonly Pick<ObjectStatus, "key" | "events" | "sockets">[];
+  kinds(): Returned<readonly KindStatus[]>;
+  of(kind: string): Returned<readonly Pick<ObjectStatus, "key" | "events" | "sockets">[]>;
 }
 
 /** An object that is in memory or has stored data. */
@@ -50,7 +51,7 @@ export async function ownedObjects(
   live: LiveObjects | undefined,
   { kind, prefix, limit }: ObjectsQuery,
 ): Promise<readonly ObjectStatus[]> {
-  const active = new Map(live?.of(kind).map((one) => [one.key, one]));
+  const active = new Map((await live?.of(kind))?.map((one) => [one.key, one]));
   const start = groupOf("object", kind, "").slice(0, -'"]\0'.length);
   let found: ObjectStatus[] = [];
   let lastKey: string | undefined;

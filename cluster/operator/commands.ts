@@ -72,7 +72,7 @@ export async function* execute(
       return yield await runJob(request.name, context);
     case "keys": {
       const namespace = namespaceFor(request.store);
-      for await (const entries of listEntries(host, namespace + request.prefix, signal)) {
+      for await (const entries of listEntries(runtime, namespace + request.prefix, signal)) {
         if (entries.length > 0) yield entries.map(([key]) => key.slice(namespace.length));
       }
       return;

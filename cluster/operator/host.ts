@@ -6,7 +6,7 @@ import type { MemberRuntime } from "../member_runtime.ts";
 export function operatorHost(
   cluster: ClusterAdmin,
   runtime: MemberRuntime,
-): Omit<StoreHost, "onStart"> {
+): Omit<StoreHost<MemberRuntime>, "onStart"> {
   return {
     running: () => runtime,
     waiting: (promise) => promise,

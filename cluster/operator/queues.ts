@@ -16,6 +16,7 @@ import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
 import type { EncodedFailedTask, QueueRequest } from "./protocol.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 const ACTION = "execute the command";
 const CONCURRENT_RETRIES = 128;
@@ -23,7 +24,7 @@ const CONCURRENT_RETRIES = 128;
 /** Yields the results of a request. */
 export async function* executeOnQueue(
   request: QueueRequest,
-  host: Omit<StoreHost, "onStart">,
+  host: Omit<StoreHost<StoreContext & Engine>, "onStart">,
   signal: AbortSignal,
 ): AsyncGenerator<unknown> {
   const { queue } = request;
@@ -45,7 +46,7 @@ export async function* executeOnQueue(
       return;
     case "failedTask":
       assertName(ACTION, "'id'", request.id);
-      for await (const { tasks } of pages(host, fetch)) {
+      for await (const { tasks } of pages(context, fetch)) {
         for (const task of tasks) {
           const { id, key } = parseTaskName(task.name);
           if (id === request.id && key === (request.key ?? key)) yield encodeFailedTask(task);
@@ -55,7 +56,7 @@ export async function* executeOnQueue(
       return;
     case "failedTasks": {
       let left = request.limit;
-      for await (const { tasks } of pages(host, fetch)) {
+      for await (const { tasks } of pages(context, fetch)) {
         for (const task of tasks) {
           if (!(left-- > 0)) return yield null;
           yield encodeFailedTask(task);

@@ -8,7 +8,7 @@ import { keepAliveDuring } from "../../kit/keep_alive.ts";
 import type { Closable } from "../facade.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
-import type { RuntimeContext } from "../runtime_context.ts";
+import type { MemberEngine } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
 import { hasData, lastReplicaCount } from "../handoff/successors.ts";
 import { raise } from "./raise.ts";
@@ -63,7 +63,7 @@ export function closeOnSignals(cluster: Closable): () => void {
       first = { atMs: performance.now(), awaitsPeer };
       internalsOf(cluster, "close").signalled(signal as typeof SIGNALS[number]);
       if (kind !== "handled") fatal = signal;
-      if (kind === "handled" && runtime?.strategy.session) {
+      if (kind === "handled" && runtime?.local.session) {
         endStandby = standBy(cluster, runtime, close);
       } else close();
     } else if (kind === "passedOn") {
@@ -89,7 +89,7 @@ export function closeOnSignals(cluster: Closable): () => void {
  */
 function standBy(
   cluster: Closable,
-  { clock, options: { drainTimeoutMs, logger } }: RuntimeContext,
+  { clock, options: { drainTimeoutMs, logger } }: MemberEngine,
   close: () => void,
 ): () => void {
   const { process } = globalThis;
@@ -110,8 +110,8 @@ function standBy(
   return cancel;
 }
 
-function runtimeOf(cluster: Closable): RuntimeContext | undefined {
-  let runtime: RuntimeContext | undefined;
+function runtimeOf(cluster: Closable): MemberEngine | undefined {
+  let runtime: MemberEngine | undefined;
   internalsOf(cluster, "close").onStart((one) => runtime = one);
   return runtime;
 }
@@ -126,23 +126,23 @@ export async function closeAfterSignal(
   if (runtime === undefined || !expectsRestartingPeer(runtime)) {
     return await cluster.close({ signal });
   }
-  const { clock, options: { drainTimeoutMs, logger }, strategy } = runtime;
+  const { clock, options: { drainTimeoutMs, logger }, local } = runtime;
   logger.warn(
     `waits up to ${
       drainTimeoutMs / 1_000
     } s for a member that takes its data; a second SIGINT ends it at once`,
   );
   const cancel = clock.setTimer(drainTimeoutMs, () => limit.abort());
-  await runtime.until((state) => !isLast(state, strategy.member), "close", signal).catch(() => {});
+  await runtime.until((state) => !isLast(state, local.member), "close", signal).catch(() => {});
   await cluster.close({ signal }).finally(cancel);
 }
 
-function expectsRestartingPeer(runtime: RuntimeContext): boolean {
-  const { state, strategy, options, wallMs } = runtime;
+function expectsRestartingPeer(runtime: MemberEngine): boolean {
+  const { state, local, options, wallMs } = runtime;
   if (state.persistence !== undefined && lastReplicaCount(runtime) === 0) return false;
   const { durable, hasConsensus: hasConsensus = true } = backendOf(options.coordination)!;
-  return hasConsensus && !durable && hasData(state) && strategy.hasQuorum &&
-    isLast(state, strategy.member) &&
+  return hasConsensus && !durable && hasData(state) && local.hasQuorum &&
+    isLast(state, local.member) &&
     state.departed.some(({ reason, lastSeenMs }) =>
       reason === "left" && wallMs() - lastSeenMs < RESTART_MS
     );

@@ -5,7 +5,7 @@ import type { Planned, Status } from "../../dashboard/status.ts";
 import { Cluster } from "../cluster.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { gossip } from "../../coordination/embedded.ts";
-import { internalsOf } from "../internals.ts";
+import { engineInternalsOf } from "../internals.ts";
 import type { JoinOptions } from "../join.ts";
 import { inMemory, memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
 import { EventJournal } from "./journal.ts";
@@ -63,7 +63,7 @@ describe("GET /status", () => {
 
   it("every member reports the one whose view is stuck", async () => {
     const { world, join, a, c } = await three();
-    const runtime = internalsOf(c, "test").running("test");
+    const runtime = engineInternalsOf(c, "test").running("test");
     const { state, view } = runtime;
     Object.defineProperties(runtime, { state: { value: state }, view: { value: view } });
     await join("d");
@@ -218,7 +218,7 @@ describe("GET /plan", () => {
     const { a } = await three();
     let nowMs = 0;
     const clock = { now: () => nowMs += 500 };
-    Object.defineProperty(internalsOf(a, "test").running("test"), "clock", { value: clock });
+    Object.defineProperty(engineInternalsOf(a, "test").running("test"), "clock", { value: clock });
     assertEquals((await a.api().request("/plan")).status, 200);
     const { status, headers } = await a.api().request("/plan");
     assertEquals(status, 429);

@@ -263,8 +263,9 @@ export class MemberSession {
       this.#lapsed = true;
       this.#options.sessionChanged();
     }
-    if (!this.#isLogHung(group.node)) void this.renewOnce(group);
-    else this.#reportFault(HUNG_LOG);
+    const fault = this.#isLogHung(group.node) ? HUNG_LOG : this.#options.fault?.();
+    if (fault === undefined) void this.renewOnce(group);
+    else this.#reportFault(fault);
   }
 
   #reportFault(reason: string): void {

@@ -114,6 +114,12 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   const gateway = { endpoints, username, password, tls, timeoutMs };
   return coordination("etcd", {
     durable: dir !== undefined,
+    plainOptions() {
+      if (tls?.certificates === undefined) return { ...options, dir };
+      throw new TypeError(
+        "Cannot join with 'thread' as etcd's 'tls.certificates' cannot cross threads: pass 'ca', 'cert' and 'key' instead",
+      );
+    },
     dir,
     leaseMs,
     // Only remote servers imply that members are remote too, and on which network.

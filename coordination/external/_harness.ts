@@ -6,7 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { eventually } from "../etcd/client/_harness.ts";
 import { Cluster } from "../../cluster/cluster.ts";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import type { Coordination } from "../coordination.ts";
 import { etcd, type EtcdOptions } from "../etcd/etcd.ts";
@@ -65,7 +65,7 @@ export class Members<Options = EtcdOptions> {
 
 /** Whether a member is the controller. */
 export function decides(cluster: Cluster): boolean {
-  return internalsOf(cluster, "look").running("look").strategy.controller?.self === true;
+  return engineInternalsOf(cluster, "look").running("look").strategy.controller?.self === true;
 }
 
 /** Waits until these are one healthy cluster in which each leads its share. */

@@ -134,6 +134,12 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
   }
   return coordination("postgres", {
     durable: dir !== undefined,
+    plainOptions() {
+      if (isUrl) return { ...options, dir };
+      throw new TypeError(
+        "Cannot join with 'thread' as 'pool' cannot cross threads: pass 'connectionString' to postgres() instead",
+      );
+    },
     persists: persist,
     dir,
     leaseMs,

@@ -11,7 +11,13 @@ export interface Plan {
 /** A singleton task (tagged `duty`) or a job that a member can run. */
 export type Declaration =
   | { readonly kind: "duty"; readonly name: string }
-  | { readonly kind: "job"; readonly name: string; readonly plan: Plan };
+  | {
+    readonly kind: "job";
+    readonly name: string;
+    readonly plan: Plan;
+    /** Set while the application's thread is blocked. Leaders of release 0.3.0 ignore it. */
+    readonly isBlocked?: true;
+  };
 
 /** The session that runs a job, and the plan in force. */
 export interface Assignment {
@@ -33,7 +39,7 @@ export function isSameSchedule(a: Plan, b: Plan): boolean {
 /**
  * Assigns each name to a session that declared it: preferably the leader's, otherwise by rendezvous
  * hashing. If plans differ, as during a rollout, the newest session's plan wins, and only sessions
- * with its schedule are candidates.
+ * with its schedule are candidates. A blocked session gets a job only if no other can run it.
  */
 export function assign(
   declared: readonly (readonly [session: number, declarations: readonly Declaration[]])[],
@@ -41,10 +47,18 @@ export function assign(
 ): Assignments {
   const singletons = new Map<string, number>();
   const jobs = new Map<string, Assignment>();
+  const blocked = new Set(
+    declared.flatMap(([session, all]) => all.some((one) => "isBlocked" in one) ? session : []),
+  );
   for (const [session, declarations] of declared.toSorted(([a], [b]) => b - a)) {
     for (const declaration of declarations) {
       const { name } = declaration;
-      const score = (one: number) => one === leaderSession ? 1 : new Streams(one).named(name)();
+      const score = (one: number) =>
+        declaration.kind === "job" && blocked.has(one)
+          ? -1
+          : one === leaderSession
+          ? 1
+          : new Streams(one).named(name)();
       const better = (other = session) =>
         other !== session && score(other) > score(session) ? other : session;
       if (declaration.kind === "duty") singletons.set(name, better(singletons.get(name)));

@@ -8,20 +8,17 @@ import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
-import type { StoreContext, StoreHost } from "../../store/client/member.ts";
+import type { StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
-import { addBatchesOf } from "./add_batches.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "./arguments.ts";
-import type { Query, TaskCounts, TaskOutcome } from "./core/commands.ts";
+import type { TaskCounts, TaskOutcome } from "./core/commands.ts";
 import { placementOf, taskName } from "./core/records.ts";
-import { queueCountersOf } from "./counters.ts";
 import { encodeData } from "./data.ts";
-import { policiesOf } from "./policies.ts";
-import { addErrorOf, failedTaskOf, resultOf } from "./responses.ts";
-import { outcomeOf } from "./results.ts";
-import { failedPage, sendCommand, sendQuery } from "./send.ts";
+import { failedTaskOf, resultOf } from "./responses.ts";
 import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import { type QueueEndpoint, QUEUES } from "./endpoint.ts";
 
 const ADD = "add a task";
 const CALL_OPTIONS = ["signal"];
@@ -34,7 +31,7 @@ export function servingContext(
   host: Host,
   action: string,
   feature: Feature = "queues",
-): StoreContext {
+): Engine {
   const context = host.running(action);
   if (context.state.partitions.length === 0) {
     throw new Error(`Cannot ${action} as the member must be started first`);
@@ -60,7 +57,11 @@ export function awaitOutcome(
   const name = taskName(id, options.key);
   const task = { partition: host.partition(placementOf(name)), queue, name };
   return host.waiting(
-    context.calls.run(action, options, (signal) => outcomeOf(context, task, signal, maxWaitMs)),
+    context.calls.run(
+      action,
+      options,
+      (signal) => context.connect(QUEUES).outcome(task, maxWaitMs, { signal }),
+    ),
   );
 }
 
@@ -71,44 +72,34 @@ export function queueClientOf<T, R = unknown>(
 ): QueueClient<T> & QueueControls<R> {
   assertName("use a queue", "its name", queue);
 
-  function enter(action: string, options: CallOptions, known: readonly string[]): StoreContext {
+  function enter(action: string, options: CallOptions, known: readonly string[]): QueueEndpoint {
     if (options !== NO_OPTIONS) assertOptions(action, options, known);
-    const context = servingContext(host, action);
-    addBatchesOf(context).flush();
-    return context;
+    return servingContext(host, action).connect(QUEUES);
   }
 
   async function setPaused(paused: boolean, options: CallOptions): Promise<void> {
     const action = `${paused ? "pause" : "resume"} a queue`;
-    const policies = policiesOf(enter(action, options, CALL_OPTIONS));
-    await host.waiting(policies.commit(action, { name: queue, paused }, options));
-  }
-
-  async function queryAll<Part>(context: StoreContext, query: Query, { signal }: CallOptions) {
-    const { partitions } = context.state;
-    const results = await host.waiting(
-      Promise.all(
-        partitions.map((_, partition) => sendQuery<Part>(context, partition, query, signal)),
-      ),
-    );
-    return results.filter((result) => result !== undefined);
+    const queues = enter(action, options, CALL_OPTIONS);
+    await host.waiting(queues.configure(action, { name: queue, paused }, options));
   }
 
   async function change(type: "retry" | "remove", id: string, options: TaskOptions) {
     const action = `${type} a task`;
-    const context = enter(action, options, ["key", "signal"]);
+    const queues = enter(action, options, ["key", "signal"]);
     const { key, signal } = options;
     assertName(action, "'id'", id);
     if (key !== undefined) assertName(action, "'key'", key);
     const changed = new Set<string>();
     const send = async (name: string) => {
       const partition = host.partition(placementOf(name));
-      const sent = sendCommand(context, partition, { type, queue, name }, { signal });
+      const sent = queues.command(partition, { type, queue, name }, { signal });
       if (await host.waiting(sent) === "true") changed.add(name);
     };
     if (key !== undefined) await send(taskName(id, key));
     else {
-      const names = await queryAll<string[]>(context, { type: "find", queue, id }, options);
+      const names = await host.waiting(
+        queues.query<string[]>({ type: "find", queue, id }, options),
+      );
       await Promise.all(names.flat().map(send));
     }
     return changed.size > 0;
@@ -148,27 +139,21 @@ export function queueClientOf<T, R = unknown>(
         onDuplicate,
         data: encodeData(value),
       } as const;
-      const stats = queueCountersOf(context).of(queue).adds;
-      stats.count++;
       const partition = host.partition(placementOf(command.name));
-      const isOrdered = key !== undefined || onDuplicate === "replace";
-      const isBatched = options.id === undefined && onDuplicate !== "replace" &&
-        signal === undefined &&
-        hasFeature(context.data, "addBatches");
-      const batches = addBatchesOf(context);
-      const refusal = await host.waiting(
-        isBatched
-          ? batches.add(partition, command, stats, key)
-          : batches.addAlone(partition, command, { signal, stats, isOrdered }),
+      return await host.waiting(
+        context.connect(QUEUES).add(
+          partition,
+          command,
+          id,
+          key,
+          options.id === undefined,
+          signal && { signal },
+        ),
       );
-      if (refusal === null) return id;
-      const error = addErrorOf(refusal, queue, id);
-      stats.addFailure(error);
-      throw error;
     },
     async stats(options = NO_OPTIONS) {
-      const context = enter("count tasks", options, CALL_OPTIONS);
-      const parts = await queryAll<TaskCounts>(context, { type: "stats", queue }, options);
+      const queues = enter("count tasks", options, CALL_OPTIONS);
+      const parts = await host.waiting(queues.query<TaskCounts>({ type: "stats", queue }, options));
       const sum = (state: keyof TaskCounts) => parts.reduce((all, part) => all + part[state], 0);
       return Object.freeze({
         waiting: sum("waiting"),
@@ -178,11 +163,11 @@ export function queueClientOf<T, R = unknown>(
       });
     },
     async *failed(options = NO_OPTIONS) {
-      const context = enter("list failed tasks", options, CALL_OPTIONS);
+      const queues = enter("list failed tasks", options, CALL_OPTIONS);
       const { signal } = options;
       const fetch = (partition: number, cursor: number) =>
-        failedPage(context, queue, partition, cursor, signal);
-      for await (const { tasks } of pages(host, fetch)) {
+        queues.failedPage(queue, partition, cursor, { signal });
+      for await (const { tasks } of pages(host.running("read"), fetch, host.waiting)) {
         for (const task of tasks) {
           signal?.throwIfAborted();
           yield failedTaskOf<T>(task);
@@ -195,10 +180,8 @@ export function queueClientOf<T, R = unknown>(
     pause: (options = NO_OPTIONS) => setPaused(true, options),
     resume: (options = NO_OPTIONS) => setPaused(false, options),
     async isPaused(options = NO_OPTIONS) {
-      const context = enter("read a queue's state", options, CALL_OPTIONS);
-      // After a commit, this member's state is current.
-      await host.waiting(context.propose({ type: "advance", past: 0 }, options.signal));
-      return policiesOf(context).recordOf(queue)?.paused === true;
+      const queues = enter("read a queue's state", options, CALL_OPTIONS);
+      return await host.waiting(queues.isPaused(queue, options));
     },
     retry: (id, options = NO_OPTIONS) => change("retry", id, options),
     remove: (id, options = NO_OPTIONS) => change("remove", id, options),

@@ -1,4 +1,4 @@
-import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 const MAX_BATCH = 64;
 
@@ -7,12 +7,12 @@ const MAX_BATCH = 64;
  * loop are a batch, and `placementOf` gives it one partition: they share an append, a claim and a report.
  */
 export class TaskIds {
-  readonly #context: MemberContext;
+  readonly #context: Engine;
   readonly #prefix: string;
   #batch = 1;
   #size = 0;
 
-  constructor(context: MemberContext) {
+  constructor(context: Engine) {
     this.#context = context;
     this.#prefix = Math.floor(context.random() * 2 ** 52).toString(36).padStart(11, "0");
   }

@@ -25,7 +25,8 @@ export interface Claimant {
 }
 
 /** See the module. */
-export interface WorkerHost extends Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger"> {
+export interface WorkerHost
+  extends Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger" | "application"> {
   /** Aborts when nothing more can be sent. */
   readonly stopped: AbortSignal;
   /** Shared by all workers of the member or client. */

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import { internalsOf } from "../../cluster/internals.ts";
-import type { Broker } from "./broker.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
+import { type Broker, CHANNELS } from "./broker.ts";
 import { channel } from "./channel.ts";
 import type { Subscription } from "./types.ts";
 
@@ -21,8 +21,9 @@ export async function listen(
 /** Records the channel of each message that a member receives or publishes, wanted or not. */
 export function arrivalsAt(member: Cluster): string[] {
   channel(member, "any");
-  const { subscribers } = internalsOf(member, "test")
-    .part<{ broker?: Broker }>("channels", () => ({})).broker!;
+  const { subscribers } = engineInternalsOf(member, "test").running("test").connect(
+    CHANNELS,
+  ) as Broker;
   const arrivals: string[] = [];
   const deliver = subscribers.deliver.bind(subscribers);
   subscribers.deliver = (messages) => {

@@ -6,10 +6,10 @@ import { Watchers } from "../../kit/watch.ts";
 import { MAX_DELAY_MS, MAX_TURN_BYTES } from "./limits.ts";
 import { Mesh } from "./mesh.ts";
 import { Outbox } from "./outbox.ts";
-import type { Callbacks } from "./subscriber.ts";
-import { Subscribers } from "./subscribers.ts";
-import type { Subscription } from "./types.ts";
 import { type Message, sizeOf } from "./wire.ts";
+import type { Endpoint, Returned } from "../../coordination/engine.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { Audience, type Deliver } from "./audience.ts";
 
 /** The messages that are published in one turn of the event loop. */
 interface Turn {
@@ -20,30 +20,54 @@ interface Turn {
   readonly resolve: () => void;
 }
 
-/** The channels of one running member. */
+/** The methods of {@link CHANNELS}. */
+export type Channels = Omit<Broker, "subscribers">;
+
+export const CHANNELS: Endpoint<Channels> = {
+  name: "channels",
+  create: (context: RuntimeContext) => new Broker(context),
+  methods: {
+    receive: "request",
+    publish: "request",
+    enqueue: "request",
+    subscribe: "request",
+    unsubscribe: "notification",
+    subscriberCount: "request",
+  },
+};
+
+/** The engine's side of a member's channels. */
 export class Broker {
-  readonly subscribers: Subscribers;
-  readonly outbox: Outbox = new Outbox(
+  readonly subscribers: Audience = new Audience();
+  readonly #outbox: Outbox = new Outbox(
     (message) => this.#send(message),
     () => this.#watchers.changedSoon(),
   );
-  published: number = 0;
+  readonly #left = Promise.withResolvers<void>();
   readonly #context: RuntimeContext;
-  readonly #waiting: <T>(promise: Promise<T>) => Promise<T>;
+
   readonly #mesh: Mesh;
   /** The calls that wait for links. */
   readonly #watchers = new Watchers();
   #turn: Turn | undefined;
   #isLeaving = false;
 
-  /** @param waiting See `Internals.waiting`. */
-  constructor(context: RuntimeContext, waiting: <T>(promise: Promise<T>) => Promise<T>) {
+  constructor(context: RuntimeContext) {
     this.#context = context;
-    this.#waiting = waiting;
-    this.subscribers = new Subscribers(context);
     this.#mesh = new Mesh(context, this.subscribers, () => this.#watchers.changedSoon());
     context.drains.add((signal) => this.#leave(signal));
     context.watchers.subscribe(() => this.#mesh.update(), () => this.#close());
+  }
+
+  /** Passes on the messages for this member until it leaves. */
+  receive(deliver: Deliver): Promise<void> {
+    this.subscribers.receiver = deliver;
+    return this.#left.promise;
+  }
+
+  /** Publishes through the outbox. @throws {ClusterError} `overloaded` */
+  enqueue(channel: string, text: string): Returned<void> {
+    this.#outbox.push({ channel, text });
   }
 
   /** @throws {ClusterError} `overloaded` */
@@ -60,40 +84,30 @@ export class Broker {
     return this.#send({ channel, text });
   }
 
+  /** Counts a subscription, even if it fails, and resolves once the peers know of it. */
   async subscribe(
     channel: string,
-    callbacks: Callbacks,
-    signal: AbortSignal | undefined,
-  ): Promise<Subscription> {
+    { signal }: { readonly signal: AbortSignal | undefined },
+  ): Promise<void> {
     const mesh = this.#mesh;
-    const subscriber = this.subscribers.add(channel, callbacks);
-    const close = () => {
-      if (this.subscribers.delete(subscriber)) mesh.announce(channel);
-    };
+    this.subscribers.count(channel, 1);
     mesh.update();
     const version = mesh.announce(channel);
     const isKnown = () => !mesh.peers.some((peer) => peer.isBehind(version));
-    try {
-      await this.#waiting(
-        until(this.#watchers, isKnown, "subscribe", signal).then(() => subscriber.isActive = true),
-      );
-      if (this.#isLeaving) throw new StoppedError("subscribe");
-    } catch (error) {
-      close();
-      throw error;
-    }
-    return Object.freeze({
-      close,
-      [Symbol.dispose]: close,
-      [Symbol.asyncDispose]: () => Promise.resolve(close()),
-    });
+    await until(this.#watchers, isKnown, "subscribe", signal);
+    if (this.#isLeaving) throw new StoppedError("subscribe");
   }
 
-  async subscriberCount(channel: string, signal: AbortSignal | undefined): Promise<number> {
+  unsubscribe(channel: string): void {
+    this.subscribers.count(channel, -1);
+    this.#mesh.announce(channel);
+  }
+
+  async subscriberCount(channel: string, { signal }: CallOptions): Promise<number> {
     const mesh = this.#mesh;
     mesh.update();
     const isKnown = () => !mesh.peers.some((peer) => peer.isConnecting);
-    await this.#waiting(until(this.#watchers, isKnown, "count subscribers", signal));
+    await until(this.#watchers, isKnown, "count subscribers", signal);
     return mesh.peers.reduce(
       (sum, { outbound }) => sum + (outbound?.counts.get(channel) ?? 0),
       this.subscribers.countOf(channel),
@@ -103,14 +117,14 @@ export class Broker {
   #send(message: Message): Promise<void> {
     const turn = this.#turn ??= this.#beginTurn();
     turn.messages.push(message);
-    this.published++;
+
     return turn.sent;
   }
 
   #beginTurn(): Turn {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#context.defer(() => this.#flush());
-    return { messages: [], bytes: 0, sent: this.#waiting(promise), resolve };
+    return { messages: [], bytes: 0, sent: promise, resolve };
   }
 
   #flush(): void {
@@ -128,12 +142,13 @@ export class Broker {
   }
 
   async #leave(signal: AbortSignal): Promise<void> {
-    if (!this.outbox.isEmpty) {
-      await until(this.#watchers, () => this.outbox.isEmpty, "close", signal).catch(() => {});
+    if (!this.#outbox.isEmpty) {
+      await until(this.#watchers, () => this.#outbox.isEmpty, "close", signal).catch(() => {});
     }
     this.#flush();
     this.#isLeaving = true;
     this.subscribers.close();
+    this.#left.resolve();
     this.#mesh.leave();
     await this.#waitBriefly(() => this.#mesh.peers.some(({ outbound }) => outbound));
   }
@@ -147,8 +162,9 @@ export class Broker {
   }
 
   #close(): void {
-    this.outbox.clear();
+    this.#outbox.clear();
     this.subscribers.close();
+    this.#left.resolve();
     this.#mesh.close();
     this.#watchers.end();
     this.#turn?.resolve();

@@ -9,17 +9,17 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../../cluster/internals.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import { encodeValue } from "../../store/values.ts";
-import { Broker } from "./broker.ts";
 import { MAX_MESSAGE_LENGTH, MAX_NAME_LENGTH } from "./limits.ts";
 import { metricsOf } from "./metrics.ts";
 import type { Callbacks } from "./subscriber.ts";
 import type { Channel, SubscribeOptions } from "./types.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import { MemberChannels } from "./member_channels.ts";
 
 const NO_OPTIONS = Object.freeze({});
 const CALL_OPTIONS = ["signal"];
@@ -57,7 +57,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
   }
   const part = internals.part("channels", channelsPart);
 
-  function enter(action: string, options: CallOptions, known: readonly string[]): MemberContext {
+  function enter(action: string, options: CallOptions, known: readonly string[]): Engine {
     if (options !== NO_OPTIONS) {
       assertOptions(action, options, known);
       options.signal?.throwIfAborted();
@@ -71,7 +71,10 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
     publish(message: T, options: CallOptions = NO_OPTIONS) {
       try {
         const context = enter("publish", options, CALL_OPTIONS);
-        const sent = part.broker!.publish(name, encodeValue(message, context, MAX_MESSAGE_LENGTH));
+        const sent = part.channels!.publish(
+          name,
+          encodeValue(message, context, MAX_MESSAGE_LENGTH),
+        );
         return options.signal === undefined ? sent : abortable(sent, options.signal);
       } catch (error) {
         return Promise.reject(error);
@@ -82,11 +85,11 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       const { onGap, signal } = options;
       assertFunction("subscribe", "listener", listener);
       if (onGap !== undefined) assertFunction("subscribe", "onGap", onGap);
-      return await part.broker!.subscribe(name, { listener, onGap } as Callbacks, signal);
+      return await part.channels!.subscribe(name, { listener, onGap } as Callbacks, signal);
     },
     async subscriberCount(options: CallOptions = NO_OPTIONS) {
       enter("count subscribers", options, CALL_OPTIONS);
-      return await part.broker!.subscriberCount(name, options.signal);
+      return await internals.waiting(part.channels!.broker.subscriberCount(name, options));
     },
   });
   return internals.early.wrap(handle, { publish: 1, subscribe: 1, subscriberCount: 0 });
@@ -100,10 +103,10 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
 export function enqueue(cluster: Cluster, name: string, message: unknown): void {
   const internals = internalsOf(cluster, "publish");
   const text = encodeValue(message, readyMember(internals, "publish"), MAX_MESSAGE_LENGTH);
-  internals.part("channels", channelsPart).broker!.outbox.push({ channel: name, text });
+  internals.part("channels", channelsPart).channels!.enqueue(name, text);
 }
 
-function readyMember(internals: Internals, action: string): MemberContext {
+function readyMember(internals: Internals, action: string): Engine {
   const context = internals.running(action);
   const { state } = context;
   if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
@@ -111,12 +114,12 @@ function readyMember(internals: Internals, action: string): MemberContext {
   return context;
 }
 
-/** The broker is set when the member starts. */
-function channelsPart({ onStart, addMetrics, waiting }: Internals): { broker?: Broker } {
-  const part: { broker?: Broker } = {};
+/** `channels` is set when the member starts. */
+function channelsPart({ onStart, addMetrics, waiting }: Internals): { channels?: MemberChannels } {
+  const part: { channels?: MemberChannels } = {};
   onStart((context) => {
-    part.broker = new Broker(context, waiting);
-    context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.broker)));
+    part.channels = new MemberChannels(context, waiting);
+    context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.channels)));
   });
   return part;
 }

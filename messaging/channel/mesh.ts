@@ -8,7 +8,6 @@ import type { Method } from "../../transport/rpc/method.ts";
 import { DEFAULT_LEASE_MS, TIMEOUT_TICKS } from "./limits.ts";
 import type { Link } from "./link.ts";
 import { Peer, type PeerHost } from "./peer.ts";
-import type { Subscribers } from "./subscribers.ts";
 import {
   type Counts,
   GOODBYE,
@@ -19,6 +18,7 @@ import {
   PUBLISH,
   SUBSCRIBE,
 } from "./wire.ts";
+import type { Audience } from "./audience.ts";
 
 /** Keeps a link to and from each other member that uses channels. */
 export class Mesh {
@@ -26,7 +26,7 @@ export class Mesh {
   readonly #peers = new Map<string, Peer>();
   readonly #links = new WeakMap<Connection, { readonly peer: Peer; readonly link: Link }>();
   readonly #context: RuntimeContext;
-  readonly #subscribers: Subscribers;
+  readonly #subscribers: Audience;
   readonly #host: PeerHost;
   /** Counts the changes of this member's subscriptions. */
   #version = 0;
@@ -36,7 +36,7 @@ export class Mesh {
   #cancelTick: () => void = () => {};
 
   /** @param onChange Called when a link has closed or made progress. */
-  constructor(context: RuntimeContext, subscribers: Subscribers, onChange: () => void) {
+  constructor(context: RuntimeContext, subscribers: Audience, onChange: () => void) {
     this.#context = context;
     this.#subscribers = subscribers;
     this.#host = {

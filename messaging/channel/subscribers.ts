@@ -1,11 +1,11 @@
 import { ClusterError } from "../../coordination/errors.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { detached } from "../../kit/context.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { decodeShared } from "../../store/values.ts";
 import { MAX_SUBSCRIPTIONS } from "./limits.ts";
 import { type Callbacks, Subscriber, type SubscriberHost } from "./subscriber.ts";
-import type { Counts, Message } from "./wire.ts";
+import type { Message } from "./wire.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 const LOG_PERIOD_MS = 10_000;
 
@@ -13,22 +13,14 @@ const LOG_PERIOD_MS = 10_000;
 export class Subscribers implements SubscriberHost {
   readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0, backlogBytes: 0 };
   size: number = 0;
-  readonly #context: MemberContext;
+  readonly #context: Engine;
   readonly #channels = new Map<string, Set<Subscriber>>();
   readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
   /** The subscribers that have yet to hear of a gap. */
   readonly #gaps = new Set<Subscriber>();
 
-  constructor(context: MemberContext) {
+  constructor(context: Engine) {
     this.#context = context;
-  }
-
-  get counts(): Counts {
-    return [...this.#channels].map(([channel, { size }]) => [channel, size]);
-  }
-
-  countOf(channel: string): number {
-    return this.#channels.get(channel)?.size ?? 0;
   }
 
   /** @throws {ClusterError} `overloaded` */

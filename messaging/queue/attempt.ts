@@ -1,12 +1,9 @@
 import type { Claimed, Report } from "../../jobs/queue/core/commands.ts";
 import type { Turn } from "../../jobs/queue/core/isolation.ts";
-import { parseTaskName } from "../../jobs/queue/core/records.ts";
-import { encodeResult } from "../../jobs/queue/data.ts";
 import { encodeFailure } from "../../jobs/queue/failures.ts";
 import { LazyAbort } from "../../kit/lazy_abort.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { decodeMutable } from "../../store/values.ts";
-import type { Task } from "./types.ts";
+import type { TaskRunner } from "./task_runner.ts";
 
 /** One run of a task on this member. */
 export class Attempt {
@@ -36,28 +33,21 @@ export class Attempt {
     return this.#abort.reason;
   }
 
-  /** What the handler receives. @throws When the data cannot be decoded. */
-  task(data: string): Task<unknown> {
-    const { id, key } = parseTaskName(this.name);
-    const abort = this.#abort;
-    return Object.freeze({
-      id,
-      key,
-      data: decodeMutable(data),
-      attempt: this.number,
-      token: this.token,
-      get signal() {
-        return abort.signal;
-      },
-    });
-  }
-
-  /** The report of a success. Never throws. */
-  done(returned: unknown): Report {
-    const { name, token } = this;
-    return this.#keepsResult
-      ? [name, token, "done", encodeResult(returned)]
-      : [name, token, "done"];
+  /** Runs the handler, and resolves to the report of its success. */
+  async run(runner: TaskRunner, data: string, startByMs: number): Promise<Report> {
+    const { name, number, token } = this;
+    const result = await runner(
+      name,
+      number,
+      token,
+      data,
+      this.#keepsResult,
+      startByMs,
+      this.#abort,
+    );
+    // A handler that stops early for its signal may well return normally.
+    if (this.abortReason !== undefined) throw this.abortReason;
+    return result === undefined ? [name, token, "done"] : [name, token, "done", result];
   }
 
   /** The report of a failure. Never throws. */

@@ -1,8 +1,8 @@
 import { LeaseTime } from "../../coordination/core/sessions/lease.ts";
-import { ClusterError } from "../../coordination/errors.ts";
 import { type ClaimLease, ClaimLeases } from "../../jobs/queue/core/claim_leases.ts";
 import type { Claimant, WorkerHost } from "../../jobs/queue/worker_host.ts";
 import type { Attempt } from "./attempt.ts";
+import { leaseExpired } from "./task_runner.ts";
 
 /** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
 const CHECK_INTERVAL_MS = 100;
@@ -112,11 +112,4 @@ export class LeaseKeeper {
   #now(): number {
     return this.#time.at({ monotonicMs: this.#host.clock.now(), wallMs: this.#host.wallMs() });
   }
-}
-
-function leaseExpired(): ClusterError {
-  return new ClusterError(
-    "gone",
-    "The worker's lease has expired: it could not reach the cluster, or was blocked for 'stalledAfterMs'",
-  );
 }

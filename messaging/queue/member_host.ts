@@ -8,7 +8,7 @@ import type { StoreContext } from "../../store/client/member.ts";
 
 /** Creates the host of all workers of a member. */
 export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerHost {
-  const { clock, local, logger, monitor, wallMs, defer } = context;
+  const { clock, local, logger, monitor, wallMs, defer, application } = context;
   let lastClaimId = 0;
   let firstSession = Infinity;
   let known: { readonly state: State; readonly leaders: readonly number[] } | undefined;
@@ -18,6 +18,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     wallMs,
     defer,
     logger,
+    application,
     stopped,
     isolation: new Isolation(),
     sessionLeaseMs: local.leaseMs,
@@ -25,7 +26,8 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     lateClaimMs: 0,
     get canClaim() {
       const { state } = context;
-      return hasFeature(state, "queues") && state.restore === undefined && local.holdsLease;
+      return hasFeature(state, "queues") && state.restore === undefined && local.holdsLease &&
+        !application?.blockedMs;
     },
     get leaders() {
       const { state } = context;

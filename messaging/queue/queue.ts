@@ -2,19 +2,19 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
 import { policyOf } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
-import { policiesOf } from "../../jobs/queue/policies.ts";
 import type { QueueOptions } from "../../jobs/queue/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { detached } from "../../kit/context.ts";
 import { assertWorkerLimit, awaitClosed, settingsOf, WORK } from "./handle.ts";
 import type { Queue, QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
-import type { TaskWorker, WorkerSettings } from "./worker.ts";
-import { Workers } from "./workers.ts";
+import type { WorkerSettings } from "./worker.ts";
+import { WORKERS, type Workers } from "./workers.ts";
+import { QUEUES } from "../../jobs/queue/endpoint.ts";
+import { runnerOf } from "./task_runner.ts";
 
 /** The state that all queues on a member share. */
 interface QueuesPart {
-  /** Set when the member starts. */
-  workers?: Workers;
+  lastId: number;
   openWorkers: number;
 }
 
@@ -56,7 +56,7 @@ export function queue<T = unknown, R = unknown>(
   const partition = (key: string) => cluster.partition(key);
   const client = queueClientOf<T, R>(name, { running, waiting, partition });
   const policy = policyOf(options);
-  if (policy) internals.onStart((context) => policiesOf(context).declare(name, policy));
+  if (policy) internals.onStart((context) => context.connect(QUEUES).declare(name, policy));
   const part = internals.part("queues", queuesPart);
   return Object.freeze({
     ...internals.early.wrap(client, {
@@ -76,29 +76,34 @@ export function queue<T = unknown, R = unknown>(
 }
 
 function queuesPart({ onStart }: Internals): QueuesPart {
-  const part: QueuesPart = { openWorkers: 0 };
-  onStart((context) => part.workers = detached(() => new Workers(context)));
-  return part;
+  onStart((context) => context.connect(WORKERS));
+  return { openWorkers: 0, lastId: 0 };
 }
 
 function startWorker(
   internals: Internals,
   part: QueuesPart,
-  settings: WorkerSettings,
+  { handler, ...limits }: WorkerSettings,
 ): QueueWorker {
   assertNotClosed(internals, WORK);
   assertWorkerLimit("member", part.openWorkers);
   part.openWorkers++;
   let isClosed = false;
-  let worker: TaskWorker | undefined;
-  internals.onStart(() => {
-    if (!isClosed) worker = detached(() => part.workers!.start(settings));
+  const id = ++part.lastId;
+  let started: { readonly workers: Workers; readonly ended: Promise<void> } | undefined;
+  internals.onStart((context) => {
+    if (isClosed) return;
+    const workers = context.connect(WORKERS);
+    const ended = detached(() => workers.run(id, limits, runnerOf(handler, context.wallMs)));
+    started = { workers, ended: ended.catch(() => {}) }; // the engine has ended
   });
   const close = async ({ signal }: CallOptions = {}) => {
     if (!isClosed) part.openWorkers--;
     isClosed = true;
-    if (worker === undefined) return;
-    const closed = awaitClosed(worker, part.workers!.close(worker), signal);
+    if (started === undefined) return;
+    const { workers, ended } = started;
+    workers.close(id);
+    const closed = awaitClosed({ release: (reason) => workers.release(id, reason) }, ended, signal);
     if (!signal?.aborted) await internals.waiting(closed).catch(() => {});
   };
   return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
+import { isThreaded } from "../../tests/support/mode.ts";
 import { Cluster, gossip, memory } from "../../cluster/mod.ts";
 import { assertRefused, clusterOf, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
@@ -254,7 +255,7 @@ describe("queue", () => {
     await world.advance(500);
     const [{ error }] = await Array.fromAsync(queue(a, "q").failed());
     assert(error.startsWith('TimeoutError: A task of "q" timed out after 500 ms'), error);
-    assert(warnings.includes("an abort listener of a task failed"));
+    assert(warnings.includes(`an abort listener ${isThreaded() ? "" : "of a task "}failed`));
   });
 
   it("runs handlers in no request's context", async () => {

@@ -21,6 +21,8 @@ import { Backlogs } from "./backlogs.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { Reports } from "./reports.ts";
 import type { TaskHandler } from "./types.ts";
+import { USABLE_FRACTION } from "../../coordination/core/sessions/lease.ts";
+import { leaseExpired, type TaskRunner } from "./task_runner.ts";
 
 /** A claim that takes longer gives up its slots, so that a stalled partition blocks no other. */
 const SLOW_CLAIM_MS = 1_000;
@@ -36,6 +38,9 @@ export interface WorkerSettings {
   readonly stalledAfterMs: number;
 }
 
+/** The settings that can cross threads. */
+export type WorkerLimits = Omit<WorkerSettings, "handler">;
+
 /** The records that a member keeps of its workers. */
 export interface WorkerRecords {
   readonly counters: QueueCounters;
@@ -45,7 +50,8 @@ export interface WorkerRecords {
 /** See the module. */
 export class TaskWorker {
   readonly #host: WorkerHost;
-  readonly #settings: WorkerSettings;
+  readonly #settings: WorkerLimits;
+  readonly #runner: TaskRunner;
   readonly #leases: LeaseKeeper;
   readonly #counters: QueueCounters | undefined;
   readonly #backlogs: Backlogs;
@@ -64,11 +70,17 @@ export class TaskWorker {
   #isUpdateDue = false;
   #isShuttingDown = false;
 
-  constructor(host: WorkerHost, settings: WorkerSettings, records?: WorkerRecords) {
+  constructor(
+    host: WorkerHost,
+    settings: WorkerLimits,
+    runner: TaskRunner,
+    records?: WorkerRecords,
+  ) {
     const { queue, stalledAfterMs } = this.#settings = settings;
     const unconfirmed = records?.unconfirmedReports ?? new Set();
     setMaxListeners(0, this.#closing.signal);
     this.#host = host;
+    this.#runner = runner;
     this.#counters = records?.counters;
     if (this.#counters) this.#counters.workers++;
     this.#backlogs = new Backlogs(host, queue, this.#closing.signal, this.update);
@@ -92,6 +104,11 @@ export class TaskWorker {
   /** The ids of the claims that wait for a response. */
   get claimIds(): Iterable<number> {
     return this.#claims.values().map(({ id }) => id);
+  }
+
+  /** Resolves as {@link close} does. */
+  get closed(): Promise<void> {
+    return this.#closed.promise;
   }
 
   get isBusy(): boolean {
@@ -248,7 +265,11 @@ export class TaskWorker {
   }
 
   async #run(attempt: Attempt, data: string): Promise<void> {
-    const { queue, handler, timeoutMs } = this.#settings;
+    const { queue, timeoutMs, stalledAfterMs } = this.#settings;
+    const { application, wallMs } = this.#host;
+    const startByMs = application
+      ? wallMs() - application.blockedMs + USABLE_FRACTION * stalledAfterMs
+      : Infinity;
     if (timeoutMs < Infinity) {
       attempt.cancelTimeout = this.#timeouts.add(timeoutMs, () => {
         const error = new TaskTimeout(queue, timeoutMs);
@@ -257,10 +278,7 @@ export class TaskWorker {
       });
     }
     try {
-      const returned = await handler(attempt.task(data));
-      // A handler that stops early for its signal may well return normally.
-      if (attempt.abortReason !== undefined) throw attempt.abortReason;
-      this.#end(attempt, attempt.done(returned));
+      this.#end(attempt, await attempt.run(this.#runner, data, startByMs));
     } catch (error) {
       this.#fail(attempt, error);
     }
@@ -301,6 +319,13 @@ export class TaskWorker {
   }
 
   #checkClaims(): void {
+    if ((this.#host.application?.blockedMs ?? 0) >= this.#settings.stalledAfterMs) {
+      const error = leaseExpired();
+      for (const attempt of this.running) {
+        attempt.abort(error);
+        this.#fail(attempt, error);
+      }
+    }
     for (const claim of this.#claims.values()) {
       if (this.#host.clock.now() - claim.sentMs >= SLOW_CLAIM_MS) this.#freeSlotsOf(claim);
     }

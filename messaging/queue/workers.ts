@@ -8,12 +8,22 @@ import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { memberHost } from "./member_host.ts";
-import { TaskWorker, type WorkerSettings } from "./worker.ts";
+import { TaskWorker, type WorkerLimits } from "./worker.ts";
+import type { Endpoint } from "../../coordination/engine.ts";
+import { detached } from "../../kit/context.ts";
+import type { TaskRunner } from "./task_runner.ts";
+
+export const WORKERS: Endpoint<Workers> = {
+  name: "workers",
+  create: (context: StoreContext) => detached(() => new Workers(context)),
+  methods: { run: "request", close: "notification", release: "notification" },
+};
 
 /** The workers of one member, and their part in its shutdown. */
 export class Workers {
   readonly #context: StoreContext;
-  readonly #workers = new Set<TaskWorker>();
+  /** By the ids that the application side has chosen. */
+  readonly #workers = new Map<number, TaskWorker>();
   readonly #stopped = new AbortController();
   readonly #host: WorkerHost;
   /** Also those of closed workers. */
@@ -39,34 +49,38 @@ export class Workers {
     context.calls.onStop(() => this.#stop());
   }
 
-  /** `undefined`: the member is shutting down. */
-  start(settings: WorkerSettings): TaskWorker | undefined {
+  /** Runs a worker until it has closed. A member that is shutting down starts none. */
+  async run(id: number, settings: WorkerLimits, runner: TaskRunner): Promise<void> {
     const context = this.#context;
-    if (this.#stopped.signal.aborted || context.shutdown.hasBegun) return undefined;
-    const worker = new TaskWorker(this.#host, settings, {
+    if (this.#stopped.signal.aborted || context.shutdown.hasBegun) return;
+    const worker = new TaskWorker(this.#host, settings, runner, {
       counters: queueCountersOf(context).of(settings.queue),
       unconfirmedReports: this.#unconfirmedReports,
     });
-    this.#workers.add(worker);
-    return worker;
+    this.#workers.set(id, worker);
+    await worker.closed;
+    this.#workers.delete(id);
   }
 
-  async close(worker: TaskWorker): Promise<void> {
-    await worker.close();
-    this.#workers.delete(worker);
+  close(id: number): void {
+    void this.#workers.get(id)?.close();
+  }
+
+  release(id: number, reason: Error): void {
+    this.#workers.get(id)?.release(reason);
   }
 
   #update(): void {
     // Peers take the tasks as soon as they receive the announcement of an exit.
     const isExiting = this.#host.coverOf(this.#context.local.session) === "exited";
-    for (const worker of this.#workers) isExiting ? worker.checkLeases() : worker.update();
+    for (const worker of this.#workers.values()) isExiting ? worker.checkLeases() : worker.update();
   }
 
   /** The claims that are not awaited, running or being reported. */
   #ended(claims: readonly TaskClaim[]): readonly TaskClaim[] {
     const awaited = new Set<number>();
     const attempts = new Set<string>();
-    for (const worker of this.#workers) {
+    for (const worker of this.#workers.values()) {
       for (const id of worker.claimIds) awaited.add(id);
       for (const { name, token } of worker.running) attempts.add(`${token} ${name}`);
     }
@@ -82,7 +96,7 @@ export class Workers {
   #drain(drainTimeoutMs: number): void {
     this.#isDraining = true;
     const { clock, local } = this.#context;
-    this.#drained = Promise.all([...this.#workers].map((worker) => worker.drain()))
+    this.#drained = Promise.all(this.#workers.values().map((worker) => worker.drain()))
       .then(() => this.#isDraining = false);
     this.#cancelRelease = clock.setTimer(
       drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2),
@@ -94,6 +108,6 @@ export class Workers {
     if (this.#stopped.signal.aborted) return;
     this.#stopped.abort();
     this.#cancelRelease?.();
-    for (const worker of this.#workers) worker.stop(new StoppedError("finish a task"));
+    for (const worker of this.#workers.values()) worker.stop(new StoppedError("finish a task"));
   }
 }

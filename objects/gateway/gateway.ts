@@ -1,5 +1,4 @@
 import { type Leadership, memberOf, nameOf } from "../../coordination/core/state.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { Tally } from "../../kit/pure/tally.ts";
 import { GATEWAY_TIMEOUT_MS } from "../limits.ts";
@@ -7,6 +6,7 @@ import type { Link } from "../wire/link.ts";
 import { type ConnectionHost, OwnerConnection } from "./owner_connection.ts";
 import { Route, type RouteHost } from "./route.ts";
 import type { GatewaySocket } from "./socket.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 const MAX_SOCKETS_PER_SECOND = 1_000;
 /** Sockets that are lost together are closed over this period, to avoid a reconnect storm. */
@@ -26,7 +26,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   /** Whether the member is closing, and only finishes work in progress. */
   isDraining: boolean = false;
   isClosed: boolean = false;
-  readonly #context: MemberContext;
+  readonly #context: Engine;
   readonly #connect: (addr: string | undefined) => Link;
   readonly #processId: number;
   /** By address; `undefined` is this member. */
@@ -41,7 +41,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   #resumedMs = -Infinity;
 
   /** @param connect Opens a link to the member at an address, or to this member. */
-  constructor(context: MemberContext, connect: (addr: string | undefined) => Link) {
+  constructor(context: Engine, connect: (addr: string | undefined) => Link) {
     this.#context = context;
     this.clock = context.clock;
     this.#connect = connect;
@@ -72,7 +72,7 @@ export class Gateway implements ConnectionHost, RouteHost {
       this.#owners.values().some(({ pending, bodies }) => pending.size + bodies.size > 0);
   }
 
-  get readers(): Pick<MemberContext, "state"> {
+  get readers(): Pick<Engine, "state"> {
     return this.#context;
   }
 

@@ -1,6 +1,5 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { traceContext } from "../../kit/tracing.ts";
 import { chains } from "../chain.ts";
 import { type Failure, failureOf, labelOf, unknownMethodMessage } from "../failures.ts";
@@ -9,8 +8,9 @@ import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
 import { decodeError } from "../wire/errors.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
-type Readers = Pick<MemberContext, "state">;
+type Readers = Pick<Engine, "state">;
 
 /** The destination of a request. */
 export interface Target {

@@ -1,5 +1,4 @@
 import type { Leadership } from "../../coordination/core/state.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Tally } from "../../kit/pure/tally.ts";
 import type { Failure } from "../failures.ts";
 import { GATEWAY_TIMEOUT_MS, REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
@@ -8,12 +7,13 @@ import type { OwnerConnection, RouteListener } from "./owner_connection.ts";
 import type { PendingRequest } from "./pending.ts";
 import type { GatewaySocket, SocketRegistry, SocketRoute } from "./socket.ts";
 import { RequestQueue } from "./request_queue.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** Exponential backoff between these bounds makes fewer than 40 attempts in 10 s. */
 const FIRST_RETRY_MS = 5;
 const MAX_RETRY_MS = 400;
 
-type RouteContext = Pick<MemberContext, "clock" | "state" | "local" | "leaderships" | "monitor">;
+type RouteContext = Pick<Engine, "clock" | "state" | "local" | "leaderships" | "monitor">;
 
 /** What a route needs of its gateway. */
 export interface RouteHost extends SocketRegistry {
@@ -158,7 +158,7 @@ export class Route implements RouteListener, SocketRoute {
     const { state, monitor } = this.#context;
     const leader = state.partitions[this.partition]?.leader;
     if (!hasNoObjects || leader === undefined || leader.epoch !== this.#token) return;
-    if (monitor.reportOf(leader.member)?.isStarting !== false) return;
+    if (!monitor.hasStarted(leader.member)) return;
     for (const pending of this.waiting.take()) this.failed(pending, "unknownKind");
   }
 

@@ -1,6 +1,6 @@
 import { assert } from "@std/assert";
 import { backendOf, coordination } from "../../coordination/coordination.ts";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
 import { Cluster, type JoinOptions, memory, type MemoryCoordination } from "../../cluster/mod.ts";
 import type { LogFields } from "../../kit/logger.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
@@ -54,7 +54,7 @@ export class Members {
     const cluster = await this.finish(
       Cluster.join({ ...this.#options, name, partitions, coordination: own, logger }),
     );
-    internalsOf(cluster, "join").onStart(jobServiceOf); // so would loading it when asked
+    engineInternalsOf(cluster, "join").onStart(jobServiceOf); // so would loading it when asked
     this.living.set(name, cluster);
     return cluster;
   }

@@ -8,7 +8,6 @@ import { assertNotClosed, type Internals, internalsOf } from "../../cluster/inte
 import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { Declaration } from "../../jobs/core/declarations.ts";
-import { jobServiceOf } from "../../jobs/job_service.ts";
 import {
   fullError,
   LEADER_TIMEOUT_MS,
@@ -16,6 +15,8 @@ import {
   leaderTimeoutError,
 } from "../../jobs/messages.ts";
 import { keyOf, type Work } from "../../jobs/runner.ts";
+import { JOB_CALLS } from "../../jobs/endpoint.ts";
+import { untilAborted } from "../../kit/pause.ts";
 
 const MAX_NAME_LENGTH = 512;
 
@@ -55,20 +56,26 @@ export function declare(
     throw new Error(misuse(action, "this member must not have one of that name already", name));
   }
   names.add(keyOf(declaration));
-  let isDisposed = false;
-  let withdraw = () => {};
+  const disposed = new AbortController();
+  const { signal } = disposed;
+  // On another thread than the engine's, a grant can end on its way here, or before the engine knows.
+  const run: Work["run"] = async (held, grant) => {
+    if (signal.aborted || held.signal.aborted) return "declined";
+    await work.run(held, grant);
+    if (declaration.kind !== "job") await untilAborted(held.signal);
+    held.signal.throwIfAborted();
+  };
   onStart((context) => {
-    const service = jobServiceOf(context);
-    context.until(({ partitions }) => partitions.length > 0, action).then(() => {
-      if (!isDisposed) withdraw = service.declare(cluster.partition(name), declaration, work);
-    }, () => {}); // the member closed first
+    const jobs = context.connect(JOB_CALLS);
+    context.until(({ partitions }) => partitions.length > 0, action).then(() =>
+      jobs.declare(cluster.partition(name), declaration, run, { signal, timeoutMs: work.timeoutMs })
+    ).catch(() => {}); // the member closed first
   });
   return Object.freeze({
     [Symbol.dispose]() {
-      if (isDisposed) return;
-      isDisposed = true;
+      if (signal.aborted) return;
       names.delete(keyOf(declaration));
-      withdraw();
+      disposed.abort();
     },
   });
 }
@@ -87,7 +94,8 @@ export async function requestLeaderOf<T>(
   const response = await waiting(context.calls.run(
     action,
     options,
-    (signal) => jobServiceOf(context).requestLeader<T>(partition, request, { timeoutMs, signal }),
+    (signal) =>
+      context.connect(JOB_CALLS).requestLeader<T>(partition, request, { timeoutMs, signal }),
   ));
   if (response === null) {
     throw leaderTimeoutError(action, request.name, { state: context.state, partition });

@@ -45,7 +45,7 @@ export function coordinator(cluster: Cluster): RunCoordinator {
       // A call that retried for longer could arrive after another member's claim has expired.
       const timeoutMs = Math.min(LEADER_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, ttlMs));
       if (early.isHolding) await early.hold(() => {});
-      const by = running(ACTION).requests.uniqueName();
+      const by = running(ACTION).uniqueName();
       return await requestLeaderOf<boolean>(cluster, ACTION, { type: "claim", name, ttlMs, by }, {
         timeoutMs,
       });

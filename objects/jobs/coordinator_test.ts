@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { Cluster } from "../../cluster/mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Members, SLOW } from "./_harness.ts";
@@ -46,7 +46,10 @@ describe("coordinator()", () => {
     members.crash(leader);
     assertEquals(await claim(other), false);
     await members.world.advance(35_000);
-    assertEquals(internalsOf(other, "test").running("test").data.replica(0)!.entries.keys(), []);
+    assertEquals(
+      engineInternalsOf(other, "test").running("test").data.replica(0)!.entries.keys(),
+      [],
+    );
     assertEquals(await claim(other), true);
     await assertRejects(() => claim(other, NaN), RangeError, "'ttlMs'");
   });

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import type { Cluster, Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { elect } from "./mod.ts";
@@ -40,8 +40,8 @@ describe("elect()", () => {
     await members.finish(leaving.close());
     await members.until(() => tasks.running.size === 100);
     assertEquals([tasks.on(leaving), tasks.violations], [0, []]);
-    const { data } = internalsOf(other, "test").running("test");
-    assertEquals(other.partitions.filter(({ id }) => data.isStored(id)), []);
+    const { data } = engineInternalsOf(other, "test").running("test");
+    assertEquals(other.partitions.filter(({ id }) => data.hasData(id)), []);
   });
 
   it("runs where it is declared, on the leader first", SLOW, async () => {
@@ -71,7 +71,7 @@ describe("elect()", () => {
     await members.until(() => tasks.on(next));
     await members.world.advance(500);
     assertEquals(tasks.violations, []);
-    const keys = internalsOf(next, "test").running("test").data.replica(0)!.entries.keys();
+    const keys = engineInternalsOf(next, "test").running("test").data.replica(0)!.entries.keys();
     assertEquals(keys.filter((key) => key.endsWith("duty x")), []);
   });
 

@@ -3,10 +3,11 @@ import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertName, consensusInternals } from "./access.ts";
-import { jobServiceOf } from "../../jobs/job_service.ts";
 import { assertBoolean, assertFunction } from "../../kit/pure/arguments.ts";
+import { JOB_CALLS } from "../../jobs/endpoint.ts";
 
 const ACTION = "take a lock";
+const newIds = (): { last: number } => ({ last: 0 });
 
 /** Options of {@link exclusive}. */
 export interface ExclusiveOptions extends CallOptions {
@@ -82,7 +83,7 @@ export async function exclusive<R>(
   work: (lock: Held) => R,
   options: ExclusiveOptions = {},
 ): Promise<Awaited<R> | undefined> {
-  const { running, waiting, early } = consensusInternals(cluster, ACTION);
+  const { running, waiting, early, part } = consensusInternals(cluster, ACTION);
   assertName(ACTION, name);
   assertFunction(ACTION, "work", work);
   assertKnown(ACTION, options, ["signal", "ifAvailable"]);
@@ -91,12 +92,20 @@ export async function exclusive<R>(
   if (early.isHolding) {
     return await early.hold(() => exclusive(cluster, name, work, options), options);
   }
-  const service = jobServiceOf(running(ACTION));
-  const lock = await waiting(service.lock(cluster.partition(name), name, signal, ifAvailable));
-  if (lock === undefined) return undefined;
-  try {
-    return await work(lock.held);
-  } finally {
-    lock.release();
+  const engine = running(ACTION);
+  const jobs = engine.connect(JOB_CALLS);
+  const ids = part("lock ids", newIds);
+  for (;;) {
+    const id = ++ids.last;
+    const held = await waiting(
+      jobs.lock(id, cluster.partition(name), name, ifAvailable, { signal }),
+    );
+    if (held === undefined) return undefined;
+    try {
+      if (!engine.isRevoked(held)) return await work(held);
+    } finally {
+      engine.revoke(held);
+      jobs.unlock(id);
+    }
   }
 }

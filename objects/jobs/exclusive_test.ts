@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { ClusterError, type Held } from "../../cluster/mod.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
@@ -88,7 +88,7 @@ describe("exclusive()", () => {
     const waiter = exclusive(b, "x", () => {});
     await members.world.advance(500);
     // As if the answer to its renewal came after the last change of the state.
-    const { strategy } = internalsOf(b, "test").running("test");
+    const { strategy } = engineInternalsOf(b, "test").running("test");
     Object.defineProperty(strategy, "session", { value: strategy.session, configurable: true });
     members.world.split([a.self.name, c.self.name], [b.self.name]);
     await members.world.advance(6_000);
@@ -117,7 +117,7 @@ describe("exclusive()", () => {
     );
     await members.world.advance(500);
     assertEquals(
-      internalsOf(leader, "test").running("test").data.replica(0)!.entries.keys().length,
+      engineInternalsOf(leader, "test").running("test").data.replica(0)!.entries.keys().length,
       1,
     );
   });
@@ -127,7 +127,7 @@ describe("exclusive()", () => {
     const [cluster] = members.around("x");
     const first = await members.finish(exclusive(cluster, "x", (lock) => lock));
     assert(first.signal.aborted, "a signal that is first read after the work is aborted");
-    const { data, leaderships } = internalsOf(cluster, "test").running("test");
+    const { data, leaderships } = engineInternalsOf(cluster, "test").running("test");
     const partition = (await data.lead(0, leaderships.epochOf(0)!))!;
     const append = partition.append.bind(partition);
     let writes = 0;
@@ -141,7 +141,7 @@ describe("exclusive()", () => {
   it("a loop of locks on their leader lets other work run", SLOW, async () => {
     const members = await Members.of("a", 1);
     const [cluster] = members.around("x");
-    const { defer } = internalsOf(cluster, "test").running("test");
+    const { defer } = engineInternalsOf(cluster, "test").running("test");
     const loop = async () => {
       await exclusive(cluster, "x", () => {});
       let hasRun = false;

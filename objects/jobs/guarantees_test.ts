@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import type { Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { coordinator, elect, exclusive, once } from "./mod.ts";
@@ -42,7 +42,7 @@ describe("guarantees of jobs, locks and elect()", () => {
     const locks: Held[] = [];
     void exclusive(b, "x", (lock) => (locks.push(lock), never()));
     await members.until(() => locks.length);
-    jobServiceOf(internalsOf(b, "test").running("test")).handle = () => Promise.resolve(null);
+    jobServiceOf(engineInternalsOf(b, "test").running("test")).handle = () => Promise.resolve(null);
     void exclusive(a, "x", (lock) => locks.push(lock));
     await members.world.advance(15_000);
     assertEquals(locks.map(({ signal }) => signal.aborted), [false]);

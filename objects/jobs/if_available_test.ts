@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { type Cluster, ClusterError } from "../../cluster/mod.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
 import type { JobsRequest } from "../../jobs/messages.ts";
@@ -12,7 +12,7 @@ const tryLock = (cluster: Cluster) =>
 
 /** Calls a hook before a member handles each request. */
 function intercept(cluster: Cluster, hook: (request: JobsRequest) => unknown): void {
-  const service = jobServiceOf(internalsOf(cluster, "test").running("test"));
+  const service = jobServiceOf(engineInternalsOf(cluster, "test").running("test"));
   const handle = service.handle.bind(service);
   service.handle = async (request) => (await hook(request as JobsRequest), handle(request));
 }

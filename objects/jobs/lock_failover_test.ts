@@ -1,11 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { jobServiceOf } from "../../jobs/job_service.ts";
 import { Members, SLOW } from "./_harness.ts";
 import { exclusive } from "./mod.ts";
 
-const contextOf = (cluster) => internalsOf(cluster, "test").running("test");
+const contextOf = (cluster) => engineInternalsOf(cluster, "test").running("test");
 
 /** Calls for the lock "x", and holds it until `release()`. */
 function hold(cluster) {

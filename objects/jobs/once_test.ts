@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { Cluster, ClusterError, gossip, raft } from "../../cluster/mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
@@ -171,7 +171,7 @@ describe("once()", () => {
         once(cluster, "x", "30 * * * * *", () => (begun(), elapse(cluster, 8_000)))
       ),
     );
-    const copy = internalsOf(cluster, "test").running("test").data.replica(0)!;
+    const copy = engineInternalsOf(cluster, "test").running("test").data.replica(0)!;
     await members.finish(cluster.close());
     assertEquals(
       copy.entries.keys().map((key) => JSON.parse(copy.entries.get(key)!.text).counts.done),

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import type { Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { elect, exclusive, once } from "./mod.ts";
@@ -71,7 +71,7 @@ describe("user code in jobs, locks and elect()", () => {
     const members = await Members.of("abc", 1);
     const [a, b] = members.around("x");
     await members.finish(exclusive(b, "kept", () => {}));
-    const { strategy } = internalsOf(a, "test").running("test");
+    const { strategy } = engineInternalsOf(a, "test").running("test");
     const expire = () =>
       Object.defineProperty(strategy, "holdsLease", { value: false, configurable: true });
     await members.finish(

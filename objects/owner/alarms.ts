@@ -3,14 +3,15 @@
  *
  * @module
  */
-import { groupOf, type PartitionData } from "../../store/partition_data.ts";
+import { groupOf } from "../../store/partition_data.ts";
 import { DeadlineTimer } from "../../kit/deadline.ts";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { EventSink } from "./event.ts";
 import type { OwnerServices } from "./services.ts";
+import type { StoredEntries } from "../engine/data.ts";
 
-const GROUP = groupOf("alarms");
+export const ALARMS_GROUP: string = groupOf("alarms");
 const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 300_000;
 /** The wall clock may be set while a timer runs. */
@@ -18,7 +19,7 @@ const MAX_SLEEP_MS = 10_000;
 
 /** The storage key of an alarm. */
 export function alarmKey({ kind, key }: ObjectId, name: string): string {
-  return GROUP + JSON.stringify([kind, key, name]);
+  return ALARMS_GROUP + JSON.stringify([kind, key, name]);
 }
 
 interface Alarm extends ObjectId {
@@ -59,9 +60,9 @@ export class Alarms {
   }
 
   /** Yields 1 for each stored alarm. None fires before all are loaded. */
-  *load(data: PartitionData): Generator<number> {
+  *load(entries: StoredEntries): Generator<number> {
     this.#isLoading = true;
-    for (const [text, dueMs] of data.entries(GROUP)) {
+    for (const [text, dueMs] of entries) {
       const [kind, key, name] = JSON.parse(text) as [string, string, string];
       this.set({ kind, key }, name, Number(dueMs));
       yield 1;
@@ -84,17 +85,22 @@ export class Alarms {
     return true;
   }
 
-  /** Applies a write of an alarm; `undefined` deletes it. */
-  set({ kind, key }: ObjectId, name: string, dueMs: number | undefined): void {
+  /** Applies a write of an alarm; `undefined` deletes it. Returns a function that undoes it. */
+  set({ kind, key }: ObjectId, name: string, dueMs: number | undefined): () => void {
     const id = idOf({ kind, key });
+    const before = this.#byObject.get(id)?.get(name);
+    this.#put(id, name, dueMs === undefined ? undefined : { kind, key, name, dueMs, failures: 0 });
+    return () => this.#put(id, name, before);
+  }
+
+  #put(id: string, name: string, alarm: Alarm | undefined): void {
     const alarms = this.#byObject.get(id) ?? new Map<string, Alarm>();
     const before = alarms.get(name)?.next;
     if (before !== undefined) this.#heap.cancel(before);
-    if (dueMs === undefined) alarms.delete(name);
+    if (alarm === undefined) alarms.delete(name);
     else {
-      const alarm = { kind, key, name, dueMs, failures: 0 };
       alarms.set(name, alarm);
-      this.#schedule(alarm, dueMs);
+      this.#schedule(alarm, alarm.hasFired ? this.#wallMs + FIRST_RETRY_MS : alarm.dueMs);
     }
     if (alarms.size === 0) this.#byObject.delete(id);
     else this.#byObject.set(id, alarms);
@@ -110,6 +116,7 @@ export class Alarms {
   }
 
   #schedule(alarm: Alarm, atMs: number): void {
+    if (alarm.next !== undefined) this.#heap.cancel(alarm.next);
     alarm.next = this.#heap.add(atMs, { run: () => this.#fire(alarm) });
     this.#wakeBy(atMs);
   }

@@ -1,6 +1,6 @@
-import type { DataContext, PartitionData } from "../../store/partition_data.ts";
+import { isStored } from "../../store/partition_data.ts";
 import { DRAIN_TIMEOUT_MS, GATEWAY_TIMEOUT_MS } from "../limits.ts";
-import { Alarms } from "./alarms.ts";
+import { Alarms, ALARMS_GROUP } from "./alarms.ts";
 import type { ObjectEvent } from "./event.ts";
 import type { Activation } from "./activation.ts";
 import {
@@ -14,12 +14,15 @@ import type { ActivationPools } from "./activation_pool.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { SocketQuery } from "./socket_query.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import { OwnedData } from "./owned_data.ts";
 
 /** The age of a request does not count its time on the network. */
 const AGE_SLACK_MS = 100;
 
 /** What the owned partitions of a member share. */
-export interface OwnedPartitionOptions extends Pick<DataContext, "data" | "leaderships"> {
+export interface OwnedPartitionOptions {
+  readonly engine: Engine;
   readonly services: OwnerServices;
   readonly pools: ActivationPools;
   readonly socketQuery: SocketQuery;
@@ -37,7 +40,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   readonly gateways: AttachedGateways = new AttachedGateways(this);
   readonly alarms: Alarms;
   phase: PartitionScope["phase"] = "starting";
-  data: PartitionData | undefined;
+  data: OwnedData | undefined;
   /** Objects with a running handler or an uncommitted change. */
   #busy = 0;
   drainStartMs: number = Infinity;
@@ -70,7 +73,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   /** Starts, serves and drains. Resolves when the next owner may start. */
   async run(): Promise<void> {
     const { gateways } = this;
-    if (this.#options.data.isStored(this.partition)) this.openData();
+    if (isStored(this.#options.engine.state, this.partition)) this.openData();
     const awaited = this.#options.socketQuery.start(this.partition, () => this.recheck());
     const areAllAttached = () => awaited.values().every((member) => gateways.hasMember(member));
     await this.#until(() => this.phase !== "starting" || areAllAttached(), GATEWAY_TIMEOUT_MS);
@@ -89,7 +92,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
 
   checkLease(): boolean {
     if (this.phase === "ended") return false;
-    if (this.#options.leaderships.epochOf(this.partition) === this.token) return true;
+    if (this.#options.engine.leaderships.epochOf(this.partition) === this.token) return true;
     this.drop();
     return false;
   }
@@ -117,9 +120,11 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   openData(): void {
     if (this.#isOpeningData) return;
     this.#isOpeningData = true;
-    void this.#options.data.lead(this.partition, this.token).then(async (data) => {
-      if (data === undefined) return this.drop();
-      await this.#services.loads.run(this.alarms.load(data), () => this.phase !== "ended");
+    const data = new OwnedData(this.#options.engine, this.partition, this.token);
+    void data.open().then(async (isOpen) => {
+      const alarms = isOpen ? await data.entries(ALARMS_GROUP) : undefined;
+      if (alarms === undefined) return this.drop();
+      await this.#services.loads.run(this.alarms.load(alarms), () => this.phase !== "ended");
       if (this.phase === "ended") return;
       this.data = data;
       this.#advance();
@@ -195,6 +200,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
       slot.activation?.end(isClean ? undefined : "ownerLost");
       for (const socket of slot.sockets ?? []) socket.detach();
     }
+    this.data?.close();
     this.gateways.notify("released", isClean);
     this.recheck();
   }

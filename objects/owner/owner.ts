@@ -1,5 +1,4 @@
 import { memberNamed } from "../../coordination/core/state.ts";
-import type { DataContext } from "../../store/partition_data.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { Link } from "../wire/link.ts";
 import { OwnerServices } from "./services.ts";
@@ -8,6 +7,7 @@ import { type ConnectionOwner, GatewayConnection } from "./gateway_connection.ts
 import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
 import { pause } from "../../kit/pause.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** The part of a member that runs the objects of the partitions that it leads. */
 export class Owner implements ConnectionOwner {
@@ -15,16 +15,15 @@ export class Owner implements ConnectionOwner {
   readonly pools: ActivationPools = new ActivationPools();
   readonly ownedPartitions: Map<number, OwnedPartition> = new Map();
   readonly gateways: Set<GatewayConnection> = new Set();
-  readonly #context: DataContext;
+  readonly #context: Engine;
   readonly #partitionOptions: OwnedPartitionOptions;
   #isClosed = false;
 
-  constructor(context: DataContext) {
+  constructor(context: Engine) {
     this.#context = context;
     this.services = new OwnerServices(context);
     this.#partitionOptions = {
-      data: context.data,
-      leaderships: context.leaderships,
+      engine: context,
       services: this.services,
       pools: this.pools,
       socketQuery: new SocketQuery(context),

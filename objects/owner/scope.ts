@@ -3,11 +3,12 @@
  *
  * @module
  */
-import type { PartitionData } from "../../store/partition_data.ts";
 import type { Alarms } from "./alarms.ts";
 import type { EventSink } from "./event.ts";
 import type { OwnerServices } from "./services.ts";
 import type { ObjectId } from "./slot_id.ts";
+import type { StoredEntries } from "../engine/data.ts";
+import type { OwnedData } from "./owned_data.ts";
 
 /** An owned partition, as its objects see it. */
 export interface PartitionScope {
@@ -17,7 +18,7 @@ export interface PartitionScope {
   readonly drainStartMs: number;
   readonly alarms: Alarms;
   /** Set once the data can be read and written. */
-  readonly data: PartitionData | undefined;
+  readonly data: OwnedData | undefined;
   /** Requests {@link data}. A partition whose objects never do stays empty, and moves without a transfer. */
   openData(): void;
   /** Whether this member may act for the partition now. Drops the partition if the lease has expired. */
@@ -38,6 +39,8 @@ export interface ObjectScope extends ObjectId, EventSink {
   readonly partition: PartitionScope;
   /** The next activation must not start before this is 0, as it would not see these writes. */
   uncommittedWrites: number;
+  /** Returns the entries that were loaded for the current activation, once. */
+  takeEntries(): StoredEntries;
   /** Makes all possible progress: ends an activation, starts the next, runs queued events. */
   advance(): void;
 }

@@ -1,6 +1,5 @@
 import type { Readers } from "../../store/values.ts";
 import { Buffer } from "node:buffer";
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { nameOf } from "../../coordination/core/state.ts";
 import { type Loads, loadsOf } from "../../jobs/loads.ts";
 import { shown } from "../../kit/pure/words.ts";
@@ -8,12 +7,13 @@ import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
 import { TICK_MS } from "../limits.ts";
 import type { ObjectId } from "./slot_id.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** Blocking the event loop for this long is logged. */
 const BLOCKED_MS = 1_000;
 
 type Context = Pick<
-  MemberContext,
+  Engine,
   "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor" | "service"
 >;
 
@@ -21,13 +21,15 @@ type Context = Pick<
 export class OwnerServices {
   readonly readers: Readers;
   readonly clock: Clock;
-  readonly wallMs: MemberContext["wallMs"];
-  readonly defer: MemberContext["defer"];
+  readonly wallMs: Engine["wallMs"];
+  readonly defer: Engine["defer"];
   readonly logger: Logger;
   readonly loads: Loads;
   /** Everything that has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
+  /** The number of the latest `WriteBarrier`. */
+  lastWriter: number = 0;
   readonly #context: Context;
   readonly #throttle = new LogThrottle(10_000);
   #lastCopy: Uint8Array | undefined;
@@ -47,7 +49,7 @@ export class OwnerServices {
   /** Whether the member has just joined, so that requests wait for it to declare their kind. */
   get isStarting(): boolean {
     const { monitor, local } = this.#context;
-    return monitor.reportOf(local.member)!.isStarting;
+    return !monitor.hasStarted(local.member);
   }
 
   /** Shows in health that an object lacks a method, as it does while a rollout adds one. */

@@ -9,6 +9,10 @@ import type { ActivationPools } from "./activation_pool.ts";
 import type { AlarmTarget } from "./alarms.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
+import { groupOf } from "../../store/core/keys.ts";
+import type { StoredEntries } from "../engine/data.ts";
+import type { OwnedData } from "./owned_data.ts";
+import { assert } from "@std/assert";
 
 /** Delay before `make` is called again after it threw. */
 const RESTART_DELAY_MS = 1_000;
@@ -35,6 +39,8 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
   /** Set while an idle activation stops. */
   #stopDeadlineMs: number | undefined;
   #isPaused = false;
+  /** The storage of the next or current activation, until that reads it. */
+  #entries: StoredEntries | "loading" | undefined;
 
   constructor(
     services: OwnerServices,
@@ -71,8 +77,15 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     return this.activation?.hasUnflushedAlarm(name) === true;
   }
 
+  takeEntries(): StoredEntries {
+    const entries = this.#entries;
+    this.#entries = undefined;
+    assert(typeof entries === "object", "an activation starts with its entries");
+    return entries;
+  }
+
   vacate(cleanUp: () => void): void {
-    this.activation = undefined;
+    this.activation = this.#entries = undefined;
     this.#whilePaused(cleanUp);
   }
 
@@ -163,6 +176,20 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
       this.#stopDeadlineMs === undefined;
   }
 
+  /** Returns whether the entries are loaded. They cannot change while there is no activation. */
+  #load(data: OwnedData): boolean {
+    if (this.#entries !== undefined) return this.#entries !== "loading";
+    const entries = data.entries(groupOf("object", this.kind, this.key));
+    const keep = (loaded: StoredEntries | undefined): boolean => {
+      if ((this.#entries = loaded) === undefined) this.partition.drop();
+      return loaded !== undefined;
+    };
+    if (!(entries instanceof Promise)) return keep(entries);
+    this.#entries = "loading";
+    void entries.then((loaded) => keep(loaded) && this.advance());
+    return false;
+  }
+
   #start(): void {
     const { partition } = this;
     const failure = this.#failure;
@@ -177,6 +204,7 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     }
     if (pool === undefined || partition.phase === "starting") return;
     if (pool.kind.storage && partition.data === undefined) return partition.openData();
+    if (pool.kind.storage && !this.#load(partition.data!)) return;
     if (!this.#pools.makeRoom()) return this.refuse("overloaded", ({ event }) => event.isRequest);
     if (!partition.checkLease()) return;
     this.activation = new Activation(this, pool);

@@ -19,9 +19,9 @@ async function isAwaited(results, level = 2) {
   };
   const awaited = new SocketQuery({
     view: { members: [{ name: "b", addr: "b:1", live: true }] },
-    state: { level },
+
     defer: (run) => time.defer(run),
-    rpc: { request },
+    connect: ({ create }) => create({ state: { level }, rpc: { request } }),
   }).start(3, () => {});
   await time.advance(1);
   return awaited.has("b");

@@ -1,6 +1,6 @@
 import { ClusterError } from "../../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../../store/values.ts";
-import { groupOf, type PartitionData } from "../../store/partition_data.ts";
+import { groupOf } from "../../store/partition_data.ts";
 import { MIB } from "../limits.ts";
 import type { ObjectStorage } from "../types.ts";
 import { assertFits, assertName, sizeOf } from "../values.ts";
@@ -8,6 +8,7 @@ import type { ActiveObject } from "./event.ts";
 import type { ObjectScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { WriteBarrier } from "./write_barrier.ts";
+import type { OwnedData } from "./owned_data.ts";
 
 const MAX_VALUE_BYTES = MIB;
 const MAX_OBJECT_BYTES = 16 * MIB;
@@ -22,18 +23,19 @@ export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
 export class ActivationStorage implements ObjectStorage {
   readonly #activation: StorageHost;
   readonly #services: OwnerServices;
-  readonly #data: PartitionData;
+  readonly #data: OwnedData;
   readonly #group: string;
   readonly #encoded = new Map<string, string>();
   #bytes = 0;
   #lastAppended = 0;
 
-  constructor({ kind, key, services }: ObjectScope, activation: StorageHost, data: PartitionData) {
+  constructor(slot: ObjectScope, activation: StorageHost, data: OwnedData) {
+    const { kind, key, services } = slot;
     this.#services = services;
     this.#activation = activation;
     this.#data = data;
     this.#group = groupOf("object", kind, key);
-    for (const [name, text] of data.entries(this.#group)) {
+    for (const [name, text] of slot.takeEntries()) {
       this.#put(name, text, name.length + sizeOf(text));
     }
   }
@@ -65,7 +67,7 @@ export class ActivationStorage implements ObjectStorage {
     const addedBytes = name.length + bytes - this.#bytesOf(name);
     assertFits(action, "it", bytes, MAX_VALUE_BYTES);
     assertFits(action, "its object", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
-    if (addedBytes > 0 && this.#data.isFull(this.#group)) {
+    if (addedBytes > 0 && this.#data.isFull) {
       this.#services.counts.failedWrites++;
       const message =
         `Cannot ${action} as a member with a replica of it is full: delete data, or add members`;

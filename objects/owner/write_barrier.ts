@@ -19,6 +19,7 @@ export interface Writer {
 }
 
 interface Change {
+  readonly number: number;
   readonly sets: Map<string, string | null>;
   readonly outputs: Output[];
   readonly sinceMs: number;
@@ -30,8 +31,12 @@ export class WriteBarrier {
   readonly #services: OwnerServices;
   readonly #partition: PartitionScope;
   readonly #activation: Writer;
+  readonly #writer: number;
+  /** Undoes the alarms of the changes whose outcome is open, the oldest first. */
+  readonly #undos = new Map<Change, readonly (() => void)[]>();
   /** The oldest first. */
   readonly #changes: Change[] = [];
+  #lastChange = 0;
   /** The change of the current turn. */
   #open: Change | undefined;
   /** The alarms that were set in this turn; `undefined`: cancelled. */
@@ -39,6 +44,7 @@ export class WriteBarrier {
 
   constructor(slot: ObjectScope, activation: Writer) {
     this.#slot = slot;
+    this.#writer = ++slot.services.lastWriter;
     this.#services = slot.services;
     this.#partition = slot.partition;
     this.#activation = activation;
@@ -51,7 +57,12 @@ export class WriteBarrier {
   /** `null` deletes. */
   write(key: string, text: string | null): void {
     if (this.#open === undefined) {
-      this.#open = { sets: new Map(), outputs: [], sinceMs: this.#services.clock.now() };
+      this.#open = {
+        number: ++this.#lastChange,
+        sets: new Map(),
+        outputs: [],
+        sinceMs: this.#services.clock.now(),
+      };
       this.#changes.push(this.#open);
       this.#activation.retain();
       this.#services.ticking.add(this);
@@ -91,17 +102,35 @@ export class WriteBarrier {
     if (change === undefined) return;
     this.#open = undefined;
     const slot = this.#slot;
-    const committed = this.#partition.data!.append([...change.sets]);
-    if (typeof committed === "string") return this.#failed(committed);
-    for (const [name, dueMs] of this.alarms ?? []) this.#partition.alarms.set(slot, name, dueMs);
+    const appended = this.#partition.data!.append(this.#writer, [...change.sets]);
+    if (typeof appended === "string") return this.#refused(change, appended);
+    if (this.alarms !== undefined) {
+      this.#undos.set(
+        change,
+        [...this.alarms].map(([name, dueMs]) => this.#partition.alarms.set(slot, name, dueMs)),
+      );
+    }
     this.alarms = undefined;
     slot.uncommittedWrites++;
-    void committed.then((isCommitted) => {
+    const settled = (outcome: boolean | string): void => {
       slot.uncommittedWrites--;
-      if (!isCommitted) this.#failed("elsewhere");
+      if (typeof outcome === "string") return this.#refused(change, outcome);
+      this.#undos.delete(change);
+      if (!outcome) this.#failed("elsewhere");
       else if (this.#activation.isGone) slot.advance();
       else if (this.#partition.checkLease()) this.#committed();
-    });
+    };
+    appended.then(settled, () => settled(false));
+  }
+
+  /** The engine also refuses all later changes, whose alarms were set in advance. */
+  #refused({ number }: Change, reason: string): void {
+    for (const [change, undos] of [...this.#undos].reverse()) {
+      if (change.number >= number && this.#undos.delete(change)) undos.forEach((undo) => undo());
+    }
+    if (this.#activation.isGone) this.#slot.advance();
+    else this.#failed(reason);
+    this.#partition.data!.forget(this.#writer);
   }
 
   #committed(): void {

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import type { MemberRuntime } from "../../cluster/member_runtime.ts";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import { Cluster, ClusterError, memory } from "../../cluster/mod.ts";
 import type { Host } from "../host.ts";
@@ -77,7 +77,7 @@ export class TestCluster<T extends object> {
       ...options,
     });
     const internals = internalsOf(cluster, "test");
-    const runtime = internals.running("test");
+    const runtime = engineInternalsOf(cluster, "test").running("test");
     const sleep = (ms: number) =>
       new Promise<void>((resolve) => void runtime.clock.setTimer(ms, resolve));
     const base = { name, cluster, runtime, sleep };

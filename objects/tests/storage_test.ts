@@ -227,6 +227,6 @@ describe("objects: storage", () => {
       wake: () => self.alarm("a", new Date()),
     }), { storage: false }).get("k");
     for (const call of [k.read, k.wake]) await assertRejects(call, TypeError, "'storage'");
-    assertEquals(runtime.data.isStored(cluster.partition("k")), false);
+    assertEquals(runtime.data.hasData(cluster.partition("k")), false);
   });
 });

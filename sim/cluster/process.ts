@@ -1,6 +1,6 @@
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../../cluster/member_runtime.ts";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
 import type { LocalReplica } from "../../store/server/replicas.ts";
 import type { Strategy } from "../../coordination/strategy.ts";
@@ -66,7 +66,7 @@ export function sleep({ sim }: Process, ms: number): Promise<void> {
 /** Returns the member's runtime, or `undefined` before it starts. */
 export function runtimeOf({ cluster }: Process): MemberRuntime | undefined {
   let found: MemberRuntime | undefined;
-  internalsOf(cluster, "inspect").onStart((runtime) => found = runtime);
+  engineInternalsOf(cluster, "inspect").onStart((runtime) => found = runtime);
   return found;
 }
 

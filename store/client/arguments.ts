@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { misuse } from "../../kit/pure/options.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 const MAX_WARNINGS = 256;
 /** A hundred years. Expiry times must be valid dates. */
@@ -41,7 +41,7 @@ export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster await
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
 
 /** Logs a message once for each member. */
-export function warnOnce(context: MemberContext, message: string): void {
+export function warnOnce(context: Pick<Engine, "service" | "logger">, message: string): void {
   const logged = context.service("store warnings", () => new Set<string>());
   if (logged.has(message) || logged.size >= MAX_WARNINGS) return;
   logged.add(message);
@@ -50,7 +50,7 @@ export function warnOnce(context: MemberContext, message: string): void {
 
 /** Unknown options are accepted, as earlier releases did. */
 export function warnOfUnknown(
-  context: MemberContext,
+  context: Pick<Engine, "service" | "logger">,
   options: unknown,
   known: readonly string[],
 ): void {

@@ -42,6 +42,8 @@ export class Call {
   readonly weight: number;
   readonly readLocally: CallSettings["readLocally"];
   operation: Operation;
+  /** Set by a handler that has to wait for the operation to go on with. */
+  nextOperation: Promise<Operation> | undefined;
   request: RequestId | undefined;
   /** Within its partition and window; 0 until it is admitted. */
   sequence: number = 0;

@@ -96,6 +96,10 @@ export class StoreClient {
     return this.#calls.size;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** The last timeout, until a write to its partition succeeds or no other follows. */
   get healthReasons(): readonly string[] {
     const timeout = this.#timeout;
@@ -263,14 +267,26 @@ export class StoreClient {
     }
     if (operation.type === "read" && result.type === "done") result = valueOfRead(result);
     let value: unknown;
+    call.nextOperation = undefined;
     try {
       value = call.handle(result, call);
     } catch (error) {
       return this.#fail(call, error);
     }
     if (call.operation !== operation) return this.#attempt(call);
+    if (call.nextOperation !== undefined) return this.#continue(call);
     call.outcome.resolve(value);
     this.#finish(call, true);
+  }
+
+  /** A new leader may serve the call again meanwhile, and then only the later result counts. */
+  #continue(call: Call): void {
+    const awaited = call.nextOperation!;
+    awaited.then((next) => {
+      if (call.nextOperation !== awaited) return;
+      call.operation = next;
+      this.#attempt(call);
+    }, (error) => call.nextOperation === awaited && this.#fail(call, error));
   }
 
   #fail(call: Call, error: unknown): void {

@@ -6,7 +6,9 @@ import { type Operation, operation } from "../core/operation.ts";
 import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../values.ts";
 import { warnOnce } from "./arguments.ts";
 import type { Served } from "./call.ts";
-import type { StoreContext, StoreHost } from "./member.ts";
+import type { StoreHost } from "./member.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import { STORES } from "./endpoint.ts";
 
 /** After this long another caller may compute the value, so that one that hangs does not block its key. */
 const MAX_CLAIM_MS = 60_000;
@@ -41,13 +43,13 @@ type Exchange = readonly [result: Served, sentAt: number];
 
 /** Lets one caller in the cluster compute a missing value: one per member asks the leader for the claim. */
 export class SingleFlight {
-  readonly #context: StoreContext;
+  readonly #context: Engine;
   readonly #waiting: StoreHost["waiting"];
   readonly #flights = new Map<string, Flight>();
   /** A logical clock that orders calls and requests. */
   #tick = 0;
 
-  constructor(context: StoreContext, waiting: StoreHost["waiting"]) {
+  constructor(context: Engine, waiting: StoreHost["waiting"]) {
     this.#waiting = waiting;
     this.#context = context;
   }
@@ -82,8 +84,8 @@ export class SingleFlight {
   }
 
   async #fly(miss: Miss, flight: Flight): Promise<Loaded> {
-    const { local: { leaseMs }, data, requests } = this.#context;
-    const owner = JSON.stringify(requests.uniqueName());
+    const { local: { leaseMs }, data } = this.#context;
+    const owner = JSON.stringify(this.#context.uniqueName());
     const wanted = hasFeature(data, "loaderTokens") ? NEW_TOKEN : NO_TOKEN;
     for (;;) {
       // A claim outlasts a failover, during which it cannot be renewed.
@@ -183,7 +185,7 @@ export class SingleFlight {
   }
 
   async #send({ partition }: Miss, next: Operation): Promise<Served> {
-    return await this.#context.requests.run(partition, next, {}, (result) => result);
+    return await this.#context.connect(STORES).send(partition, next);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import type { StoreClient } from "./client.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 /** A running member, with both sides of its data plane. */
 export interface StoreContext extends MemberContext {
@@ -9,10 +10,10 @@ export interface StoreContext extends MemberContext {
 }
 
 /** What a store's handle needs of its member, which may not have started yet. */
-export interface StoreHost {
+export interface StoreHost<Context extends Engine = Engine> {
   /** @throws {Error} Before the start and after `close()`. */
-  readonly running: (action: string) => StoreContext;
-  readonly onStart: (listener: (context: StoreContext) => void) => void;
+  readonly running: (action: string) => Context;
+  readonly onStart: (listener: (context: Engine) => void) => void;
   readonly partition: (key: string) => number;
   /** Lets virtual time pass while a promise is pending. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;

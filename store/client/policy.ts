@@ -70,7 +70,7 @@ async function hasEntries(context: StoreContext, name: string): Promise<boolean>
     );
   for (;; await pause(context.clock, RETRY_MS)) {
     try {
-      for await (const page of pages({ running: () => context, waiting: (work) => work }, fetch)) {
+      for await (const page of pages(context, fetch)) {
         if (page.entries.length > 0) return true;
       }
       return false;

@@ -9,23 +9,26 @@ import { type Done, operation, type Page } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { TIMEOUT_MS } from "./client.ts";
-import type { StoreHost } from "./member.ts";
+import type { StoreContext, StoreHost } from "./member.ts";
 import { pause } from "../../kit/pause.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
 
 const CONCURRENT_PARTITIONS = 16;
 const LOCAL_PAGE_BYTES = 128 * 1024;
 const POLL_MS = 10;
 
-type ScanHost = Pick<StoreHost, "running" | "waiting">;
+type ScanContext = Pick<MemberContext, "state" | "defer">;
 type Signal = AbortSignal | undefined;
 type Entry = readonly [key: string, text: string];
 
 /** Yields the pages of all partitions. No request is in flight while the consumer has one. */
 export async function* pages<T extends { readonly cursor: number }>(
-  host: ScanHost,
+  context: ScanContext,
   fetch: (partition: number, cursor: number) => Promise<T>,
+  waiting: StoreHost["waiting"] = (promise) => promise,
 ): AsyncGenerator<T> {
-  const remaining = host.running("read").state.partitions.map((_, partition) => ({
+  const remaining = context.state.partitions.map((_, partition) => ({
     partition,
     cursor: 0,
   }));
@@ -37,15 +40,15 @@ export async function* pages<T extends { readonly cursor: number }>(
         return page;
       },
     );
-    yield* await host.waiting(
-      Promise.all([...fetched, nextTurn(host)]).then(() => Promise.all(fetched)),
+    yield* await waiting(
+      Promise.all([...fetched, nextTurn(context)]).then(() => Promise.all(fetched)),
     );
   }
 }
 
 /** Local pages need no I/O, and a long scan must not keep the member from renewing its lease. */
-function nextTurn(host: ScanHost): Promise<void> {
-  return new Promise((resolve) => host.running("read").defer(resolve));
+function nextTurn(context: ScanContext): Promise<void> {
+  return new Promise((resolve) => context.defer(resolve));
 }
 
 function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<unknown> {
@@ -54,13 +57,13 @@ function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<
 
 /** Yields the entries with a prefix from the leaders, after this member's earlier writes. */
 export async function* listEntries(
-  host: ScanHost,
+  context: StoreContext,
   prefix: string,
   signal: Signal,
 ): AsyncGenerator<readonly Entry[]> {
-  const earlier = host.running("read").requests.order.pending(prefix, "writes");
+  const earlier = context.requests.order.pending(prefix, "writes");
   const fetch = async (partition: number, cursor: number) => {
-    const { requests } = host.running("read");
+    const { requests } = context;
     if (cursor === 0) {
       await allEnded(earlier.get(partition), signal);
       if (requests.unreplicated.hasPrefix(partition, prefix)) {
@@ -70,7 +73,7 @@ export async function* listEntries(
     const scan = operation("scan", prefix, null, cursor);
     return await requests.run(partition, scan, { signal }, (page) => page as Page);
   };
-  for await (const { entries } of pages(host, fetch)) yield entries;
+  for await (const { entries } of pages(context, fetch)) yield entries;
 }
 
 /**
@@ -78,11 +81,11 @@ export async function* listEntries(
  * member's earlier calls and precedes its later ones.
  */
 export async function clearEntries(
-  host: StoreHost,
+  context: StoreContext,
   prefix: string,
   signal: Signal,
 ): Promise<number> {
-  const { requests, state } = host.running("write");
+  const { requests, state } = context;
   const remaining = state.partitions.map((_, partition) => partition);
   const earlier = requests.order.pending(prefix, "all");
   const release = requests.order.hold(prefix, remaining);
@@ -103,7 +106,7 @@ export async function clearEntries(
       if (errors.length === 0) await clearPartition(partition).catch((error) => errors.push(error));
     }
   };
-  await host.waiting(Promise.all(Array.from({ length: CONCURRENT_PARTITIONS }, work)));
+  await Promise.all(Array.from({ length: CONCURRENT_PARTITIONS }, work));
   if (errors.length === 0) return total;
   const [error] = errors;
   // Other partitions may have been cleared.
@@ -114,19 +117,19 @@ export async function clearEntries(
 
 /** Yields the entries of a namespace from this member's replicas, or from those that it leads. */
 export async function* localEntries(
-  host: StoreHost,
+  context: StoreContext,
   namespace: string,
   led: boolean,
   signal: Signal,
 ): AsyncGenerator<Entry> {
-  const { state, data, requests, leaderships, wallMs, clock } = host.running("read");
+  const { state, data, requests, leaderships, wallMs, clock } = context;
   const poll = async (partition: number, find: () => Replica | undefined) => {
     const isLoading = () => data.database?.loader.epochOf(partition) !== undefined;
     const isExpected = () =>
       (data.replica(partition) !== undefined || isLoading()) &&
       (!led || leaderships.of(partition) !== undefined);
     for (const untilMs = clock.now() + TIMEOUT_MS; find() === undefined && isExpected();) {
-      host.running("read");
+      if (requests.isClosed) throw new StoppedError("read");
       signal?.throwIfAborted();
       if (clock.now() >= untilMs) {
         const cause = isLoading() ? "is still loading from PostgreSQL" : "waits for a commit";
@@ -135,7 +138,7 @@ export async function* localEntries(
           `Read from partition ${partition} timed out after 30 s: its replica on this member ${cause}. See cluster.health.`,
         );
       }
-      await host.waiting(pause(clock, POLL_MS));
+      await pause(clock, POLL_MS);
     }
     return find();
   };
@@ -143,7 +146,7 @@ export async function* localEntries(
     const find = () =>
       led ? data.leading(partition)?.replica : requests.ownWrites.readable(partition);
     for (let cursor = 0; cursor < END_CURSOR;) {
-      if (cursor > 0) await host.waiting(nextTurn(host));
+      if (cursor > 0) await nextTurn(context);
       const table = (find() ?? await poll(partition, find))?.entries.tables.get(namespace);
       if (table === undefined) break;
       const page = table.scan(cursor, LOCAL_PAGE_BYTES);

@@ -99,6 +99,8 @@ export class Replica {
   put(change: Change): void {
     if (change.position <= this.log.lastIndex) this.#dirtyKeys = undefined;
     this.log.put(change);
+    const { readers } = this.#usage;
+    if (readers !== undefined) { for (const write of change.writes) readers.invalidate(write[0]); }
     this.persist?.(["change", packChange(change)]);
   }
 
@@ -162,6 +164,7 @@ export class Replica {
     this.isComplete = false;
     this.#checkedEpoch = 0;
     this.#dirtyKeys = undefined;
+    this.#usage.readers?.invalidateAll();
     this.log.reset(from);
     this.persistedIndex = from.position;
     this.entries.clear();

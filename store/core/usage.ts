@@ -14,6 +14,8 @@ export interface SharedBytes {
 
 /** Counts the memory of a member's replicas as it changes. */
 export class Usage {
+  /** A cache of local reads. It learns of each change before that is acknowledged or committed. */
+  readers: { invalidate(key: string): void; invalidateAll(): void } | undefined;
   entryBytes: number = 0;
   /** The part of `entryBytes` in stores with an eviction policy. */
   evictableBytes: number = 0;

@@ -44,7 +44,9 @@ import { TransferShare } from "./transfer_share.ts";
 import { WriteBatches } from "./write_batches.ts";
 import type { PartitionStorage } from "../../coordination/core/persistence/partition_storage.ts";
 import { Database } from "../database/database.ts";
+import { groupOf } from "../core/keys.ts";
 
+const OBJECTS_GROUP = groupOf("object", "", "");
 /** Options of {@link DataPlane}. */
 export interface DataPlaneOptions
   extends Pick<FollowerOptions, "replicas" | "isHandedOff">, Pick<LeaderHost, "epochOf"> {
@@ -206,9 +208,8 @@ export class DataPlane implements LeaderHost {
     return this.assignments.state.partitions[partition]?.storeGeneration !== undefined;
   }
 
-  /** True during a restore, so that objects and jobs wait in {@link lead}. */
-  isStored(partition: number): boolean {
-    return this.hasData(partition) || this.assignments.state.restore !== undefined;
+  isFull(partition: number): boolean {
+    return this.#leaders.get(partition)?.isFull(OBJECTS_GROUP) === true;
   }
 
   /** The data of objects and jobs. A restore ends with a new epoch, so during one there is none. */
@@ -250,6 +251,7 @@ export class DataPlane implements LeaderHost {
   /** Applies a new state, or the same one after this member's lease has lapsed or been renewed. */
   update(state: State): void {
     if (this.#isClosed) return;
+    this.replicas.usage.readers?.invalidateAll();
     const previous = this.assignments.state;
     this.assignments.update(state);
     this.#raiseLevel(levelOf(state));

@@ -2,7 +2,7 @@ import { Streams } from "../../kit/pure/prng.ts";
 import { PersistentStorage } from "../../sim/cluster/persistent_storage.ts";
 import { backendOf, coordination } from "../../coordination/coordination.ts";
 import type { MemberRuntime } from "../../cluster/member_runtime.ts";
-import { internalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import {
   Cluster,
   type ClusterOptions,
@@ -52,4 +52,4 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
 }
 
 export const runtimeOf = (cluster: Cluster): MemberRuntime =>
-  internalsOf(cluster, "inspect").running("inspect");
+  engineInternalsOf(cluster, "inspect").running("inspect");

@@ -1,5 +1,5 @@
 import { NO_STATE, type State } from "../../../coordination/core/state.ts";
-import { internalsOf } from "../../../cluster/internals.ts";
+import { engineInternalsOf } from "../../../cluster/internals.ts";
 import type { Replicas } from "../../../store/server/replicas.ts";
 import type { Mark } from "../../../store/core/change.ts";
 import type { Replica } from "../../../store/core/replica.ts";
@@ -21,7 +21,7 @@ export class CommittedChanges implements Workload {
   }
 
   attach(process: Process): void {
-    internalsOf(process.cluster, "inspect")
+    engineInternalsOf(process.cluster, "inspect")
       .onStart(({ persistence }) => this.#replicas.set(process, persistence.replicas));
   }
 

@@ -1,0 +1,34 @@
+/**
+ * The engine's side of the facade's operations that are more than a command.
+ *
+ * @module
+ */
+import type { Endpoint } from "../coordination/engine.ts";
+import type { BackupOptions } from "./backup/types.ts";
+import type { MemberRuntime } from "./member_runtime.ts";
+
+type OnProgress = BackupOptions["onProgress"];
+type Settings = Pick<BackupOptions, "signal">;
+
+/** The methods of {@link ADMIN}. `Cluster` documents them. */
+export interface Admin {
+  backup(onProgress: OnProgress, settings: Settings): AsyncGenerator<Uint8Array>;
+  restore(
+    read: () => Promise<Uint8Array | undefined>,
+    onProgress: OnProgress,
+    settings: Settings,
+  ): Promise<void>;
+  cancelRestore(settings: Settings): Promise<void>;
+  recover(): Promise<void>;
+}
+
+export const ADMIN: Endpoint<Admin> = {
+  name: "admin",
+  create: ({ backups, strategy }: MemberRuntime) => ({
+    backup: (onProgress, { signal }) => backups.chunks({ onProgress, signal }),
+    restore: (read, onProgress, { signal }) => backups.load(read, { onProgress, signal }),
+    cancelRestore: ({ signal }) => backups.cancelRestore(signal),
+    recover: () => strategy.recover(),
+  }),
+  methods: { backup: "stream", restore: "request", cancelRestore: "request", recover: "request" },
+};

@@ -1,0 +1,21 @@
+import type { Context, Hono } from "hono";
+import type { ClusterCounts } from "./counts.ts";
+
+/** Answers unknown paths below the API's mount point as JSON. */
+export function addNotFound(app: Hono, counts: Pick<ClusterCounts, "addRequest">): Hono {
+  const notFound = (c: Context) => {
+    counts.addRequest("other", 404);
+    return c.json({ error: "there is no such route" }, 404);
+  };
+  app.notFound(notFound);
+  // `app.route()` leaves `notFound` behind. Paths that the app answers, and all others at its root, stay its own.
+  app.use(async (c, next) => {
+    const isMountedBelow = c.req.routePath !== "/*";
+    const { routeIndex } = c.req;
+    await next();
+    if (!isMountedBelow || c.req.routeIndex !== routeIndex || c.res.status !== 404) return;
+    c.res = undefined;
+    c.res = notFound(c);
+  });
+  return app;
+}

@@ -1,0 +1,229 @@
+import type { Coordination } from "../../../coordination/coordination.ts";
+import { type MemberId, NO_STATE, type State } from "../../../coordination/core/state.ts";
+import type { Endpoint, Engine } from "../../../coordination/engine.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import type { Held } from "../../../coordination/leaderships.ts";
+import { ShutdownWork } from "../../../coordination/shutdown_work.ts";
+import type { Environment } from "../../../coordination/strategy.ts";
+import { type ClusterView, Views } from "../../../coordination/view.ts";
+import { Calls } from "../../../kit/calls.ts";
+import type { Clock } from "../../../kit/clock.ts";
+import type { Logger } from "../../../kit/logger.ts";
+import { until } from "../../../kit/until.ts";
+import { Watchers } from "../../../kit/watch.ts";
+import { STORES } from "../../../store/client/endpoint.ts";
+import { defaultMaxDataBytes } from "../../../store/memory/default_budget.ts";
+import { RateLimiter } from "../../handoff/rate_limiter.ts";
+import type { ClusterHealth } from "../../observe/health.ts";
+import type { ResolvedOptions } from "../../resolved_options.ts";
+import type { MemberEngine } from "../../runtime_context.ts";
+import type { Bridge } from "../bridge/bridge.ts";
+import { stubOf } from "../bridge/stubs.ts";
+import type { Control, EngineMessage, EngineStatus } from "../protocol.ts";
+import { ReadCache } from "../read_cache.ts";
+import { COUNTER, type SharedMemory, TIME } from "../shared_memory.ts";
+import { patched } from "../state_patch.ts";
+import { MirroredLeaderships } from "./leaderships.ts";
+
+/** Pending calls may always take this much heap. */
+const MIN_PENDING_BYTES = 64 * 1024 * 1024;
+const UNRESPONSIVE: ClusterHealth = Object.freeze({
+  status: "critical",
+  ready: false,
+  reasons: Object.freeze([
+    "the member's thread has ended or does not renew its lease: give the process more CPU, or restart it",
+  ]),
+});
+
+/** Options of {@link EngineMirror}. */
+export interface EngineMirrorOptions {
+  readonly environment: Environment;
+  readonly options: ResolvedOptions;
+  readonly bridge: Bridge;
+  readonly control: Control;
+  readonly shared: SharedMemory;
+  /** Called before the first use of an endpoint. */
+  readonly register: (endpoint: Endpoint<unknown>) => void;
+}
+
+/** An engine on another thread, as the application side uses it. */
+export class EngineMirror implements MemberEngine {
+  readonly clock: Clock;
+  readonly wallMs: Engine["wallMs"];
+  readonly random: Engine["random"];
+  readonly defer: Engine["defer"];
+  readonly logger: Logger;
+  readonly coordination: Coordination;
+  readonly options: ResolvedOptions;
+  readonly local: EngineMirror = this;
+  readonly data: EngineMirror = this;
+  readonly leaderships: MirroredLeaderships;
+  readonly monitor: Engine["monitor"];
+  readonly sender: MemberEngine["sender"];
+  readonly watchers: Watchers = new Watchers();
+  readonly calls: Calls = new Calls();
+  readonly shutdown: ShutdownWork = new ShutdownWork();
+  readonly drains: Engine["drains"] = new Set();
+  readonly cache: ReadCache;
+  isShutdownPending: boolean = false;
+  /** As of the last check. */
+  leaseExpiresMs: number = -Infinity;
+  state: State = NO_STATE;
+  view: ClusterView;
+  status: EngineStatus;
+  readonly #options: EngineMirrorOptions;
+  readonly #views: Views;
+  readonly #services = new Map<string, unknown>();
+  readonly #endpoints = new Map<string, unknown>();
+  readonly #id: string;
+  readonly #ended = new ClusterError("gone", "The work has ended");
+  #names = 0;
+  /** The value of `COUNTER.lapses` whose lease this side has given up. */
+  #forfeited: number | undefined;
+  #hadLease = false;
+
+  constructor(options: EngineMirrorOptions, status: EngineStatus) {
+    const { environment, control, shared } = this.#options = options;
+    ({ clock: this.clock, wallMs: this.wallMs, random: this.random, defer: this.defer } =
+      environment);
+    ({ logger: this.logger, coordination: this.coordination } = this.options = options.options);
+    this.status = status;
+    this.#id = `${status.name} ${Math.floor(this.random() * 2 ** 52).toString(36)}`;
+    this.#views = new Views(status.name);
+    this.view = this.#views.of(NO_STATE);
+    this.leaderships = new MirroredLeaderships(this, shared, control);
+    this.monitor = {
+      hasStarted: (member) => this.status.startedMembers.includes(member),
+      declareKind: control.declareKind,
+      raise: control.raise,
+    };
+    this.sender = { rateLimiter: new RateLimiter(this.options.provide?.limits) };
+    this.cache = new ReadCache(this, shared, this.connect(STORES));
+    this.#endpoints.set(STORES.name, this.cache.stores);
+  }
+
+  get member(): MemberId {
+    return this.status.member;
+  }
+
+  get session(): number {
+    return this.status.session;
+  }
+
+  get leaseMs(): number {
+    return this.status.leaseMs;
+  }
+
+  get hasQuorum(): boolean {
+    return this.status.hasQuorum;
+  }
+
+  get level(): number {
+    return this.status.level;
+  }
+
+  get holdsLease(): boolean {
+    return this.leaseLeftMs > 0;
+  }
+
+  get leaseLeftMs(): number {
+    const { shared } = this.#options;
+    const { lapses } = this.status;
+    const leftMs = shared.remainingMs(TIME.lease, this.clock.now(), this.wallMs());
+    return lapses === shared.count(COUNTER.lapses) && lapses !== this.#forfeited ? leftMs : 0;
+  }
+
+  get health(): ClusterHealth {
+    const { health, holdsLease } = this.status;
+    return health.ready && holdsLease && !this.holdsLease ? UNRESPONSIVE : health;
+  }
+
+  isFull(partition: number): boolean {
+    return Atomics.load(this.#options.shared.full, partition) === 1;
+  }
+
+  propose(...[command, signal]: Parameters<Engine["propose"]>): ReturnType<Engine["propose"]> {
+    return this.#options.control.propose(command, signal ? { signal } : {});
+  }
+
+  until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
+    return until(this.watchers, () => condition(this.state), action, signal);
+  }
+
+  service<T>(name: string, create: () => T): T {
+    if (!this.#services.has(name)) this.#services.set(name, create());
+    return this.#services.get(name) as T;
+  }
+
+  connect<T>(endpoint: Endpoint<T>): T {
+    if (!this.#endpoints.has(endpoint.name)) {
+      this.#options.register(endpoint);
+      this.#endpoints.set(endpoint.name, stubOf(this.#options.bridge, endpoint, this.#refusal));
+    }
+    return this.#endpoints.get(endpoint.name) as T;
+  }
+
+  uniqueName(): string {
+    return `${this.#id} ${++this.#names}`;
+  }
+
+  revoke(held: Held): void {
+    this.#options.bridge.signalOf(held).abort(this.leaseFailure() ?? this.#ended);
+  }
+
+  isRevoked(held: Held): boolean {
+    return this.#options.bridge.signalOf(held).reason !== undefined || !this.holdsLease;
+  }
+
+  leaseFailure(): Error | undefined {
+    if (!this.holdsLease) return new ClusterError("gone", "This member's lease has expired");
+    this.#hadLease = true;
+  }
+
+  /** Aborts the work under a lease that has lapsed, which a stalled engine would do too late. */
+  checkLease(): void {
+    const leftMs = this.leaseLeftMs;
+    if (leftMs > 0) this.leaseExpiresMs = this.clock.now() + leftMs;
+    const failure = this.#hadLease ? this.leaseFailure() : undefined;
+    if (failure === undefined) return;
+    this.#hadLease = false;
+    this.#options.bridge.abortLeases(failure);
+  }
+
+  apply({ status, state }: EngineMessage): void {
+    if (status === undefined) return;
+    // The engine's own aborts are in this batch, with their reasons, unless it has a new lease already.
+    if (status.holdsLease) this.checkLease();
+    this.status = deepFreeze(status);
+    if (state === undefined) return;
+    this.watchers.changedSoon();
+    this.state = patched(this.state, state.patch);
+    this.view = this.#views.of(patched(this.state, state.visible));
+    this.leaderships.epochCounts = state.epochCounts;
+  }
+
+  /** Gives up the present lease, and all that was read under it. */
+  forfeit(): void {
+    this.#forfeited = this.status.lapses;
+    this.#options.shared.invalidateAll();
+  }
+
+  readonly #refusal = (): Error | undefined => {
+    const { pendingBytes } = this.#options.bridge;
+    if (pendingBytes <= MIN_PENDING_BYTES || pendingBytes <= defaultMaxDataBytes()) {
+      return undefined;
+    }
+    return new ClusterError(
+      "overloaded",
+      "Cannot accept a call as too many are waiting: await some before you start more",
+    );
+  };
+}
+
+/** A clone is not frozen. */
+export function deepFreeze<T>(value: T): T {
+  if (typeof value === "object" && value !== null) {
+    Object.values(Object.freeze(value)).forEach(deepFreeze);
+  }
+  return value;
+}

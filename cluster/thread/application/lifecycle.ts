@@ -1,0 +1,324 @@
+import { assertConsensus, type SimulatedHost } from "../../../coordination/coordination.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import type { CallOptions } from "../../../kit/calls.ts";
+import { captureContext, detached } from "../../../kit/context.ts";
+import { callGuarded } from "../../../kit/guard.ts";
+import { KeepAlive, keepAliveDuring } from "../../../kit/keep_alive.ts";
+import { microtask } from "../../../kit/microtask.ts";
+import { wordOf } from "../../../kit/pure/words.ts";
+import { StoppedError } from "../../../kit/stopped_error.ts";
+import type { TlsCredentials } from "../../../transport/http2/options.ts";
+import { sameCredentials } from "../../../transport/tls/credentials.ts";
+import type { ClusterAdmin } from "../../facade.ts";
+import { pause } from "../../../kit/pause.ts";
+import { defineInternals } from "../../internals.ts";
+import type { MemberLifecycle } from "../../member_lifecycle.ts";
+import { awaitPartitionTable } from "../../operations.ts";
+import type { MemberOptions, ResolvedOptions } from "../../resolved_options.ts";
+import type { MemberEngine } from "../../runtime_context.ts";
+import { EarlyCalls } from "../../start/early_calls.ts";
+import { onProcessExit } from "../../start/process_exit.ts";
+import { Bridge } from "../bridge/bridge.ts";
+import { methodOf, post, stubOf } from "../bridge/stubs.ts";
+import {
+  APPLICATION,
+  type Application,
+  CONTROL,
+  type Control,
+  type EngineConfig,
+  type EngineMessage,
+  type EngineStatus,
+  HEARTBEAT_MS,
+} from "../protocol.ts";
+import { COUNTER, SharedMemory, TIME } from "../shared_memory.ts";
+import { USER_CODE, userCodeOf } from "../user_code.ts";
+import { EngineMirror } from "./engine_mirror.ts";
+import { Observer } from "./observer.ts";
+import type { EngineThread, ThreadOptions } from "./thread.ts";
+
+/** How long an exiting process waits for its engine to tell the peers. */
+const EXIT_WAIT_MS = 250;
+const STAGE_POLL_MS = 10;
+
+/** Options of {@link ThreadLifecycle}. */
+export interface ThreadLifecycleOptions {
+  readonly config: EngineConfig;
+  readonly startThread: (options: ThreadOptions) => EngineThread;
+  readonly onClosed: () => void;
+}
+
+/** Starts and stops an engine on another thread, and handles its messages. */
+export class ThreadLifecycle implements MemberLifecycle {
+  options: ResolvedOptions;
+  runtime: EngineMirror | undefined;
+  readonly simulatedHost: SimulatedHost | undefined;
+  readonly early: EarlyCalls;
+  readonly #observer: Observer;
+  readonly #config: EngineConfig;
+  readonly #shared = new SharedMemory();
+  readonly #keepAlive = new KeepAlive();
+  readonly #thread: EngineThread;
+  readonly #bridge: Bridge;
+  readonly #control: Control;
+  readonly #startListeners: ((engine: MemberEngine) => void)[] = [];
+  readonly #undo: (() => void)[];
+  #credentials: TlsCredentials | undefined;
+  #cancelBeat: (() => void) | undefined;
+  #started: Promise<void> | undefined;
+  #closing: Promise<void> | undefined;
+  #terminated: Promise<unknown> | undefined;
+  #hasJoined = false;
+
+  constructor(
+    cluster: ClusterAdmin & EventTarget,
+    options: ResolvedOptions,
+    { config, startThread, onClosed }: ThreadLifecycleOptions,
+  ) {
+    const { coordination, name, logger } = this.options = options;
+    this.#config = config;
+    this.#undo = [onClosed];
+    this.#thread = detached(() =>
+      startThread({
+        coordination,
+        name,
+        shared: this.#shared,
+        keepAlive: this.#keepAlive,
+        receive: (message) => detached(() => this.#receive(message)),
+        died: (cause) => this.#died(cause),
+      })
+    );
+    this.simulatedHost = this.#thread.simulatedHost;
+    this.#bridge = new Bridge({
+      schedule: () => microtask(this.#flush),
+      find: (name, method) =>
+        name === USER_CODE.name
+          ? methodOf(USER_CODE, userCode, method)
+          : methodOf(APPLICATION, application, method),
+      leaseFailure: () => this.runtime!.leaseFailure(),
+      onError: (error) => logger.error("an abort listener failed", { error }),
+    });
+    this.#control = stubOf(this.#bridge, CONTROL);
+    this.#observer = new Observer(cluster, options, this.#control, () => this.runtime);
+    const userCode = userCodeOf(cluster, {
+      ...options,
+      hooks: this.#observer.counts.timed(options.hooks),
+    });
+    const application = this.#application();
+    this.early = new EarlyCalls(this.#thread.environment.clock, () => cluster.health.reasons);
+    defineInternals(cluster, {
+      early: this.early,
+      inner: this.#thread.inner,
+      onStart: (attach) =>
+        this.runtime ? attach(this.runtime) : void this.#startListeners.push(attach),
+      running: (action) => this.running(action),
+      waiting: (promise) => this.waiting(promise),
+      signalled: (signal) => this.runtime && this.#control.signalled(signal),
+      standBy: () => this.#standBy(),
+      assertConsensus: (action) => assertConsensus(coordination, action),
+      addMetrics: (metrics) => this.#observer.shareMetrics(metrics),
+    });
+  }
+
+  get addr(): string {
+    return this.runtime?.status.addr ?? this.simulatedHost?.addr ?? this.options.advertiseAddr;
+  }
+
+  get http(): Observer {
+    return this.#observer;
+  }
+
+  running(action: string): EngineMirror {
+    if (this.#terminated !== undefined || this.runtime?.status.servesCalls === false) {
+      throw new StoppedError(action);
+    }
+    if (this.runtime !== undefined) return this.runtime;
+    throw new Error(`Cannot ${action} as the member must be started first`);
+  }
+
+  waiting<T>(promise: Promise<T>): Promise<T> {
+    if (this.simulatedHost !== undefined) return this.simulatedHost.during(promise);
+    return this.runtime?.isShutdownPending ? keepAliveDuring(promise) : promise;
+  }
+
+  setMember(member: MemberOptions): void {
+    this.options = { ...this.options, member };
+    this.#control.setMember(member);
+  }
+
+  start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void> {
+    if (this.#closing !== undefined) return Promise.reject(new StoppedError("start"));
+    return this.#started ??= this.waiting(this.#start(seeds, options));
+  }
+
+  end(
+    permanent: boolean,
+    { signal, drain }: CallOptions & { readonly drain?: () => unknown },
+  ): Promise<void> {
+    const end = async (): Promise<void> => {
+      if (this.runtime === undefined || this.#terminated !== undefined) return;
+      const inCallerContext = captureContext();
+      this.runtime.shutdown.hasBegun = true;
+      await this.#control.end(
+        permanent,
+        drain && (async () => void await inCallerContext(drain)),
+        signal ? { signal } : {},
+      );
+    };
+    this.early.fail(new StoppedError("complete a call"));
+    return this.#closing ??= this.waiting(end().finally(() => this.#terminate()));
+  }
+
+  async #start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void> {
+    const config = this.#config;
+    this.early.begin();
+    try {
+      detached(() => this.#beat());
+      await this.#control.start({
+        ...config,
+        plain: { ...config.plain, ...(seeds !== undefined && { seeds }) },
+      }, options);
+      this.#hasJoined = true;
+      this.early.release();
+    } catch (error) {
+      this.early.fail(error);
+      await (this.#closing ?? this.#terminate());
+      throw error;
+    }
+  }
+
+  async #standBy(): Promise<void> {
+    const { runtime } = this;
+    if (runtime === undefined || this.#closing !== undefined) return;
+    runtime.isShutdownPending = runtime.shutdown.hasBegun = true;
+    await this.waiting(this.#control.standBy());
+    if (this.#closing === undefined) this.#keepAlive.unref();
+  }
+
+  #application(): Application {
+    const observer = this.#observer;
+    return {
+      ping: () => {},
+      log: (level, message, fields, error) =>
+        this.options.logger[level](message, error === undefined ? fields : { ...fields, error }),
+      emit: (event) => observer.emit(event),
+      readMetrics: () => observer.metrics.read(),
+      addMetrics: (heads) => {
+        try {
+          this.#undo.push(observer.showMetrics(heads));
+        } catch (error) {
+          void this.#terminate(error as Error);
+        }
+      },
+      lead: (tier, partition, held) => this.runtime!.leaderships.lead(tier, partition, held),
+      stop: async (stage) => {
+        const { shutdown, clock } = this.runtime!;
+        shutdown.stop(stage);
+        while (shutdown.isRunning(stage) && this.#terminated === undefined) {
+          await pause(clock, STAGE_POLL_MS);
+        }
+      },
+      drain: async ({ signal }) =>
+        void await Promise.allSettled([...this.runtime!.drains].map((drain) => drain(signal))),
+    };
+  }
+
+  readonly #flush = (): void => {
+    this.runtime?.cache.report(); // a write may evict, and must find the earlier reads counted
+    const batch = this.#bridge.take();
+    if (batch.length > 0) post(this.#bridge, batch, this.#thread.send);
+  };
+
+  #receive(message: EngineMessage): void {
+    if (this.#terminated !== undefined) return;
+    this.#shared.raise(COUNTER.batches);
+    if (this.runtime === undefined && message.status !== undefined) this.#attach(message.status);
+    this.runtime?.apply(message);
+    this.#bridge.receive(message.batch);
+  }
+
+  #attach(status: EngineStatus): void {
+    const { environment, register = () => {} } = this.#thread;
+    const runtime = this.runtime = new EngineMirror({
+      environment,
+      register,
+      options: this.options,
+      bridge: this.#bridge,
+      control: this.#control,
+      shared: this.#shared,
+    }, status);
+    for (const attach of this.#startListeners.splice(0)) attach(runtime);
+    awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
+    if (this.simulatedHost === undefined) {
+      this.#undo.push(onProcessExit((isCertain) => this.#exit(runtime, isCertain)));
+    }
+  }
+
+  /** Shows the engine that this thread runs. It also fires when the lease ends. */
+  #beat(): void {
+    const { clock } = this.#thread.environment;
+    const leftMs = this.runtime?.leaseLeftMs ?? 0;
+    this.#cancelBeat = clock.setTimer(
+      leftMs > 0 ? Math.min(HEARTBEAT_MS, leftMs) : HEARTBEAT_MS,
+      () => this.#beat(),
+    );
+    this.#shared.times.set(TIME.heartbeat, clock.now());
+    this.runtime?.checkLease();
+    this.runtime?.cache.report();
+    callGuarded(() => {
+      const credentials = this.options.tls?.certificates?.();
+      if (credentials !== undefined && !sameCredentials(this.#credentials, credentials)) {
+        this.#control.setCredentials(this.#credentials = credentials);
+      }
+    }, () => {}); // the engine keeps the last ones
+  }
+
+  #exit(runtime: EngineMirror, isCertain: boolean): void {
+    const { counters } = this.#shared;
+    runtime.forfeit();
+    if (isCertain) runtime.calls.stop();
+    if (isCertain) this.#bridge.abortAll(new StoppedError("continue"));
+    else runtime.checkLease();
+    Atomics.store(counters, COUNTER.exited, 0);
+    this.#control.announceExit(isCertain);
+    this.#flush();
+    Atomics.wait(counters, COUNTER.exited, 0, EXIT_WAIT_MS);
+  }
+
+  #died(cause: unknown): void {
+    if (this.#terminated !== undefined) return;
+    if (this.runtime === undefined) {
+      const remedy =
+        "keep @ck/cluster out of your bundle, or ship its engine file as the manual's page on threads shows";
+      return void this.#terminate(
+        new Error(
+          `Cannot join as the member's thread did not start (${wordOf(cause)}): ${remedy}`,
+          { cause },
+        ),
+      );
+    }
+    const error = new ClusterError(
+      "gone",
+      `The member's thread has ended (${wordOf(cause)}): restart the process`,
+      { cause, outcome: "unknown" },
+    );
+    void this.#terminate(error);
+    if (this.#hasJoined) {
+      setTimeout(() => {
+        throw error;
+      });
+    }
+  }
+
+  /** @param failure For the calls that are pending. */
+  #terminate(failure: Error = new StoppedError("finish the call")): Promise<unknown> {
+    if (this.#terminated !== undefined) return this.#terminated;
+    this.#terminated = this.#thread.terminate();
+    this.#cancelBeat?.();
+    this.runtime?.forfeit();
+    this.#bridge.close(failure, new StoppedError("continue"));
+    this.runtime?.calls.stop();
+    this.runtime?.watchers.end();
+    for (const undo of this.#undo) undo();
+    return this.#terminated;
+  }
+}

@@ -1,0 +1,55 @@
+import { NO_STATE, type State } from "../../../coordination/core/state.ts";
+import type { Lifecycle } from "../../lifecycle.ts";
+import type { EngineMessage, EngineStatus } from "../protocol.ts";
+import { COUNTER, type SharedMemory } from "../shared_memory.ts";
+import { patchOf } from "../state_patch.ts";
+
+/** Finds what has changed in the engine since its last message. */
+export class StatusFeed {
+  /** Health is too costly to compute for every message. */
+  isStale: boolean = true;
+  readonly #shared: SharedMemory;
+  #lifecycle: Lifecycle | undefined;
+  #name = "";
+  #state: State = NO_STATE;
+  #status = "";
+
+  constructor(shared: SharedMemory) {
+    this.#shared = shared;
+  }
+
+  attach(lifecycle: Lifecycle, name: string): void {
+    this.#lifecycle = lifecycle;
+    this.#name = name;
+  }
+
+  next(): Omit<EngineMessage, "batch"> | undefined {
+    if (this.#lifecycle === undefined || !this.isStale) return undefined;
+    this.isStale = false;
+    const { addr, runtime, servesCalls } = this.#lifecycle;
+    const { state, local, data, health, monitor, leaderships, soleReplicas } = runtime!;
+    const { member, session, leaseMs, holdsLease, hasQuorum } = local;
+    const status: EngineStatus = {
+      name: this.#name,
+      addr,
+      member,
+      session,
+      leaseMs,
+      holdsLease,
+      hasQuorum,
+      health,
+      servesCalls,
+      lapses: this.#shared.count(COUNTER.lapses),
+      level: data.level,
+      startedMembers: state.members.map(({ id }) => id).filter((id) => monitor.hasStarted(id)),
+    };
+    const isSameStatus = this.#status === (this.#status = JSON.stringify(status));
+    if (state === this.#state) return isSameStatus ? undefined : { status };
+    const patch = patchOf(this.#state, this.#state = state);
+    const epochCounts = state.partitions.map((_, partition) => leaderships.countOf(partition));
+    return {
+      status,
+      state: { patch, visible: patchOf(state, soleReplicas.forView(state)), epochCounts },
+    };
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Starts a member whose engine has a thread of its own.
+ *
+ * @module
+ */
+import { backendOf } from "../../coordination/coordination.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { memberVariable } from "../../kit/environment.ts";
+import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
+import { misuse } from "../../kit/pure/options.ts";
+import type { Closable } from "../facade.ts";
+import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
+import type { ResolvedOptions } from "../resolved_options.ts";
+import { closeOnSignals } from "../start/signals.ts";
+import { ThreadLifecycle } from "./application/lifecycle.ts";
+import { startWorker } from "./application/thread.ts";
+import type { EngineConfig, JoinSettings } from "./protocol.ts";
+import { simulateThread } from "./simulated.ts";
+import { DEFAULT_LISTEN, replaceMemberAt } from "../start/hot_reload.ts";
+
+const DEFAULT_MAX_BLOCK_MS = 30_000;
+
+type Startable = Closable & {
+  start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void>;
+};
+
+/** The class `Cluster`. */
+interface Facade<C> {
+  new (options: { readonly advertiseAddr: string }): C;
+  join(options: JoinSettings): Promise<C>;
+}
+
+/** The options that make a `Cluster` the application side of a member, with a thread that waits for its start. */
+export function withThread(
+  facade: Facade<unknown>,
+  options: JoinSettings,
+  onClosed: () => void = () => {},
+): { readonly advertiseAddr: string; readonly [CREATE_LIFECYCLE]: CreateLifecycle } {
+  const {
+    thread,
+    maxBlockMs = DEFAULT_MAX_BLOCK_MS,
+    listen,
+    seeds: _,
+    signal: __,
+    closeOnSignals: ___,
+    ...own
+  } = options;
+  if (thread !== true) {
+    throw new TypeError(
+      misuse(
+        "join",
+        "'thread' must be true, or else 'maxBlockMs' unset and 'thread' false",
+        thread,
+      ),
+    );
+  }
+  assertRange("join", "maxBlockMs", maxBlockMs, { type: "integer", min: 200, max: 2 ** 31 });
+  const create: CreateLifecycle = (cluster, resolved) =>
+    new ThreadLifecycle(cluster, resolved, {
+      config: configOf({ ...own, ...(listen !== undefined && { listen }) }, resolved, maxBlockMs),
+      startThread: backendOf(resolved.coordination)!.simulatedHost === undefined
+        ? startWorker
+        : (options) => simulateThread(options, facade.join),
+      onClosed,
+    });
+  return { ...own, advertiseAddr: own.advertiseAddr || ":1", [CREATE_LIFECYCLE]: create };
+}
+
+export async function joinWithThread<C extends Startable>(
+  facade: Facade<C>,
+  options: JoinSettings,
+): Promise<C> {
+  const { coordination, listen = memberVariable("CK_LISTEN") ?? DEFAULT_LISTEN, signal } = options;
+  const undo: (() => void)[] = [];
+  signal?.throwIfAborted();
+  const cluster = new facade(withThread(facade, options, () => undo.forEach((act) => act())));
+  if (backendOf(coordination!)?.simulatedHost === undefined) {
+    const logger = options.logger === false
+      ? SILENT
+      : harmless(options.logger ?? defaultLogger(false));
+    undo.push(await replaceMemberAt(listen, () => cluster.close({}), logger));
+    if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster));
+  }
+  await cluster.start(options.seeds, signal ? { signal } : {});
+  return cluster;
+}
+
+function configOf(
+  options: JoinSettings,
+  { hooks, provide, discovery, tls }: ResolvedOptions,
+  maxBlockMs: number,
+): EngineConfig {
+  const local = [
+    "coordination",
+    "hooks",
+    "provide",
+    "discovery",
+    "tls",
+    "listeners",
+    "registry",
+    "logger",
+  ];
+  const { certificates: _, ...plainTls } = tls ?? {};
+  return {
+    plain: {
+      ...Object.fromEntries(Object.entries(options).filter(([name]) => !local.includes(name))),
+      ...(options.logger === false && { logger: false }),
+    },
+    hooks: (["partitionAssigned", "partitionUnassigned", "leaderElected"] as const).filter((name) =>
+      hooks[name] !== undefined
+    ),
+    provide: provide &&
+      { durable: provide.durable, ...(provide.limits && { limits: provide.limits }) },
+    discovery: discovery && { source: discovery.source },
+    tls: tls && plainTls,
+    maxBlockMs,
+  };
+}

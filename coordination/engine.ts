@@ -1,0 +1,74 @@
+/**
+ * The interface between a member's engine and its application side.
+ *
+ * The engine has the port, the control plane, the data, and the leaders of queues and locks. The
+ * application side has the handles and runs all user code. On one thread its calls are direct; with
+ * `thread: true` they are messages, and the properties below are a mirror.
+ *
+ * @module
+ */
+import type { Held, Leaderships, LeaderWork } from "./leaderships.ts";
+import type { LocalMember, MemberContext } from "./member_context.ts";
+import type { PeerMonitor } from "./peer_monitor.ts";
+import type { Environment } from "./strategy.ts";
+
+/** What the application side may use of a running member. */
+export interface Engine extends
+  Environment,
+  Pick<
+    MemberContext,
+    | "logger"
+    | "coordination"
+    | "state"
+    | "view"
+    | "watchers"
+    | "calls"
+    | "isShutdownPending"
+    | "shutdown"
+    | "drains"
+    | "propose"
+    | "until"
+    | "service"
+  > {
+  readonly local: Omit<LocalMember, "holdsReadLease">;
+  readonly leaderships: {
+    of(partition: number, tier: "application"): Held | undefined;
+    add(work: LeaderWork, tier: "objects"): void;
+  } & Pick<Leaderships, "epochOf" | "countOf">;
+  readonly monitor: Pick<PeerMonitor, "hasStarted" | "declareKind" | "raise">;
+  readonly data: {
+    /** The protocol level of the data plane. */
+    readonly level: number;
+    /** Whether a partition that this member leads refuses more data of objects. */
+    isFull(partition: number): boolean;
+  };
+  /** Aborts the application side's copy of a lease, before the engine is told to release it. */
+  revoke(held: Held): void;
+  /** Whether a lease ended on its way from the engine. */
+  isRevoked(held: Held): boolean;
+  /** A name that nothing else in the cluster has. */
+  uniqueName(): string;
+  /** Returns the member's one instance of an endpoint. */
+  connect<T>(endpoint: Endpoint<T>): T;
+}
+
+/**
+ * The engine's methods for one subject. So that they can cross threads, each argument is one of these:
+ *
+ * - plain data or an error;
+ * - a function, which may be called until the method's promise settles;
+ * - a record with a `signal`, which works for as long;
+ * - a {@link Held}, whose signal works until it aborts. A method may also return one.
+ *
+ * Calls arrive in the order in which they were made, across all endpoints.
+ */
+export interface Endpoint<T> {
+  readonly name: string;
+  /** Runs in the engine. Each layer states the context that it needs, and `MemberRuntime` is all of them. */
+  readonly create: (context: never) => T;
+  /** Notifications return nothing, and streams an async iterable. All others return a {@link Returned}. */
+  readonly methods: { readonly [Name in keyof T]: "request" | "notification" | "stream" };
+}
+
+/** A result from the other side, which is always a promise if that is another thread. */
+export type Returned<T> = T | Promise<T>;

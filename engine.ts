@@ -1,0 +1,63 @@
+/**
+ * The entry file of a member's thread. `Cluster.join({ thread: true })` starts it.
+ *
+ * @module
+ */
+import { RELEASE } from "./dashboard/software.ts";
+import process from "node:process";
+import { parentPort, workerData } from "node:worker_threads";
+import { Cluster } from "./cluster/cluster.ts";
+import { ADMIN } from "./cluster/admin_endpoint.ts";
+import type { EngineData } from "./cluster/thread/application/thread.ts";
+import { EngineHost } from "./cluster/thread/engine/engine_host.ts";
+import { CACHE_SOURCE } from "./cluster/thread/read_cache.ts";
+import { SharedMemory } from "./cluster/thread/shared_memory.ts";
+import type { Coordination } from "./coordination/coordination.ts";
+import { gossip, raft } from "./coordination/embedded.ts";
+import type { Endpoint } from "./coordination/engine.ts";
+import { etcd } from "./coordination/etcd/etcd.ts";
+import { postgres } from "./coordination/postgres/postgres.ts";
+import { JOB_CALLS } from "./jobs/endpoint.ts";
+import { QUEUES } from "./jobs/queue/endpoint.ts";
+import { nextTurn } from "./kit/next_turn.ts";
+import { CHANNELS } from "./messaging/channel/broker.ts";
+import { WORKERS } from "./messaging/queue/workers.ts";
+import { OBJECT_DATA } from "./objects/engine/data.ts";
+import { PIPES } from "./objects/engine/pipes.ts";
+import { OBJECT_QUERIES } from "./objects/engine/queries.ts";
+import { STORES } from "./store/client/endpoint.ts";
+
+const ENDPOINTS: readonly Endpoint<unknown>[] = [
+  ADMIN,
+  CACHE_SOURCE,
+  CHANNELS,
+  JOB_CALLS,
+  OBJECT_DATA,
+  OBJECT_QUERIES,
+  PIPES,
+  QUEUES,
+  STORES,
+  WORKERS,
+];
+const STRATEGIES: Readonly<Record<string, (options: never) => Coordination>> = {
+  raft,
+  etcd,
+  postgres,
+  gossip,
+};
+
+const { release, buffer, strategy, strategyOptions, argv } = workerData as EngineData;
+if (release !== RELEASE) {
+  throw new Error(`its file is of release ${RELEASE}, and the application's of ${release}`);
+}
+process.argv = [...argv];
+
+const { bridge } = new EngineHost({
+  shared: new SharedMemory(buffer),
+  send: (message) => parentPort!.postMessage(message),
+  defer: nextTurn,
+  endpointOf: (name) => ENDPOINTS.find((endpoint) => endpoint.name === name)!,
+  join: (options) =>
+    Cluster.join({ ...options, coordination: STRATEGIES[strategy]!(strategyOptions as never) }),
+});
+parentPort!.on("message", (batch) => bridge.receive(batch));

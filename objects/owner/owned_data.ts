@@ -1,0 +1,45 @@
+import type { Engine, Returned } from "../../coordination/engine.ts";
+import { OBJECT_DATA, type ObjectData, type StoredEntries } from "../engine/data.ts";
+
+/** The stored data of one partition in one leader epoch. See {@link ObjectData}. */
+export class OwnedData {
+  readonly #engine: Engine;
+  readonly #data: ObjectData;
+  readonly #partition: number;
+  readonly #epoch: number;
+
+  constructor(engine: Engine, partition: number, epoch: number) {
+    this.#engine = engine;
+    this.#data = engine.connect(OBJECT_DATA);
+    this.#partition = partition;
+    this.#epoch = epoch;
+  }
+
+  get isFull(): boolean {
+    return this.#engine.data.isFull(this.#partition);
+  }
+
+  open(): Promise<boolean> {
+    return this.#data.open(this.#partition, this.#epoch).catch(() => false);
+  }
+
+  entries(group: string): Returned<StoredEntries | undefined> {
+    const entries = this.#data.entries(this.#partition, this.#epoch, group);
+    return entries instanceof Promise ? entries.catch(() => undefined) : entries;
+  }
+
+  append(
+    writer: number,
+    writes: Parameters<ObjectData["append"]>[3],
+  ): ReturnType<ObjectData["append"]> {
+    return this.#data.append(this.#partition, this.#epoch, writer, writes);
+  }
+
+  forget(writer: number): void {
+    this.#data.forget(writer);
+  }
+
+  close(): void {
+    this.#data.close(this.#partition);
+  }
+}
