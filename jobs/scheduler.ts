@@ -1,5 +1,6 @@
 import { backendOf } from "../coordination/coordination.ts";
 import { memberWithSession } from "../coordination/core/state.ts";
+import { InvariantError } from "../kit/pure/assert.ts";
 import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { DeadlineTimer } from "../kit/deadline.ts";
@@ -28,6 +29,8 @@ export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
   readonly epoch: number;
   /** Stops the scheduler. */
   readonly signal: AbortSignal;
+  /** Called when a core has broken an invariant. It must abort `signal`. */
+  readonly halted: (error: InvariantError) => void;
   readonly warn: (message: string, fields: LogFields & { readonly name: string }) => void;
 }
 
@@ -48,6 +51,7 @@ export class Scheduler {
   readonly #claims: Claims;
   readonly #timer: DeadlineTimer;
   readonly #startedMs: number;
+  #isHalted = false;
 
   constructor(options: SchedulerOptions) {
     const { context: { clock, local }, saved, epoch, signal, isStaying } = this.#options = options;
@@ -69,7 +73,7 @@ export class Scheduler {
     this.#stepLocks({ type: "begin" });
     for (const session of this.#locks.unreported) void this.#recoverLocks(session);
     for (const core of [this.#singletons, this.#runs]) {
-      this.#perform(core.step({ type: "begin" }, this.#wallMs));
+      this.#perform(() => core.step({ type: "begin" }, this.#wallMs));
     }
   }
 
@@ -79,8 +83,8 @@ export class Scheduler {
 
   /** Applies new assignments. */
   assign({ singletons, jobs }: Assignments): void {
-    this.#perform(this.#singletons.step({ type: "assigned", sessions: singletons }));
-    this.#perform(this.#runs.step({ type: "assigned", jobs }, this.#wallMs));
+    this.#perform(() => this.#singletons.step({ type: "assigned", sessions: singletons }));
+    this.#perform(() => this.#runs.step({ type: "assigned", jobs }, this.#wallMs));
     this.#arm();
   }
 
@@ -89,7 +93,7 @@ export class Scheduler {
     const { store, signal } = this.#options;
     if (signal.aborted) return null;
     const response = this.#decide(request);
-    return await store.committed() ? response : null;
+    return await store.committed() && !this.#isHalted ? response : null;
   }
 
   #decide(request: LeaderRequest): unknown {
@@ -98,7 +102,7 @@ export class Scheduler {
       case "stats":
         return this.#runs.stats(request.name);
       case "run": {
-        this.#perform(this.#runs.step(request, this.#wallMs));
+        this.#perform(() => this.#runs.step(request, this.#wallMs));
         const outcome = this.#runs.manualRun(request.name, request.by);
         // Members declare their jobs to each new leader.
         const mayBeDeclared = context.clock.now() - this.#startedMs < context.local.leaseMs;
@@ -110,7 +114,7 @@ export class Scheduler {
         return this.#isBlocked(request);
       case "claim":
         if (store.isFull) return "full";
-        this.#perform(this.#claims.step(request, context.clock.now()));
+        this.#perform(() => this.#claims.step(request, context.clock.now()));
         this.#arm();
         return this.#claims.holder(request.name) === request.by;
       case "wishes": {
@@ -156,7 +160,7 @@ export class Scheduler {
   }
 
   #stepLocks(input: LocksInput): void {
-    this.#perform(this.#locks.step(input, this.#options.context.clock.now()));
+    this.#perform(() => this.#locks.step(input, this.#options.context.clock.now()));
   }
 
   get #wallMs(): number {
@@ -164,9 +168,9 @@ export class Scheduler {
   }
 
   #tick(): void {
-    this.#perform(this.#runs.step({ type: "time" }, this.#wallMs));
+    this.#perform(() => this.#runs.step({ type: "time" }, this.#wallMs));
     this.#stepLocks({ type: "time", isFull: this.#options.store.isFull });
-    this.#perform(this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
+    this.#perform(() => this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
     this.#arm();
   }
 
@@ -180,8 +184,16 @@ export class Scheduler {
     this.#timer.arm(Math.min(checkMs, this.#claims.deadline, this.#locks.deadline));
   }
 
-  #perform(effects: readonly Effect[]): void {
-    const { store, warn, signal } = this.#options;
+  #perform(step: () => readonly Effect[]): void {
+    const { store, warn, signal, halted } = this.#options;
+    let effects: readonly Effect[];
+    try {
+      effects = step();
+    } catch (error) {
+      if (!(error instanceof InvariantError)) throw error;
+      this.#isHalted = true;
+      return halted(error);
+    }
     if (signal.aborted) return;
     for (const effect of effects) {
       if (effect.type === "save") store.save(effect.key, effect.value);
@@ -212,8 +224,10 @@ export class Scheduler {
   #replied(grant: AnyGrant, reply: Reply): void {
     const input = { ...reply, type: "replied" } as const;
     if (grant.kind === "lock") return this.#stepLocks({ ...input, grant });
-    if (grant.kind === "duty") return this.#perform(this.#singletons.step({ ...input, grant }));
-    this.#perform(this.#runs.step({ ...input, grant }, this.#wallMs));
+    if (grant.kind === "duty") {
+      return this.#perform(() => this.#singletons.step({ ...input, grant }));
+    }
+    this.#perform(() => this.#runs.step({ ...input, grant }, this.#wallMs));
     this.#arm();
   }
 }

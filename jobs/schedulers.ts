@@ -169,6 +169,10 @@ export class Schedulers {
       }
       end();
     };
+    const halted = (error: Error) => {
+      warn("jobs and locks restart from their stored state", { name: `${partition}`, error });
+      end();
+    };
     const options = { ...this.#options, partition, epoch: held.token };
     const store = led.store = new StateStore({ ...options, failed });
     const isStaying = (number: number) =>
@@ -179,7 +183,7 @@ export class Schedulers {
     try {
       const saved = await abortable(store.read(), signal);
       if (saved === undefined || signal.aborted) end();
-      else led.scheduler = new Scheduler({ ...options, store, saved, signal, isStaying });
+      else led.scheduler = new Scheduler({ ...options, store, saved, signal, isStaying, halted });
       this.#assign(led);
     } catch (error) {
       if (!signal.aborted) warn("jobs and locks cannot be read", { name: `${partition}`, error });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../kit/pure/assert.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
 import { hasFeature } from "./features.ts";
@@ -114,9 +115,9 @@ export class ControllerTerm {
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
     const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
-    return this.#sessions.renew(record.session.number, nowMs)
-      ? { type: "session", number: record.session.number, ...readLease }
-      : { type: "wait" };
+    if (!this.#sessions.renew(record.session.number, nowMs)) return { type: "wait" };
+    assert(!this.#sessions.hasExpired(record.session.number), "an expired session gets no lease");
+    return { type: "session", number: record.session.number, ...readLease };
   }
 
   /** The quarantine in which a member's next session starts, if any. */
@@ -180,6 +181,10 @@ export class ControllerTerm {
     const [gone = replacedMember(state)] = this.#down.tick(down, nowMs);
     const revoked = this.#expiredRevocation(state, nowMs);
     if (session !== undefined) {
+      assert(
+        this.#sessions.hasExpired(session),
+        "the controller ends only sessions that have expired",
+      );
       const { name, leaving } = live.get(session)!;
       if (leaving === undefined) this.#quarantines.expired(name, nowMs);
       const atMs = wallMs - Math.round(nowMs - this.#sessions.lastContactMs(session)!);

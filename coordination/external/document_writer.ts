@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InvariantError } from "../../kit/pure/assert.ts";
 import { type Change, MAX_SWAP_BYTES } from "./key_value.ts";
 import { pause } from "../../kit/pause.ts";
 import type { Clock } from "../../kit/clock.ts";
@@ -132,8 +133,12 @@ export class DocumentWriter {
         const reduced = reduce(state, command, state.version + 1 - state.baseVersion);
         document = withState(document, reduced.state);
         return reduced.outcome;
-      } catch {
-        return { done: false, reason: "outdated" }; // a required field is missing
+      } catch (error) {
+        // Only the controller reduces, so a refusal cannot make members diverge.
+        if (error instanceof InvariantError) {
+          logger.error("refused a command that breaks an invariant", { type: command.type, error });
+        }
+        return { done: false, reason: "outdated" }; // or a required field is missing
       }
     });
     if (document === before) return { document, changes: [], outcomes };

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InvariantError } from "../../kit/pure/assert.ts";
 import type { AppliedCommand, StateMachine } from "../../raft/state_machine.ts";
 import { decodeCommand, STATE } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
@@ -57,8 +58,9 @@ export class ClusterStateMachine implements StateMachine<Outcome> {
     }
     try {
       if (decoded !== undefined) return reduce(this.#state, decoded, index);
-    } catch {
-      // A required field is missing.
+    } catch (error) {
+      // Any other error means that a required field is missing.
+      if (error instanceof InvariantError) throw error;
     }
     return { state: this.#state, outcome: { done: false, reason: "outdated" } };
   }

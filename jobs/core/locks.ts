@@ -1,3 +1,4 @@
+import { assert } from "../../kit/pure/assert.ts";
 import { type Effect, type LockGrant, type Replied, type Saved, savedWithPrefix } from "./grant.ts";
 
 /** Identifies one call for a lock. */
@@ -128,6 +129,7 @@ export class Locks {
   /** Builds the queues, once all holders are known. */
   #resume(now: number): readonly Effect[] {
     if (this.#unreported.size > 0) return NO_EFFECTS;
+    assert(this.#queues.size === 0, "the queues are built once");
     const grants = [...this.#grants.values()].sort((a, b) => a.token - b.token);
     for (const grant of grants) this.#enqueue(grant);
     if (this.#registered.size > 0) this.#deadline = now + SWEEP_INTERVAL_MS;
@@ -148,6 +150,7 @@ export class Locks {
       effects.push({ type: "save", key: LAST_TOKEN, value: this.#reservedToken });
     }
     this.#grants.set(key, grant);
+    assert(!(grant.token > this.#reservedToken), "a token is reserved before it is issued");
     const save = { type: "save", key, value: grant } as const;
     if (this.#unreported.size > 0) return [...effects, save];
     const holder = this.#first(name);
@@ -157,6 +160,7 @@ export class Locks {
       const mustOffer = holder === undefined || this.#unoffered.has(holder);
       return [...effects, save, ...mustOffer ? this.#offer(name) : NO_EFFECTS];
     }
+    assert(this.#first(name) === grant, "only a free lock is granted inline");
     this.#unoffered.set(grant, now);
     this.#deadline = Math.min(this.#deadline, now + SWEEP_INTERVAL_MS);
     if (!this.#canAskHolders) return [...effects, save];
@@ -185,6 +189,7 @@ export class Locks {
   }
 
   #enqueue(grant: LockGrant): void {
+    assert(this.#unreported.size === 0, "no lock is granted until all holders are known");
     this.#queues.set(grant.name, (this.#queues.get(grant.name) ?? new Set<LockGrant>()).add(grant));
   }
 
@@ -211,7 +216,7 @@ export class Locks {
     this.#grants.delete(key);
     queue?.delete(grant);
     if (queue?.size === 0) this.#queues.delete(grant.name);
-    // Such a grant is alone in its queue.
+    assert(!this.#unoffered.has(grant) || !queue?.size, "a holder with waiters has been offered");
     if (this.#unoffered.delete(grant) && this.#canAskHolders) return NO_EFFECTS;
     return [{ type: "deleteLazily", key }, ...wasFirst ? this.#offer(grant.name) : NO_EFFECTS];
   }

@@ -1,3 +1,4 @@
+import { assert } from "../../kit/pure/assert.ts";
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 import { type History, MAX_RUNS, runOf } from "./history.ts";
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
@@ -289,6 +290,9 @@ export class Runs {
     const { epoch } = this.#options;
     const { session } = this.#assigned.get(name)!;
     const token = record.token = Math.max(record.token + 1, epoch);
+    assert(record.grant === undefined, "a job has one run at a time");
+    assert(!this.#nextMs.has(name), "a running job is not scheduled");
+    assert(!(token < epoch), "a run's token is at least its leader epoch");
     record.again = undefined;
     record.grant = { kind: "job", name, session, epoch, token, ...run };
     record.issued = { token, member: this.#options.memberNameOf(session), atMs: now };

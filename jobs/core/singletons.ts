@@ -1,3 +1,4 @@
+import { assert } from "../../kit/pure/assert.ts";
 import {
   type Effect,
   type Replied,
@@ -62,6 +63,9 @@ export class Singletons {
     else this.#lastToken = Math.max(this.#lastToken, epoch) + 1;
     const token = needsNoWrite ? epoch : this.#lastToken;
     const grant: SingletonGrant = { kind: "duty", name, session, epoch, token };
+    assert(!this.#grants.has(name), "a singleton task has one grant at a time");
+    assert(!(token < epoch), "a singleton's token is at least its leader epoch");
+    assert(needsNoWrite === (token === epoch), "only an unstored grant has the epoch as its token");
     this.#grants.set(name, grant);
     if (needsNoWrite) return [this.#offer(grant)];
     return [

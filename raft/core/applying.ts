@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../kit/pure/assert.ts";
 import type { Index } from "./entry.ts";
 import type { RaftState } from "./state.ts";
 
@@ -31,6 +32,7 @@ export function emitCommitted(s: RaftState): void {
     last++;
   }
   if (last < first) return;
+  assert(last <= s.log.durable, "only durable entries are applied");
   s.applying = last;
   s.applyingBytes = applyingBytes;
   s.pages.push({ last, bytes, commandBytes });

@@ -15,6 +15,7 @@ import {
 import type { Index, NodeId, SnapshotMeta } from "./entry.ts";
 import { acknowledge, receiveAppend, receiveHeartbeat } from "./following.ts";
 import { Tracker } from "./group/tracker.ts";
+import { assertStep } from "./invariants.ts";
 import { propose } from "./leader/proposing.ts";
 import { receiveReadIndex, requestRead } from "./leader/read_index.ts";
 import { changeConfig } from "./leader/reconfiguration.ts";
@@ -211,6 +212,7 @@ export class RaftCore implements RaftCoreContract {
     }
     if (now > s.now) s.now = now;
     this.#startAt = Infinity;
+    const commitBefore = s.commit;
     switch (input.type) {
       case "propose":
         propose(s, input);
@@ -267,6 +269,7 @@ export class RaftCore implements RaftCoreContract {
         input satisfies never;
     }
     if (!s.halted) emitCommitted(s);
+    assertStep(s, commitBefore);
     this.#reportChanges();
     return s.outbox.take(s.log, hardState(s));
   }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../kit/pure/assert.ts";
 import { isVoter } from "./group/config.ts";
 import type { NodeId } from "./entry.ts";
 import type { TimeoutNowMessage, VoteMessage, VoteReplyMessage } from "./message.ts";
@@ -65,6 +66,7 @@ export function receiveTimeoutNow(s: RaftState, m: TimeoutNowMessage): void {
 
 /** Starts a term as candidate. `transfer` tells voters to disregard leases. */
 function becomeCandidate(s: RaftState, transfer: boolean): void {
+  assert(s.role !== "leader", "a leader never campaigns");
   s.role = "candidate";
   s.term = nextTerm(s);
   s.votedFor = s.id;
@@ -185,6 +187,8 @@ function countVote(s: RaftState, from: NodeId, granted: boolean): void {
 }
 
 function becomeLeader(s: RaftState): void {
+  assert(s.role === "candidate", "only a candidate becomes leader");
+  assert(s.log.lastTerm < s.term, "a new leader has no entry of its term");
   s.role = "leader";
   s.candidacyToken = 0;
   followLeader(s, s.id);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../kit/pure/assert.ts";
 import { decodeConfig } from "./group/config.ts";
 import type { Index, Term } from "./entry.ts";
 import type { AppendMessage, HeartbeatMessage } from "./message.ts";
@@ -43,6 +44,8 @@ export function receiveAppend(s: RaftState, m: AppendMessage): void {
   if (fresh < entries.length) {
     const { index } = entries[fresh]!;
     if (index <= log.last) {
+      assert(s.role === "follower", "only a follower overwrites entries");
+      assert(index > s.commit, "a committed entry is never overwritten");
       log.truncate(index);
       s.configs.truncate(index);
       s.outbox.truncate(index);
@@ -102,6 +105,7 @@ export function receiveHeartbeat(s: RaftState, m: HeartbeatMessage): void {
 
 /** Acknowledges the log through `index` once it is durable. */
 export function acknowledge(s: RaftState, to: string, index: Index): void {
+  assert(index <= s.log.last, "a follower acknowledges only entries that it has");
   s.outbox.sendDurable({
     type: "appendReply",
     from: s.id,

@@ -11,6 +11,9 @@ import { hardMaxEntryBytes } from "./options.ts";
 /** The highest accepted term. Elections would stop if incrementing a term lost precision. */
 export const maxTerm = 2 ** 52;
 
+/** The highest accepted index of a snapshot, so that the indexes after it stay exact. */
+const maxSnapshotIndex = 2 ** 52;
+
 /** Returns the reason a message to `self` is invalid, or `undefined`. Never throws. */
 export function messageProblem(m: Message, self: NodeId): string | undefined {
   if (m.to !== self) return `it is for ${m.to}`;
@@ -54,7 +57,9 @@ export function messageProblem(m: Message, self: NodeId): string | undefined {
 /** Returns the reason a snapshot from the leader of `term` is invalid, or `undefined`. */
 export function snapshotProblem(meta: SnapshotMeta, term: number): string | undefined {
   if (typeof meta !== "object" || meta === null) return "it has no snapshot";
-  if (!isCount(meta.index) || meta.index === 0) return "the snapshot's index is out of range";
+  if (!isCount(meta.index) || meta.index === 0 || meta.index > maxSnapshotIndex) {
+    return "the snapshot's index is out of range";
+  }
   if (!isCount(meta.term) || meta.term === 0 || meta.term > term) {
     return "the snapshot's term is out of range";
   }

@@ -1,3 +1,4 @@
+import { assert } from "../../kit/pure/assert.ts";
 import type { RaftEffect, RejectReason } from "./contract.ts";
 import type { Entry, HardState, Index, NodeId, SnapshotMeta } from "./entry.ts";
 import type { RaftLog } from "./log.ts";
@@ -66,6 +67,7 @@ export class Outbox {
 
   /** Records a truncation. Must precede {@link write} in a step. */
   truncate(from: Index): void {
+    assert(this.#entries.length === 0, "a step truncates before it appends");
     this.#truncateFrom = from;
   }
 
@@ -84,6 +86,11 @@ export class Outbox {
   take(log: RaftLog, hard: HardState): readonly RaftEffect[] {
     const effects = this.#now;
     const known = this.#hard;
+    assert(hard.term >= known.term, "the term never decreases");
+    assert(
+      hard.term > known.term || known.votedFor === undefined || hard.votedFor === known.votedFor,
+      "a node votes once in a term",
+    );
     const hardChanged = hard.term !== known.term || hard.votedFor !== known.votedFor;
     const commitChanged = hard.commit !== known.commit;
     const writes = hardChanged || this.#entries.length > 0 || this.#truncateFrom > 0 ||

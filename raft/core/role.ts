@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../kit/pure/assert.ts";
 import type { RaftEffect } from "./contract.ts";
 import type { NodeId, Term } from "./entry.ts";
 import { failForwarded, failUnconfirmed } from "./reads.ts";
@@ -19,6 +20,7 @@ export function resetElectionTimer(s: RaftState): void {
 
 /** Becomes a follower and ends the previous role's work. Only a higher term clears the vote. */
 export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefined): void {
+  assert(term >= s.term, "a node never follows an earlier term");
   const wasLeader = s.role === "leader";
   if (term > s.term) {
     s.term = term;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../kit/pure/assert.ts";
 import type { Index, SnapshotMeta } from "./entry.ts";
 import { acknowledge, commitThrough } from "./following.ts";
 import type { SnapshotMessage } from "./message.ts";
@@ -26,6 +27,8 @@ export function receiveSnapshot(s: RaftState, m: SnapshotMessage): void {
     acknowledge(s, m.from, meta.index);
     return;
   }
+  assert(s.role === "follower", "only a follower installs a snapshot");
+  assert(meta.index > s.applying, "a snapshot never moves the state machine back");
   s.log.reset(meta, s.commit);
   s.configs.reset({ index: meta.configIndex, config: meta.config });
   s.commit = meta.index;
@@ -69,6 +72,7 @@ export function snapshotTaken(s: RaftState, meta: SnapshotMeta): void {
   }
   s.configs.compact(meta.index);
   if (through <= log.offset) return;
+  assert(through <= meta.index, "a snapshot covers every compacted entry");
   log.compact(through);
   s.outbox.pushDurable({ type: "compact", through });
 }

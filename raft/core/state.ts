@@ -1,3 +1,4 @@
+import { assert } from "../../kit/pure/assert.ts";
 import type { ConfigHistory, IndexedConfig } from "./group/config_change.ts";
 import type { Role } from "./contract.ts";
 import type { CoreCounts } from "./core_counts.ts";
@@ -95,7 +96,12 @@ export function hardState(s: RaftState): HardState {
 
 /** Appends entries to the local log and to this step's write. */
 export function appendToLog(s: RaftState, entries: readonly Entry[]): void {
-  for (let i = 0; i < entries.length; i++) s.log.push(entries[i]!);
+  for (let i = 0; i < entries.length; i++) {
+    const entry = entries[i]!;
+    assert(entry.index === s.log.last + 1, "the log has no gaps");
+    assert(entry.term >= s.log.lastTerm, "terms never decrease along the log");
+    s.log.push(entry);
+  }
   s.outbox.write(entries);
 }
 

@@ -3,6 +3,7 @@ import type { Cluster } from "../../cluster/mod.ts";
 import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { latestFailedAssertion } from "../../kit/pure/assert.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
 import { checkMajorityLost } from "./bootstraps.ts";
 import { Checker } from "./checker.ts";
@@ -61,7 +62,9 @@ export class ClusterWorld {
     this.#checker = new Checker({ living: () => [...this.living.values()], seeds: this.seeds });
     this.workloads = scenario.workloads(this);
     this.time.maxTurnsPerInstant = 10_000;
+    const earlierFailure = latestFailedAssertion();
     this.time.afterEach = () => {
+      if (latestFailedAssertion() !== earlierFailure) throw latestFailedAssertion();
       for (const workload of this.workloads) this.fail(workload.checkInvariants?.());
       this.#checker.check(this.time.nowMs, this.living.values());
     };

@@ -1,3 +1,4 @@
+import { assertedRaftBugs } from "./assertions.ts";
 import type { PlantedBug } from "./patch.ts";
 import { raftBugs } from "./raft.ts";
 import { scuttlebuttBugs } from "./scuttlebutt.ts";
@@ -7,5 +8,5 @@ import { swimBugs } from "./swim.ts";
 export const plantedBugs: ReadonlyMap<string, readonly PlantedBug[]> = new Map([
   ["swim", swimBugs],
   ["scuttlebutt", scuttlebuttBugs],
-  ["raft", raftBugs],
+  ["raft", [...raftBugs, ...assertedRaftBugs]],
 ]);

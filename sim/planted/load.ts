@@ -9,12 +9,19 @@ import type { GossipStrategy } from "../../gossip/strategy.ts";
 import type { runCluster } from "../cluster/run.ts";
 import { DEFAULT_SCENARIO } from "../cluster/scenario.ts";
 import type { AnyProtocol, Settings } from "../protocol.ts";
+import { ASSERTION } from "./assertions.ts";
 import type { ClusterBug } from "./cluster.ts";
 import { type Patch, patched, type PlantedBug } from "./patch.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 /** Folders that no simulated cluster imports. */
 const NO_SOURCES = /^(\.|(bench|dist|docs|examples|node_modules|tasks|tests)$)/;
+/** A bug that tests the simulator's own checks must not be stopped by an assertion first. */
+const NO_ASSERTIONS: Patch = {
+  file: "kit/pure/assert.ts",
+  search: "if (!holds) fail(invariant);",
+  replace: "",
+};
 
 /**
  * Plants a bug.
@@ -28,7 +35,10 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
   if ("run" in protocol) {
     // Copy the simulator too, because it imports the core.
     const modules = ["kit", "raft", "sim", "gossip", "shard", "membership"];
-    const folder = await patchedSources(label, bug.patches, { modules, patchedModule: name });
+    const patches = bug.caughtBy.includes("assertion")
+      ? bug.patches
+      : [...bug.patches, { ...NO_ASSERTIONS, file: `../${NO_ASSERTIONS.file}` }];
+    const folder = await patchedSources(label, patches, { modules, patchedModule: name });
     const module = await import(new URL(`sim/protocols/${name}.ts`, folder).href) as {
       readonly [name: string]: AnyProtocol;
     };
@@ -51,7 +61,8 @@ export async function plantInCluster(
   { name, patches, trips = "" }: ClusterBug,
   scenarioName: string = DEFAULT_SCENARIO,
 ): Promise<typeof runCluster> {
-  const folder = await patchedSources(`${scenarioName}-${name}`, patches, {
+  const all = trips.startsWith(ASSERTION) ? patches : [...patches, NO_ASSERTIONS];
+  const folder = await patchedSources(`${scenarioName}-${name}`, all, {
     modules: await sourceFolders(),
     patchedModule: ".",
   });

@@ -1,3 +1,4 @@
+import { assert } from "../../../kit/pure/assert.ts";
 import type {
   Departed,
   Leadership,
@@ -90,6 +91,10 @@ export class StateDraft {
 
   /** Removes a member and its replicas. */
   removeMember(id: MemberId, departed?: Departed): void {
+    assert(
+      this.#members.get(id)?.session === undefined,
+      "a member is removed only after its session",
+    );
     this.#membersTouched = true;
     this.#members.delete(id);
     this.partitions.forEach((record, partition) => {

@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { assert } from "../../../kit/pure/assert.ts";
 import { type MarkPersisted, type Outcome, outdated } from "../commands.ts";
+import { VERSIONS_PER_SECOND } from "../versions.ts";
 import type { StateDraft } from "./draft.ts";
 import { isPersistenceDue } from "../persistence/loads.ts";
 import type { MemberId } from "../state.ts";
@@ -45,6 +47,8 @@ export function beginLoad(draft: StateDraft, partition: number, id: MemberId): b
   const member = draft.member(id);
   if (persistedGeneration === undefined || member?.session === undefined) return false;
   if (inSync.some((one) => draft.member(one.member)?.session !== undefined)) return false;
+  const skipped = draft.version - draft.before.partitions[partition]!.version;
+  assert(!(skipped < VERSIONS_PER_SECOND), "a load's epoch exceeds all earlier fencing tokens");
   const replicas = [Object.freeze({ member: id, addedVersion: draft.version })];
   draft.setPartition(partition, {
     storeGeneration: draft.version,

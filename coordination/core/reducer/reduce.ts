@@ -18,6 +18,7 @@ import {
 import { compareNames } from "../../../kit/pure/names.ts";
 import { hasFeature } from "../features.ts";
 import { StateDraft } from "./draft.ts";
+import { assertTransition } from "./invariants.ts";
 import { end, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
 import { assign } from "./partitions.ts";
 import { configureQueue } from "./queues.ts";
@@ -37,8 +38,10 @@ export interface Reduced {
 
 /** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
-  const { state: after, outcome } = execute(state, command, index);
-  return { state: withRevocations(state, after, command), outcome };
+  const { state: executed, outcome } = execute(state, command, index);
+  const after = withRevocations(state, executed, command);
+  if (after !== state) assertTransition(state, after, command);
+  return { state: after, outcome };
 }
 
 function execute(state: State, command: Command, index: number): Reduced {

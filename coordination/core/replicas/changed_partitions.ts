@@ -13,7 +13,7 @@ let cached: {
 export function changedPartitions(before: Table | undefined, after: Table): readonly number[] {
   if (before === after) return [];
   if (cached?.after === after && cached.before === before) return cached.ids;
-  // MarkInSync first, as frozen arrays are slow to index.
+  // Copied first, as frozen arrays are slow to index.
   const [old, records] = [[...before ?? []], [...after]];
   const ids: number[] = [];
   for (let id = 0; id < records.length; id++) if (records[id] !== old[id]) ids.push(id);

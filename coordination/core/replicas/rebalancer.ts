@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../../kit/pure/assert.ts";
 import type { Assign, Lead, PartitionChange } from "../commands.ts";
 import { HandoffBackoff } from "./handoff_backoff.ts";
 import { type Move as Transfer, nextMoves, type Plan } from "../../placement/mod.ts";
@@ -235,6 +236,14 @@ export class Rebalancer {
     }
     for (const partition of this.retention.admit(state, removals)) {
       const [{ inSync, lagging }, id] = [state.partitions[partition]!, removals.get(partition)!];
+      assert(
+        id !== state.partitions[partition]!.leader?.member,
+        "a rebalance keeps the leader's replica",
+      );
+      assert(
+        !state.partitions[partition]!.recovering,
+        "a rebalance removes no replica during a recovery",
+      );
       change(partition, { inSync: without(inSync, id), lagging: without(lagging, id) });
     }
     requestHandoffs(state, { replicas, ids, mayBalance }, (partition, { next }) => {

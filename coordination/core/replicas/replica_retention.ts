@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { assert } from "../../../kit/pure/assert.ts";
 import type { MemberId, MemberRecord, PartitionRecord, State } from "../state.ts";
 
 /** An append in flight may be all that a replica lacks, so this many queries follow without a pause. */
@@ -17,7 +18,7 @@ type LogEnd = readonly [epoch: number, position: number];
 /** What a member reports of a complete replica. */
 export interface LogReport {
   readonly partition: number;
-  /** `member#added`. */
+  /** `member#addedVersion`. */
   readonly replicaId: string;
   readonly last: LogEnd;
 }
@@ -96,6 +97,7 @@ export class ReplicaRetention {
       ).map((witness) => [removal, witness] as const)
     );
     return [...Map.groupBy(due, ([, { member }]) => member.id)].map(([member, asked]) => {
+      assert(!this.#inFlight.has(member), "a member has one query in flight");
       this.#inFlight.set(member, asked);
       const partitions = asked.map(([{ partition }]) => partition);
       return { member, addr: asked[0]![1].member.addr, partitions };
@@ -109,7 +111,9 @@ export class ReplicaRetention {
     nowMs: number,
   ): void {
     const byPartition = new Map(reports?.map((report) => [report.partition, report]));
-    for (const [removal, witness] of this.#inFlight.get(member)!) {
+    const asked = this.#inFlight.get(member);
+    assert(asked !== undefined, "each query is settled once");
+    for (const [removal, witness] of asked) {
       if (++witness.queries >= IMMEDIATE_QUERIES) witness.dueMs = nowMs + RETRY_MS;
       if (reports === undefined) continue;
       const report = byPartition.get(removal.partition);

@@ -1,3 +1,5 @@
+import { assert } from "../../../kit/pure/assert.ts";
+
 /**
  * An instant on both clocks: the monotonic clock stops during suspend, and the wall clock can be
  * set back.
@@ -41,6 +43,7 @@ export class SessionLease {
 
   constructor(leaseMs: number) {
     this.#usableMs = leaseMs * USABLE_FRACTION;
+    assert(this.#usableMs < leaseMs, "a lease expires at its member first");
   }
 
   /** The lease's session, or 0. */
@@ -90,6 +93,7 @@ export class SessionLease {
   permitsReads(version: number, now: Instant): boolean {
     const nowMs = this.timeOf(now);
     for (const { fromVersion, deadlineMs } of this.#readLeases) {
+      assert(deadlineMs <= this.#deadlineMs, "a read lease ends with its session's lease");
       if (fromVersion <= version && nowMs < deadlineMs) return true;
     }
     return false;

@@ -69,6 +69,11 @@ export class ExpiryTracker<Subject extends string | number> {
     return this.#subjects.get(subject)?.atMs;
   }
 
+  /** Whether a subject can no longer be renewed. */
+  hasExpired(subject: Subject): boolean {
+    return this.#subjects.get(subject)?.expired === true;
+  }
+
   /** Expires a subject immediately. */
   end(subject: Subject, nowMs: number): void {
     this.#of(subject, nowMs).expired = true;

@@ -1,3 +1,4 @@
+import { assert } from "../../../kit/pure/assert.ts";
 import { RoundTripTimer } from "./round_trip_timer.ts";
 import type { Index, NodeId } from "../entry.ts";
 import { Inflights } from "./inflights.ts";
@@ -84,6 +85,7 @@ export class Progress {
   sent(count: number, bytes: number): void {
     if (this.state === "replicate") {
       if (count > 0) {
+        assert(!this.inflights.full, "appends stay within the window");
         this.next += count;
         this.inflights.add(this.next - 1, bytes);
       }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { assert } from "../../../kit/pure/assert.ts";
 import type { ClusterConfig } from "../entry.ts";
 import { encodeConfig, isJoint, isVoter } from "../group/config.ts";
 import { afterLeaveJoint } from "../group/config_change.ts";
@@ -50,6 +51,8 @@ export function autoLeaveJoint(s: RaftState): void {
 
 /** Appends a configuration, which takes effect immediately (thesis §4.1). */
 export function appendConfig(s: RaftState, config: ClusterConfig, data: Uint8Array): void {
+  assert(s.configs.latest.index <= s.commit, "one configuration change is pending at most");
+  assert(hasCommittedInTerm(s), "a leader commits in its term before it reconfigures");
   const index = s.log.last + 1;
   appendToLog(s, [{ index, term: s.term, kind: "config", data }]);
   s.configs.push({ index, config });

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { assert } from "../../../kit/pure/assert.ts";
 import type { NodeId } from "../entry.ts";
 import type { Progress } from "../group/progress.ts";
 import type { ReadIndexMessage } from "../message.ts";
@@ -95,6 +96,7 @@ function register(s: RaftState, { from, read, byRound }: ReadRequest): void {
 }
 
 function startBatch(s: RaftState): void {
+  assert(s.log.term(s.commit) === s.term, "a leader commits in its term before it serves reads");
   const { reads } = s;
   nextRound(s);
   reads.open.round = reads.round;
@@ -110,6 +112,7 @@ function nextRound(s: RaftState): void {
 }
 
 function completeBatch(s: RaftState, batch: ReadBatch): void {
+  assert(batch.index > 0 && batch.index <= s.commit, "a read index is a commit index");
   s.reads.count -= sizeOf(batch);
   for (const read of batch.local) s.outbox.push({ type: "readReady", read, index: batch.index });
   for (const { to, read } of batch.remote) replyToRead(s, to, read, batch.index);

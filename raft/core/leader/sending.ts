@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assert } from "../../../kit/pure/assert.ts";
 import type { Entry } from "../entry.ts";
 import { isVoter } from "../group/config.ts";
 import type { Progress } from "../group/progress.ts";
@@ -19,6 +20,11 @@ const MAX_PROBE_BYTES = 16 * 1024;
  * @returns Whether something was sent.
  */
 export function sendAppend(s: RaftState, p: Progress, allowEmpty: boolean): boolean {
+  assert(s.role === "leader", "only a leader replicates");
+  assert(
+    p.match < p.next && p.next <= s.log.last + 1,
+    "a follower's next index is after its match and within the log",
+  );
   if (p.isPaused) return false;
   const prevIndex = p.next - 1;
   const prevTerm = s.log.term(prevIndex);

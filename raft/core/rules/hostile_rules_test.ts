@@ -108,6 +108,70 @@ describe("message validation", () => {
     assertEquals(leader.core.status.commitIndex, 1);
   });
 
+  it("fails no assertion on well-formed messages that no correct peer would send", () => {
+    for (let seed = 1; seed <= 100; seed++) {
+      const random = seeded(seed);
+      const pick = (...all) => all[Math.floor(random() * all.length)];
+      const near = (value) => Math.max(0, value + pick(-2, -1, 0, 0, 0, 0, 0, 1));
+      const solo = new Solo({ options: noLease });
+      if (seed % 2 === 0) solo.lead();
+      for (let step = 0; step < 200; step++) {
+        const { term, lastIndex, lastTerm, commitIndex, config } = solo.core.status;
+        const [index, commit, round] = [near(lastIndex), near(commitIndex), pick(0, 1, 2)];
+        const entries = [1, 2].map((n) => ({ ...entry, index: index + n, term: near(term) }));
+        const meta = {
+          index: pick(index, index + 3, Number.MAX_SAFE_INTEGER),
+          term: near(term),
+          config,
+          configIndex: 1,
+          id: "s",
+        };
+        const message = {
+          from: pick("b", "c"),
+          to: "a",
+          term: near(term),
+          ...pick(
+            { type: "append", prevIndex: index, prevTerm: near(lastTerm), commit, entries },
+            {
+              type: "appendReply",
+              rejected: pick(true, false),
+              index,
+              hintIndex: commit,
+              hintTerm: near(term),
+            },
+            { type: pick("heartbeat", "heartbeatReply", "timeoutNow"), commit, round },
+            {
+              type: "vote",
+              lastIndex: index,
+              lastTerm,
+              preVote: pick(true, false),
+              transfer: true,
+            },
+            { type: "voteReply", preVote: pick(true, false), granted: true },
+            { type: "snapshot", meta },
+          ),
+        };
+        try {
+          solo.step({
+            type: message.type === "snapshot" ? "snapshotReceived" : "message",
+            message,
+          });
+          solo.step(
+            pick(
+              { type: "campaign" },
+              { type: "propose", proposal: step, commands: [entry.data, entry.data] },
+              { type: "readIndex", read: step },
+              { type: pick("applied", "restored"), index: commitIndex },
+            ),
+          );
+          if (random() < 0.5) solo.flush();
+        } catch (cause) {
+          throw new Error(`seed ${seed}, step ${step}`, { cause });
+        }
+      }
+    }
+  });
+
   it("never throws on random input", () => {
     const random = seeded(7);
     const values = [0, 1, 2, -1, 0.5, NaN, 2 ** 53, "a", "b", "", null, undefined, true, [], {}];

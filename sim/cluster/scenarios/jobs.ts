@@ -1,3 +1,4 @@
+import { assertedJobBugs } from "../../planted/assertions.ts";
 import { JobsWorkload } from "../jobs/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
@@ -8,6 +9,7 @@ import type { Scenario } from "../scenario.ts";
 export const scenario: Scenario = {
   workloads: (world) => [new JobsWorkload(world)],
   bugs: [
+    ...assertedJobBugs,
     {
       name: "offer-before-save",
       what: "A grant is offered before it is stored.",
@@ -121,8 +123,8 @@ export const scenario: Scenario = {
       what: "A response grants a lock before its token and session are committed.",
       patches: [{
         file: "jobs/scheduler.ts",
-        search: "return await store.committed() ?",
-        replace: 'return request.type === "wishes" || await store.committed() ?',
+        search: "return await store.committed() &&",
+        replace: 'return request.type === "wishes" || await store.committed() &&',
       }],
     },
   ],

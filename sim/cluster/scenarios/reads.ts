@@ -1,4 +1,5 @@
 import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { assertedControlPlaneBugs } from "../../planted/assertions.ts";
 import { bug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { TIMES } from "../process.ts";
@@ -28,6 +29,7 @@ export const scenario: Scenario = {
     });
   },
   bugs: [
+    ...assertedControlPlaneBugs,
     bug("dirty-key-read", "A follower serves a key that has an uncommitted change.", [
       READS,
       "replica.isDirty(key)",

@@ -1,3 +1,4 @@
+import { InvariantError } from "../../../kit/pure/assert.ts";
 import { isMember } from "../../../raft/core/group/config.ts";
 import { checkCommitOrder } from "../../linearizability/commit_order.ts";
 import { checkLinearizable, describeViolation } from "../../linearizability/check.ts";
@@ -38,8 +39,11 @@ export function runRaft(plan: Plan, prepare?: (group: Group) => void): Outcome {
     clients.countCancelled();
     checkHistory(plan, group, clients);
   } catch (error) {
-    if (!(error instanceof ViolationError)) throw error;
-    violation = { invariant: error.invariant, kind: error.kind, detail: error.message };
+    if (error instanceof InvariantError) {
+      violation = { invariant: "assertion", kind: "safety", detail: error.message };
+    } else if (error instanceof ViolationError) {
+      violation = { invariant: error.invariant, kind: error.kind, detail: error.message };
+    } else throw error;
   }
   return {
     violation,

@@ -1,0 +1,34 @@
+/**
+ * Assertions of the cores' invariants. They are always on. Only a bug in this library can fail one:
+ * input from users, peers and disks is validated and refused, never asserted. Where a
+ * number may come from a damaged record, `!(a < b)` stands for `a >= b`, since it also passes `NaN`.
+ *
+ * @module
+ */
+
+/** A core has broken one of its own invariants, so its state cannot be trusted. */
+export class InvariantError extends Error {
+  override readonly name = "InvariantError";
+}
+
+let latest: InvariantError | undefined;
+
+/**
+ * @param invariant What must hold. A constant, so that a passing check allocates nothing.
+ * @throws {InvariantError} When it does not.
+ */
+export function assert(holds: boolean, invariant: string): asserts holds {
+  if (!holds) fail(invariant);
+}
+
+function fail(invariant: string): never {
+  latest = new InvariantError(
+    `Assertion failed: ${invariant}. This is a bug in @ck/cluster: please report it`,
+  );
+  throw latest;
+}
+
+/** The latest failure in this process, so that the simulator also sees those that a driver catches. */
+export function latestFailedAssertion(): InvariantError | undefined {
+  return latest;
+}
