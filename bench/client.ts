@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:client [calls|watch|etcd|migration|limits] [deno|bun|node]`: a routed call beside a straight one; a change on its way to 1,000
- * clients, and to 100 that read an etcd; migration beside plain HTTP; how well its limits hold. The last two need Go.
+ * `deno task bench:client [calls|watch|etcd|migration|limits] [deno|bun|node]` measures a routed
+ * call against a direct one, the propagation of a change to 1,000 clients and to 100 that read
+ * etcd, migration against plain HTTP, and the accuracy of its limits. The last two need Go.
  *
  * @module
  */
@@ -75,7 +76,7 @@ const tables: Record<
   readonly [heads: string, rows: (name: RuntimeName) => AsyncIterable<string>]
 > = {
   calls: [
-    "straight, µs | `client.call()` | `client.fetch()` | straight with a timeout",
+    "direct, µs | `client.call()` | `client.fetch()` | direct with a timeout",
     (name) => outside("calls", name),
   ],
   watch: [

@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:cluster [--runtime node|bun|deno] [--rounds N] [--only lookups,ten,idle,ends]`: how long a cluster of processes on this machine takes for what people wait
- * for, and what an idle member costs. Needs Linux, for `/proc`. Medians, and the slowest.
+ * `deno task bench:cluster [--runtime node|bun|deno] [--rounds N] [--only lookups,ten,idle,ends]`
+ * measures the start, join and failover times of local processes, and the cost of an idle member.
+ * It prints medians and maximums, and needs Linux for `/proc`.
  *
  * @module
  */
@@ -16,7 +17,7 @@ import { type Line, Member } from "./cluster/program.ts";
 interface Settings {
   readonly leaseMs: number;
   readonly partitions: number;
-  /** The first member measures lookups once there are so many. */
+  /** The cluster size at which the first member measures lookups. */
   readonly lookups?: number;
 }
 
@@ -55,7 +56,7 @@ async function kill(programs: readonly Member[] = running.splice(0)): Promise<vo
   await Promise.all(programs.map((one) => one.end("SIGKILL")));
 }
 
-/** Starts members at once. The first has the lowest name: it founds the cluster, and is its controller. */
+/** Starts members at once. The first has the lowest name: it bootstraps the cluster, and is its controller. */
 async function cluster(count: number, { lookups, ...settings }: Settings = DEFAULT) {
   await kill();
   const ports = [...await freePorts(count + 1)].sort();
@@ -74,7 +75,7 @@ async function cluster(count: number, { lookups, ...settings }: Settings = DEFAU
   return { members, start, readyMs };
 }
 
-/** Milliseconds until all have said something. */
+/** Milliseconds until every member has printed a matching line. */
 async function until(
   members: readonly Member[],
   holds: (line: Line) => boolean,
@@ -105,7 +106,7 @@ const MEASURES: Readonly<Record<string, () => Promise<void>>> = {
   async idle() {
     const { members } = await cluster(10);
     const bare = run("./footprint/server.mjs");
-    await sleep(45_000); // the collector gives back what the start took
+    await sleep(45_000); // lets the garbage collector free the memory of the start
     const before = [bare, ...members].map(({ cpuMs }) => cpuMs);
     await sleep(30_000);
     const [bareMs, ...all] = [bare, ...members].map(({ cpuMs }, i) => (cpuMs - before[i]!) / 30);
@@ -127,7 +128,7 @@ const MEASURES: Readonly<Record<string, () => Promise<void>>> = {
           until(members.toSpliced(i, 1), isLed(2)),
           members[i]!.end(signal),
         ]);
-        note(`${what}, leaseMs ${leaseMs}: all is led again, ms`, ms);
+        note(`${what}, leaseMs ${leaseMs}: all partitions have leaders, ms`, ms);
         members[i] = start(i);
         await until(members, isWhole(3));
       };

@@ -1,8 +1,9 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:etcd [--runtime node|bun|deno] [--rounds N]`: failover with `etcd()` beside `raft()`, all clusters at the same time, and what
- * an idle cluster asks of etcd. Needs `etcd` and `etcdctl`, and about 45 s a round. `--write-ms N`: only `etcd()`, and each write takes
- * so much longer. `--lease-ms N`: only `etcd()`, with that lease.
+ * `deno task bench:etcd [--runtime node|bun|deno] [--rounds N]` compares failover with `etcd()` and
+ * `raft()`, running all clusters concurrently, and measures an idle cluster's load on etcd. It
+ * needs `etcd` and `etcdctl`, and about 45 s per round. `--write-ms N` delays each write and
+ * `--lease-ms N` sets the lease; either runs only `etcd()`.
  *
  * @module
  */
@@ -62,8 +63,8 @@ function member(port: number, options: object) {
 
 type Member = ReturnType<typeof member>;
 
-/** Then anywhere between two renewals. */
-async function calm(members: readonly Member[]): Promise<void> {
+/** Waits for a stable cluster, and then for a random point between two renewals. */
+async function awaitStable(members: readonly Member[]): Promise<void> {
   await eventually(() => {
     const all = members.map(({ now }) => now());
     assert(all.every(({ healthy, leads }) => healthy && leads >= 21), JSON.stringify(all));
@@ -85,7 +86,7 @@ async function failovers(name: string, settings: object) {
   for (const [, signal, decides] of ENDS) {
     const tookMs = [];
     for (let round = 0; round < rounds; round++) {
-      await calm(members);
+      await awaitStable(members);
       const at = members.findIndex(({ now }) => now().decides === decides);
       const others = members.toSpliced(at, 1);
       const fromMs = Date.now();
@@ -148,7 +149,7 @@ console.log(`\nload: ${loadavg().map((one) => one.toFixed(1)).join(", ")}`);
 const [{ members }, ...rafts] = results;
 for (const { child } of rafts.flatMap((one) => one.members)) child.signal("SIGKILL");
 
-await calm(members);
+await awaitStable(members);
 const before = await useOf(etcd);
 await lasting(40_000);
 const [requests, bytes] = (await useOf(etcd)).map((after, at) => (after - before[at]!) / 40);
@@ -159,7 +160,7 @@ console.log(
 for (const how of ["killed", "frozen"]) {
   let disturbed = 0;
   for (let round = 0; round < rounds; round++) {
-    await calm(members);
+    await awaitStable(members);
     const leader = await eventually(() => etcd.leader());
     if (how === "killed") await etcd.kill(leader);
     else etcd.signal("SIGSTOP", leader);

@@ -1,10 +1,11 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task bench:footprint [--rounds N] [FILE]…`: what one idle node adds to a server, on each runtime: resident memory above the same
- * server without it, the time that the import takes, and the time until the node is ready. FILE is a front door to import; by default
+ * server without it, the time that the import takes, and the time until the node is ready. FILE is an entry point to import; by default
  * `mod.ts`, and `dist/mod.js` where `deno task build` made it. Needs Linux, for `/proc`.
  *
- * Every process is started anew, all kinds in turn, and medians are shown; on a busy machine compare the fastest times too.
+ * Each sample is a new process, and the kinds alternate. It prints medians; on a busy machine
+ * compare the fastest times too.
  *
  * @module
  */
@@ -17,14 +18,14 @@ import { packages, rootFolder, runtime, type RuntimeName } from "../tasks/runtim
 import { help, integerFlag, parseOrExit } from "../tasks/usage.ts";
 import { Program } from "../tests/support/program.ts";
 
-/** What one process showed. */
+/** One process's measurements. */
 interface Seen {
   readonly residentMb: number;
   readonly importMs: number;
   readonly readyMs: number;
 }
 
-/** How long a process is left alone, so that what its start left behind is collected. */
+/** Idle time for the garbage of the start to be collected. */
 const IDLE_MS = 3_000;
 const RUNTIMES: readonly RuntimeName[] = ["deno", "bun", "node"];
 const server = fromFileUrl(new URL("./footprint/server.mjs", import.meta.url));
@@ -60,9 +61,9 @@ for (let round = 0; round < rounds; round++) {
     for (const subject of subjects) {
       const results = seen.get(name + subject) ?? [];
       seen.set(name + subject, results);
-      const door = subject === bare ? [] : [resolve(rootFolder, subject)];
+      const entryPoint = subject === bare ? [] : [resolve(rootFolder, subject)];
       const flags = name === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
-      results.push(await measure([program, ...flags, server, ...door]));
+      results.push(await measure([program, ...flags, server, ...entryPoint]));
     }
   }
 }

@@ -1,4 +1,4 @@
-/** `deno bench -A bench/partition_bench.ts`: where keys lie, and planning who holds them. */
+/** `deno bench -A bench/partition_bench.ts`: key partitioning and replica planning. */
 import { electLeaders, partitioner, plan, type ReplicaSet } from "../coordination/placement/mod.ts";
 import { benchKeys, benchPeers } from "./peers/workload.ts";
 

@@ -6,7 +6,8 @@
  * Ours is measured on Deno, Bun and Node, beside the npm packages hashring and consistent-hash, and beside an outside peer that
  * answers `bench` requests (grafana/ckit in Go; `--peer-name` says in the results which, with its version). Without one the figures of
  * the last run with one are shown, from `bench/peers/go.json`.
- * Everybody is asked in turn, several rounds, and medians are compared, so that a busy machine slows all alike.
+ * The implementations alternate over several rounds, and medians are compared, so that a busy
+ * machine slows all alike.
  */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -135,7 +136,7 @@ let npmTable: Table;
 let fresh: Table;
 try {
   const peer = subjects.find(({ name }) => name === "Go");
-  // What was recorded is not given up for a peer that answers nothing.
+  // Keep the recorded figures if the peer supports no request.
   if (peer !== undefined && await peer.ask({ ...cases[0]!.request, ms: 1 }) === undefined) {
     throw new Error(`Cannot measure with ${peerName}: it answers no 'bench' request`);
   }
@@ -267,7 +268,7 @@ Measured by \`${command}\` on ${date}.
 - Machine: ${machine()}; load average at the end ${loads}.
 - ${versions.join(", ")}; npm hashring 3.2.0, consistent-hash 1.2.2.
 - ${goNote}
-- Medians of ${rounds} rounds, everybody asked in turn. Keys: 8,192 texts of 1 to 64 letters and digits, hash included; 3 owners a lookup; 512 tokens a node.
+- Medians of ${rounds} rounds, with the implementations alternating. Keys: 8,192 strings of 1 to 64 letters and digits, hash included; 3 owners a lookup; 512 tokens a node.
 - ${met} targets met, ${missed} missed. Targets are for Deno against Go, medians. On a busy machine compare the fastest rounds too: they are the least disturbed.
 
 ## Against grafana/ckit
@@ -281,7 +282,7 @@ ${lines.join("\n")}
 ## Keys that hardly repeat
 
 Owner lists are made on demand and remembered (at most 65,536 of them); the table above repeats 8,192 keys, so most lookups find theirs. With
-524,288 different keys a ring of more tokens than that makes a list anew for most lookups:
+524,288 different keys a ring of more tokens than that makes a new list for most lookups:
 
 | case | ${columns.join(" | ")} |
 | --- | ${columns.map(() => "---").join(" | ")} |
@@ -314,7 +315,7 @@ ${evenLines.join("\n")}
 
 ### Adding a node
 
-From N to N + 1 nodes, and the first lookup after it, for which some build what they need: hashring makes its whole ring anew, consistent-hash
+From N to N + 1 nodes, and the first lookup after it, for which some build what they need: hashring rebuilds its whole ring, consistent-hash
 sorts all its points at that lookup. With their own defaults they have fewer points to do so with, 160 and 40 a node against 512 of ours.
 No target is set for it:
 

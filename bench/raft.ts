@@ -8,14 +8,14 @@
  * The contenders are `bench/go`, which is built first, and the programs given with `--peer`, the first of which is held to the targets.
  * All speak `bench/raft/line_protocol.ts`, and all are asked in turn.
  *
- * Exit status: 0, 1 if any measurement was void, 2 for wrong usage.
+ * Exit status: 0, 1 if any measurement was invalid, 2 for wrong usage.
  */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { goTool, outside } from "../tests/interop/kinds.ts";
 import { keepAwake } from "./raft/awake.ts";
-import { type Contender, VoidError } from "./raft/cluster.ts";
-import { fsyncsPerSecond } from "./raft/floor.ts";
+import { type Contender, InvalidMeasurementError } from "./raft/cluster.ts";
+import { fsyncsPerSecond } from "./raft/fsync_rate.ts";
 import { isUnsupported } from "./raft/program.ts";
 import { type Cell, render, type RowResult, showCell } from "./raft/results.ts";
 import { type Measured, type Row, rows, type Scale } from "./raft/rows.ts";
@@ -76,19 +76,19 @@ async function buildGo(): Promise<Contender> {
   return { name: "go", command: [`${root}bench/go/peer`] };
 }
 
-/** Everybody in turn, in each round beginning with another. */
+/** Measures the contenders in turn, rotating their order each round. */
 async function compare(row: Row, contenders: readonly Contender[]): Promise<RowResult> {
-  const cells = new Map<string, { measured: Measured[]; voids: string[] }>();
+  const cells = new Map<string, { measured: Measured[]; problems: string[] }>();
   const never = new Set<string>();
   for (let time = 0; time < row.times(rounds, trials); time++) {
     for (let i = 0; i < contenders.length; i++) {
       const contender = contenders[(time + i) % contenders.length]!;
       if (never.has(contender.name)) continue;
-      const cell = cells.get(contender.name) ?? { measured: [], voids: [] };
+      const cell = cells.get(contender.name) ?? { measured: [], problems: [] };
       try {
         cell.measured.push(await row.measure(contender, scale));
       } catch (error) {
-        if (error instanceof VoidError) cell.voids.push(error.message);
+        if (error instanceof InvalidMeasurementError) cell.problems.push(error.message);
         else if (error instanceof ProgramError && isUnsupported(error)) {
           never.add(contender.name);
           continue;
@@ -98,9 +98,9 @@ async function compare(row: Row, contenders: readonly Contender[]): Promise<RowR
     }
   }
   const shown = [...cells].map(([name, cell]: [string, Cell]) =>
-    `${name} ${showCell(cell, row.unit)}${cell.voids.map((why) => ` (${why})`).join("")}`
+    `${name} ${showCell(cell, row.unit)}${cell.problems.map((why) => ` (${why})`).join("")}`
   );
-  console.log(`${row.name}, ${row.unit}: ${shown.join("; ") || "nobody does it"}`);
+  console.log(`${row.name}, ${row.unit}: ${shown.join("; ") || "unsupported"}`);
   return { row, cells };
 }
 
@@ -132,8 +132,8 @@ const contenders: Contender[] = [
 if (contenders.length === 0) refuse("Cannot measure without a contender");
 
 const before = load();
-const floor = await fsyncsPerSecond();
-console.log(`disk: ${floor.toFixed(0)} fdatasyncs a second of three writers each`);
+const fsyncRate = await fsyncsPerSecond();
+console.log(`disk: ${fsyncRate.toFixed(0)} fdatasyncs a second of three writers each`);
 const results: RowResult[] = [];
 {
   using _ = values.awake ? keepAwake() : undefined;
@@ -147,7 +147,7 @@ if (!values["no-record"]) {
       results,
       contenders: contenders.map(({ name }) => name),
       machine: machine(),
-      fsyncsPerSecond: floor,
+      fsyncsPerSecond: fsyncRate,
       loads: `${before} and ${load()}`,
       date: new Date().toISOString().slice(0, 10),
       command: ["deno task bench:raft", ...typed].join(" ").replaceAll(root, ""),
@@ -164,6 +164,6 @@ if (!values["no-record"]) {
     }),
   );
 }
-if (results.some(({ cells }) => [...cells.values()].some(({ voids }) => voids.length > 0))) {
+if (results.some(({ cells }) => [...cells.values()].some(({ problems }) => problems.length > 0))) {
   Deno.exit(1);
 }

@@ -21,7 +21,10 @@ const SEED = 1;
 const ENTRY_BYTES = 32;
 const BLOCK_BYTES = 26;
 const INTERVAL_MS = 500;
-/** Until SWIM is quiet, and how long it is then listened to: among 1,000 nodes each exchanges whole states every 180 s. */
+/**
+ * SWIM's settling time and measurement time. Among 1,000 nodes, each exchanges its full state every
+ * 180 s.
+ */
 const QUIET_MS = 20_000;
 const LISTEN_MS = 180_000;
 /** Nodes, the bytes of a packet, and rounds that are measured for each number of keys: many nodes need few rounds. */
@@ -46,9 +49,9 @@ function idleModel(nodes: number, maxPacketBytes: number): number {
 }
 
 /**
- * What writes add: every node receives each changed key once, in a block for each owner that wrote in that round.
+ * The traffic of writes: every node receives each changed key once, in a block for each owner that wrote in that round.
  */
-function newsModel(nodes: number, keys: number): number {
+function updatesModel(nodes: number, keys: number): number {
   const owners = nodes * (1 - (1 - 1 / nodes) ** keys);
   return (nodes - 1) / nodes * (keys * ENTRY_BYTES + owners * BLOCK_BYTES);
 }
@@ -57,7 +60,7 @@ function newsModel(nodes: number, keys: number): number {
 interface Section {
   readonly name: string;
   readonly title: string;
-  /** What the numbers are to be compared with, and why they differ. */
+  /** The model to compare with, and the reasons for deviations. */
   readonly note?: string;
   readonly head: readonly string[];
   readonly jobs: readonly (() => readonly Row[])[];
@@ -79,7 +82,7 @@ const traffics: Section = {
       maxPacketBytes,
       keys,
       Math.round(bytes[i]!),
-      Math.round(idleModel(nodes, maxPacketBytes) + newsModel(nodes, keys)),
+      Math.round(idleModel(nodes, maxPacketBytes) + updatesModel(nodes, keys)),
     ]);
   }),
 };
@@ -92,10 +95,10 @@ const swims: Section = {
   head: ["nodes", "by packets", "by whole states", "together"],
   jobs: [10, 100, 300].map((nodes) => () => {
     const w = new World({ seed: SEED, strategy: swim("lan") });
-    const lives = w.form(nodes);
+    const members = w.form(nodes);
     w.run(QUIET_MS);
     const sent = (count: "bytesSent" | "streamBytesSent"): number =>
-      lives.reduce((sum, life) => sum + life[count], 0) / nodes / (LISTEN_MS / INTERVAL_MS);
+      members.reduce((sum, member) => sum + member[count], 0) / nodes / (LISTEN_MS / INTERVAL_MS);
     const before = [sent("bytesSent"), sent("streamBytesSent")] as const;
     w.run(LISTEN_MS);
     const [packets, states] = [sent("bytesSent") - before[0], sent("streamBytesSent") - before[1]];
@@ -126,7 +129,7 @@ const VICTIMS = 5;
 
 const crashes: Section = {
   name: "crash",
-  title: "From a crash until all others hold the node for down",
+  title: "From a crash until all others consider the node down",
   note: `Whole digests; ${VICTIMS} nodes crash at once at each age, or one among 10 nodes.`,
   head: ["nodes", "age, s", "crashes", "median, s", "most, s"],
   jobs: ([[10, 40, 1], [100, 5, VICTIMS], [300, 1, VICTIMS]] as const)
@@ -148,7 +151,7 @@ const crashes: Section = {
 const churns: Section = {
   name: "churn",
   title: "Ids that came and went through 50 nodes",
-  head: ["ids", "records", "digest bytes", "most on the way", "graves"],
+  head: ["ids", "records", "digest bytes", "peak", "tombstones"],
   jobs: [100, 1000, 10_000].map((ids) => () => {
     const { digestBytes, records, graves, max } = churn({ nodes: 50, ids, seed: SEED });
     return [[ids, records, digestBytes, max, graves]];

@@ -1,12 +1,12 @@
 // deno-lint-ignore-file no-console
 /**
- * Measures the simulator, the spread of news in it, what campaigns play and how they find planted bugs, and prints
+ * Measures the simulator, the propagation of updates, the coverage of campaigns and their search for planted bugs, and prints
  * tables: `node --max-old-space-size=12000 bench/sim_bench.ts [--sections speed,spread,campaign,planted]
  * [--protocols swim,scuttlebutt,raft] [--most NODES] [--seeds N] [--rounds N] [--resume FILE]`. Run it
  * on a quiet machine; times of speed and spread are those of one core.
  *
  * Worlds of thousands of nodes cannot be formed by joins: n nodes hold n² records. So the spread is measured with one table of records
- * for all of them, which a patched copy of the protocol shares (`sharing`); nobody dies in these runs, and all else is as it ships.
+ * for all of them, which a patched copy of the protocol shares (`sharing`); no node fails in these runs, and all else is as it ships.
  */
 import process from "node:process";
 import { parseArgs } from "node:util";
@@ -21,7 +21,7 @@ import { patchedSources } from "../sim/planted/load.ts";
 import type { Patch } from "../sim/planted/patch.ts";
 import type { AnyProtocol } from "../sim/protocol.ts";
 import { plantedBugs } from "../sim/planted/all.ts";
-import { swim as played } from "../sim/protocols/swim.ts";
+import { swim as swimProtocol } from "../sim/protocols/swim.ts";
 import { protocols } from "../sim/protocols/all.ts";
 import { reportOf } from "../sim/campaign/report.ts";
 import { SituationCounter } from "../sim/campaign/situations.ts";
@@ -93,14 +93,16 @@ function checkedSpeed(what: string): Speed {
   const settings = { preset: "fast", compression: false };
   const cluster = clusterOf({
     seed: 1,
-    strategy: played.strategy(settings),
+    strategy: swimProtocol.strategy(settings),
     algorithm: ring({ tokens: 8 }),
     latencyMs: [0.2, 2],
     rejoinIntervalMs: 60_000,
   });
   const situations = new SituationCounter(cluster);
   cluster.watch(situations);
-  for (const watcher of played.watch({ cluster, settings, situations })) cluster.watch(watcher);
+  for (const watcher of swimProtocol.watch({ cluster, settings, situations })) {
+    cluster.watch(watcher);
+  }
   const { simulation } = cluster;
   for (let i = 0; i < 100; i++) {
     cluster.slot({ name: `n${String(i).padStart(2, "0")}`, clusterName: "sim" });
@@ -138,23 +140,23 @@ async function spread(nodes: number): Promise<Spread> {
   (globalThis as unknown as { simulatedView: readonly Peer[] }).simulatedView = view;
   for (let i = 0; i < nodes; i++) cluster.start(i);
   const { simulation } = cluster;
-  // The news of each node's own start is told first: then there is nothing left to say.
+  // Let the broadcasts of each node's start end first.
   simulation.run(90_000_000, () => {
     if (simulation.events % 10_000 !== 0) return false;
     for (const { stats } of cluster.alive()) if (stats.queuedBroadcasts > 0) return false;
     return true;
   });
   const changed = Math.floor(nodes / 2);
-  let told = 0;
+  let reached = 0;
   cluster.watch({
     viewed(_life, { before, peers }) {
-      if (before[changed]!.state !== peers[changed]!.state) told++;
+      if (before[changed]!.state !== peers[changed]!.state) reached++;
     },
   });
   const [began, start, before] = [cpuMs(), simulation.now, simulation.events];
   cluster.running(changed)!.changeState("participant");
-  const done = simulation.run(start + 60_000_000, () => told === nodes);
-  if (!done) throw new Error(`${told} of ${nodes} heard of the change in a minute`);
+  const done = simulation.run(start + 60_000_000, () => reached === nodes);
+  if (!done) throw new Error(`${reached} of ${nodes} received the change in a minute`);
   const virtualMs = (simulation.now - start) / 1000;
   return {
     nodes,
@@ -167,11 +169,11 @@ async function spread(nodes: number): Promise<Spread> {
 }
 
 const TITLES = {
-  speed: "Events in a second of one core, 100 nodes at peace for ten virtual minutes",
+  speed: "Events in a second of one core, 100 idle nodes for ten virtual minutes",
   spread: "One change of state, from its start until the last node knows",
 } as const;
 const CAMPAIGN = "A campaign";
-/** Where the ranges of sizes begin that are counted. */
+/** The lower bounds of the size buckets. */
 const SIZES = [0, 21, 61, 101, 300, 600, 900] as const;
 const PLANTED = "Seeds until a planted bug is found";
 
@@ -195,7 +197,7 @@ function speedSection(): string {
 
 async function spreadSection(most: number): Promise<string> {
   const lines = [
-    "Preset `ckit`: gossip to 3 nodes each 200 ms, and on the back of probes.",
+    "Preset `ckit`: gossip to 3 nodes each 200 ms, and piggybacked on probes.",
     "",
     "| nodes | virtual ms | rounds | log₂ N | rounds / log₂ N | events | CPU ms | heap MB |",
     "| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |",
@@ -235,17 +237,17 @@ async function campaignSection(
   );
   const cpuMinutes = sum(done.map((job) => job.cpuMs)) / 60_000;
   // Of the whole process so far, kilobytes.
-  const mostGb = process.resourceUsage().maxRSS / 1e6;
+  const maxGb = process.resourceUsage().maxRSS / 1e6;
   const sizes = Array.from({ length: count }, (_, i) => draw(protocol, { seed: 1 + i }).nodes);
   const { events, virtualHours, elapsedMs, worstRecoveryMs, failures } = report;
   return [
     `\`deno task sim --protocol ${name} --from 1 --seeds ${count}\`: ${failures.length} failed. ` +
     `${events} events in ${Math.round(virtualHours)} virtual hours; the slowest recovery took ${
       Math.round(worstRecoveryMs / 1000)
-    } s of them. Played in ${cpuMinutes.toFixed(1)} minutes of CPU time, ${
+    } s of them. Ran in ${cpuMinutes.toFixed(1)} minutes of CPU time, ${
       (elapsedMs / 60_000).toFixed(1)
     } minutes of a thread of a machine with other work, by ${workers} threads with ${
-      mostGb.toFixed(1)
+      maxGb.toFixed(1)
     } GB at most.`,
     ...failures.map(({ seed, kind, invariant, detail }) =>
       `Seed ${seed}: ${invariant} (${kind}), ${detail}.`
@@ -259,7 +261,7 @@ async function campaignSection(
   ].join("\n");
 }
 
-/** How many worlds there were of which sizes. */
+/** The number of runs by cluster size. */
 function sizesTable(sizes: readonly number[]): readonly string[] {
   const least = [...SIZES].filter((from) => sizes.some((size) => size >= from));
   const [smallest, largest] = [Math.min(...sizes), Math.max(...sizes)];

@@ -20,7 +20,7 @@ interface Load {
   readonly perBatch: number;
 }
 
-/** Keeps `waiting` batches under way for some seconds. @returns Milliseconds that each took. */
+/** Keeps `waiting` batches in flight for some seconds. @returns Milliseconds that each took. */
 async function load(
   store: LogStore,
   { waiting, perBatch }: Load,

@@ -1,5 +1,5 @@
 /**
- * The one reader of addresses that people type: in options, in environment variables, in files.
+ * Parses the addresses that users write in options, environment variables and files.
  *
  * @module
  */
@@ -7,44 +7,47 @@ import { parseIp, splitHostPort } from "./pure/ip.ts";
 import type { HostPort } from "./pure/ip.ts";
 import { shown } from "./pure/words.ts";
 
-/** One entry of a typed list, and where it stands. */
+/** One entry of an address list, with its position. */
 export interface AddressEntry {
-  /** The entry without quotes, bullets and what else surrounds it. */
+  /** The entry without surrounding quotes, bullets or punctuation. */
   readonly text: string;
-  /** Its line, from 1 on. */
+  /** Its line number, starting at 1. */
   readonly line: number;
 }
 
-/** How {@link readAddress} speaks of what it reads, and whether it may lack a port. */
+/** Options of {@link readAddress}. */
 export interface ReadAddressOptions {
-  /** What cannot be done otherwise: `start the node`. */
+  /** The action named in errors, such as `start the node`. */
   readonly action: string;
-  /** What must be an address: `each of 'addresses'`. */
+  /** The subject named in errors, such as `each of 'addresses'`. */
   readonly subject: string;
-  /** Whether there is a port for addresses without one. */
+  /** Whether a default port exists. */
   readonly hasDefaultPort: boolean;
 }
 
-/** What a byte-order mark, a web page or a chat leaves in a text, and nobody sees. */
+/** Invisible characters from byte-order marks, web pages and chat programs. */
 const INVISIBLE = /[\u200b-\u200f\u2060\ufeff]/g;
-/** `#` ends a line anywhere, `//` where it is in no URL, `;` and the fences of Markdown at the beginning. */
+/**
+ * Comments: `#` anywhere, `//` outside a URL, and `;` or a Markdown fence at the start of a line.
+ */
 const COMMENT = /#.*|(?:^|[\s,;])\/\/.*|^\s*(?:;|```).*/;
 /** An opening bracket, perhaps after a quote, that does not begin an IPv6 address. */
 const LIST = /^\s*["'`\u2018-\u201f]?\s*\[(?![\da-f]*:[\da-f]*:)/i;
 const QUOTES = /^["'`\u2018-\u201f]+|["'`\u2018-\u201f]+$/g;
 
 /**
- * The entries of a typed list: one a line, or with commas, semicolons or spaces between them; with quotes or without, in brackets as JSON
- * and YAML have them, or after `- ` as in YAML. `#` begins a comment, and so does `//` where it belongs to no URL.
+ * Splits a list at line breaks, commas, semicolons or spaces. Entries may be quoted, in JSON or
+ * YAML brackets, or after a YAML `- `. `#` begins a comment, as does `//` outside a URL.
  *
- * @throws {SyntaxError} When a list in brackets does not end, or is JSON of other things than strings.
+ * @throws {SyntaxError} When a bracketed list is unterminated, or is JSON with values other than
+ * strings.
  */
 export function addressEntries(text: string): readonly AddressEntry[] {
   const lines = text.replace(INVISIBLE, "").normalize("NFKC").split(
     /\r\n|[\n\r\u0085\u2028\u2029]/,
   );
-  const told = lines.map((line) => line.replace(COMMENT, "")).join("\n");
-  return (LIST.test(told) ? withoutBrackets(told) : told).split("\n").flatMap((line, at) =>
+  const content = lines.map((line) => line.replace(COMMENT, "")).join("\n");
+  return (LIST.test(content) ? withoutBrackets(content) : content).split("\n").flatMap((line, at) =>
     line.replace(/^\s*[-*\u2022]\s+/, "")
       .split(/[\s,;\u3001]+/)
       .map((entry) => entry.replace(QUOTES, ""))
@@ -54,8 +57,8 @@ export function addressEntries(text: string): readonly AddressEntry[] {
 }
 
 /**
- * The entries of all texts of a list, each of which may hold several. Where there are texts and no entry they come back as they are: who
- * gives an empty text means somebody, and should hear that nobody is there.
+ * The entries of several strings, each of which may hold a list. If there are strings but no
+ * entries, the strings are returned unchanged, so that an empty address is reported as an error.
  */
 export function addressTexts(texts: Iterable<unknown>): readonly unknown[] {
   const given = [...typeof texts === "string" ? [texts] : texts];
@@ -68,7 +71,7 @@ export function addressTexts(texts: Iterable<unknown>): readonly unknown[] {
 /**
  * Reads one entry: `host`, `host:port`, `[v6]`, `[v6]:port`, a bare IPv6 address, or a URL with a port and no path.
  *
- * @throws {TypeError} When it is none; the message names the rule that it breaks.
+ * @throws {TypeError} When it is invalid. The message names the violated rule.
  */
 export function readAddress(text: unknown, options: ReadAddressOptions): HostPort {
   const { action, subject, hasDefaultPort } = options;

@@ -15,10 +15,10 @@ const read = (text: string) => addressTexts([text]).map(one);
 describe("addressEntries()", () => {
   const forms: readonly (readonly [form: string, text: string])[] = [
     ["lines", "a:1\nb:2\n"],
-    ["lines of Windows, with a byte-order mark", "\ufeffa:1\r\nb:2\r\n"],
-    ["lines of old Macs", "a:1\rb:2"],
+    ["Windows line endings, with a byte-order mark", "\ufeffa:1\r\nb:2\r\n"],
+    ["classic Mac line endings", "a:1\rb:2"],
     ["commas", "a:1,b:2,"],
-    ["a comma behind each line", "a:1,\nb:2,\n"],
+    ["a comma after each line", "a:1,\nb:2,\n"],
     ["semicolons", "a:1; b:2"],
     ["spaces and tabs", "  a:1 \t b:2\u00a0"],
     ["quotes", "\"a:1\"\n'b:2'"],
@@ -28,7 +28,7 @@ describe("addressEntries()", () => {
     ["a list of Markdown", "* `a:1`\n* `b:2`\n"],
     ["comments", "# seeds\na:1 # rack 1\n// more\nb:2 // rack 2\n; end\n"],
     ["JSON", '["a:1", "b:2"]'],
-    ["JSON that somebody edited", '[\n  "a:1", // rack 1\n  "b:2",\n]\n'],
+    ["hand-edited JSON", '[\n  "a:1", // rack 1\n  "b:2",\n]\n'],
     ["JSON from a page, fences and all", '```json\n# seeds\n["a:1", "b:2"]\n```\n'],
     ["single quotes in brackets", "['a:1', 'b:2']"],
     ["a YAML flow list", "[a:1, b:2]\n"],
@@ -36,7 +36,7 @@ describe("addressEntries()", () => {
     ["JSON in quotes", `'["a:1","b:2"]'`],
     ["URLs", "http://a:1/ https://b:2"],
     ["characters of full width", "a\uff1a1\uff0cb\uff1a\uff12"],
-    ["what nobody sees", "\u200ba:1\u200b\nb:2\u2060"],
+    ["invisible characters", "\u200ba:1\u200b\nb:2\u2060"],
   ];
   for (const [form, text] of forms) {
     it(`reads ${form}`, () => assertEquals(read(text), ["a:1", "b:2"]));
@@ -71,12 +71,12 @@ describe("addressEntries()", () => {
     assertThrows(() => addressEntries("[a:1, [::1]:2"), SyntaxError, "must end with ]");
   });
 
-  it("refuses half a list, and one of other things", () => {
+  it("rejects an unterminated list, and one of other types", () => {
     assertThrows(() => addressEntries('["a:1", "b:2'), SyntaxError, "must end with ]");
     assertThrows(() => addressEntries('["a:1", 2]'), SyntaxError, "array of strings");
   });
 
-  it("an empty text among others is nobody; alone it is refused where it is read", () => {
+  it("skips an empty string among others, and keeps a lone one to be rejected", () => {
     assertEquals(addressTexts(["a:1", ""]), ["a:1"]);
     assertEquals([addressTexts([]), addressTexts([""]), addressTexts([7])], [[], [""], [7]]);
   });
@@ -108,7 +108,7 @@ describe("readAddress()", () => {
     });
   }
 
-  it("takes what it always took", () => {
+  it("accepts the forms of earlier releases", () => {
     for (
       const text of ["h", "h:1", "my_host.test.:1", "web.1:80", "[::1]:2", "::1", "fe80::1%eth0"]
     ) {

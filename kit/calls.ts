@@ -1,5 +1,5 @@
 /**
- * Calls that can be given up: by their caller, and all together when the node stops.
+ * Cancellable calls: a caller can abort one, and stopping the node aborts all.
  *
  * @module
  */
@@ -8,18 +8,18 @@ import { StoppedError } from "./stopped_error.ts";
 
 /** Options of the asynchronous methods of a node. */
 export interface CallOptions {
-  /** Ends the waiting; the promise then rejects with the signal's reason. */
+  /** Aborts the wait; the promise then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
-/** The calls under way of one node. */
+/** One node's calls in progress. */
 export class Calls {
   readonly #open = new Set<AbortController>();
   #stopped = false;
 
   /**
-   * Runs one call until it ends, its signal aborts, or {@link Calls.stop}. No listener stays behind on the signal. What `run` began goes
-   * on when nobody waits for it any more; `scope` tells it.
+   * Runs one call until it settles, its signal aborts, or {@link Calls.stop}. It leaves no listener
+   * on the signal. Work that `run` started continues after an abort, which `scope` reports.
    *
    * @throws What `run` throws, the signal's reason, or {@link StoppedError} with `action`.
    */
@@ -36,7 +36,7 @@ export class Calls {
     this.#open.add(call);
     try {
       const running = run(call.signal);
-      running.catch(() => {}); // goes on alone after an abort
+      running.catch(() => {}); // it continues unobserved after an abort
       return await abortable(running, call.signal);
     } catch (error) {
       throw error instanceof StoppedError ? new StoppedError(action) : error;
@@ -54,7 +54,7 @@ export class Calls {
     }).catch(() => listener());
   }
 
-  /** Ends all calls with {@link StoppedError}, and those that come later. */
+  /** Rejects all current and future calls with {@link StoppedError}. */
   stop(): void {
     this.#stopped = true;
     for (const call of this.#open) call.abort(new StoppedError("finish the call"));

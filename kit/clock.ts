@@ -1,14 +1,15 @@
 /**
- * What a driver knows of time: a monotonic reading and one-shot timers. Injected, so that tests run on virtual time.
+ * A driver's time source: a monotonic clock and one-shot timers. It is injected, so that tests can
+ * run in virtual time.
  *
  * @module
  */
 import type { KeepAlive } from "./keep_alive.ts";
 import { timeout } from "./timeout.ts";
 
-/** Monotonic time. Readings of two clocks have nothing to do with each other. */
+/** Monotonic time. Readings of different clocks are not comparable. */
 export interface Clock {
-  /** Milliseconds since some instant; never goes back. */
+  /** Milliseconds since an arbitrary origin. It never decreases. */
   now(): number;
   /**
    * Calls `fire` once, not before `afterMs` milliseconds have passed, and never synchronously.
@@ -19,7 +20,7 @@ export interface Clock {
 }
 
 /**
- * The clock of the machine: `performance.now` and `setTimeout`. Its timers keep the process alive.
+ * The system clock: `performance.now` and `setTimeout`. Its timers keep the process alive.
  *
  * @example Usage
  * ```ts

@@ -37,7 +37,7 @@ describe("systemClock()", () => {
 });
 
 describe("cryptoRandom()", () => {
-  it("gives numbers in [0, 1) that use all of it", () => {
+  it("returns numbers that cover [0, 1)", () => {
     const random = cryptoRandom();
     const numbers = Array.from({ length: 4_000 }, random);
     assert(numbers.every((number) => number >= 0 && number < 1));
@@ -50,7 +50,7 @@ describe("cryptoRandom()", () => {
 });
 
 describe("LogThrottle", () => {
-  it("pass() lets one a period through, by subject, and tells how many it held", () => {
+  it("pass() allows one line per subject and period, and counts those suppressed", () => {
     const throttle = new LogThrottle(60_000);
     assertEquals(throttle.pass("a", 0), 0);
     assertEquals(throttle.pass("a", 1), undefined);
@@ -116,7 +116,7 @@ describe("Tally", () => {
 });
 
 describe("TypedEventTarget", () => {
-  it("addEventListener() knows the detail; removeEventListener() ends it", () => {
+  it("addEventListener() delivers the detail until removeEventListener()", () => {
     const target = new TypedEventTarget<{ size: number }>();
     const seen: number[] = [];
     const listener = (event: CustomEvent<number>) => void seen.push(event.detail);

@@ -6,14 +6,14 @@
 import type { Clock } from "./clock.ts";
 
 /**
- * A timer later than this means that the event loop was blocked. Packets that came in the meantime still wait in the runtime; they get
- * one turn of the loop before the timeout, so that an answer that is already here counts as an answer.
+ * A timer that is later than this indicates a blocked event loop. Packets may be queued in the
+ * runtime, so the timeout waits one turn, and responses that have already arrived still count.
  */
 const stallMs = 20;
 
 /** Options of {@link DeadlineTimer}. */
 export interface DeadlineTimerOptions {
-  /** Gives the timer. */
+  /** Provides the timer. */
   readonly clock: Clock;
   /** The deadline has passed. */
   readonly expired: () => void;
@@ -37,7 +37,8 @@ export class DeadlineTimer {
     if (this.#cancel !== undefined) {
       if (deadline === this.#deadline) return;
       const now = this.#options.clock.now();
-      // Already due and already on its way: inputs that move an overdue deadline must not put the timeout off for ever.
+      // The timeout is already pending. Inputs that move an overdue deadline must not postpone it
+      // forever.
       if (deadline <= now && this.#deadline <= now) return;
       this.cancel();
     }
@@ -46,7 +47,7 @@ export class DeadlineTimer {
     this.#set(Math.max(0, deadline - this.#options.clock.now()), () => this.#fire());
   }
 
-  /** Takes the timer back. */
+  /** Cancels the timer. */
   cancel(): void {
     this.#cancel?.();
     this.#cancel = undefined;
@@ -69,7 +70,7 @@ export class DeadlineTimer {
   }
 }
 
-/** Whether a timer this late tells of a stall. */
+/** Whether a timer this late indicates a stall. */
 export function isStall(latenessMs: number): boolean {
   return latenessMs > stallMs;
 }

@@ -1,5 +1,5 @@
 /**
- * Settings from environment variables, as people save them.
+ * Reads settings from environment variables.
  *
  * @module
  */

@@ -1,30 +1,31 @@
 /**
- * Where a node writes what it sees: any structural logger, by default LogTape, which is silent until the app configures it.
+ * Logging. Any structurally compatible logger works. The default is LogTape, which is silent until
+ * the application configures it.
  *
  * @module
  */
 import { callGuarded } from "./guard.ts";
 import { trimOldest } from "./pure/trim_oldest.ts";
 
-/** Facts that belong to a log line. */
+/** The structured fields of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** A logger by structure: LogTape's, pino's and `console` fit as they are. */
+/** A structural logger type, which LogTape, pino and `console` satisfy. */
 export interface Logger {
-  /** For whoever looks for a fault. */
+  /** Details for debugging. */
   debug(message: string, fields?: LogFields): void;
-  /** A change worth a line: started, joined, admitted, stopped. */
+  /** A notable change, such as a start, join or stop. */
   info(message: string, fields?: LogFields): void;
-  /** Something failed and the node goes on. */
+  /** A failure that the node tolerates. */
   warn(message: string, fields?: LogFields): void;
-  /** Something is broken that should never be. */
+  /** A failure that should never happen. */
   error(message: string, fields?: LogFields): void;
 }
 
 /** The logger for `logger: false`. */
 export const SILENT: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
 
-/** Where LogTape keeps the one root of its loggers, which all its copies in a process share. */
+/** The key of LogTape's root logger, which all copies of LogTape in a process share. */
 const root = Symbol.for("logtape.rootLogger");
 
 interface WithLogTape {
@@ -32,8 +33,8 @@ interface WithLogTape {
 }
 
 /**
- * The default logger: LogTape's category `["@ck/cluster"]`. Silent unless the app configures LogTape, which is not loaded before: whoever
- * configures it has it.
+ * The default logger: LogTape's category `["@ck/cluster"]`. It is silent, and does not load
+ * LogTape, until the application configures that.
  */
 export function logtape(): Logger {
   const write = (level: keyof Logger) => (message: string, fields?: LogFields): void =>
@@ -46,10 +47,13 @@ export function logtape(): Logger {
   });
 }
 
-/** Writes to the console what must not go unheard, unless LogTape is there: then its configuration decides. */
+/**
+ * Writes important messages to the console. If LogTape is loaded, its configuration applies
+ * instead.
+ */
 export function lastResort(level: "warn" | "error", message: string, fields: LogFields): void {
   if ((globalThis as WithLogTape)[root] !== undefined) return;
-  // deno-lint-ignore purity/quiet -- asked for: who configured nothing hears of trouble here, or never
+  // deno-lint-ignore purity/quiet -- without a configured logger, problems would go unreported
   console[level](`@ck/cluster: ${message}`, fields);
 }
 
@@ -109,7 +113,7 @@ export function logCallbackError(name: string, error: unknown): void {
   lastResort("error", `${name} failed`, { error });
 }
 
-/** Lets one line a subject and period through, and says with the next one how many it held back. */
+/** Allows one line per subject and period, and counts those that it suppresses. */
 export class LogThrottle {
   readonly #periodMs: number;
   readonly #subjects = new Map<string, { at: number; held: number }>();
@@ -119,7 +123,10 @@ export class LogThrottle {
     this.#periodMs = periodMs;
   }
 
-  /** Whether a line about `subject` may pass at instant `now`: `undefined`, or how many were held back since the last one. */
+  /**
+   * Returns `undefined` to suppress a line about `subject`, or else the number suppressed since the
+   * last one.
+   */
   pass(subject: string, now: number): number | undefined {
     const last = this.#subjects.get(subject);
     if (last !== undefined && now - last.at < this.#periodMs) {
@@ -128,7 +135,7 @@ export class LogThrottle {
     }
     this.#subjects.delete(subject);
     this.#subjects.set(subject, { at: now, held: 0 });
-    trimOldest(this.#subjects, 256); // a peer can make up subjects (names in conflict)
+    trimOldest(this.#subjects, 256); // peers control some subjects, such as conflicting names
     return last?.held ?? 0;
   }
 }

@@ -1,16 +1,16 @@
 /**
- * AES-GCM by the machine: the same bytes for the same input, as if it were script, and many times as fast.
+ * Native AES-GCM. It is deterministic, like a JavaScript implementation, and many times faster.
  *
  * @module
  */
 import { nodeCrypto } from "./node_crypto.ts";
 import { ghash } from "./pure/ghash.ts";
 
-/** What a message is sealed and opened with. */
+/** The parameters for encrypting or decrypting one message. */
 export interface GcmOptions {
   /** 16, 24 or 32 bytes. */
   readonly key: Uint8Array;
-  /** 12 bytes, never twice under one key. */
+  /** 12 bytes. It must never be reused with the same key. */
   readonly nonce: Uint8Array;
   /** Authenticated with the message, but not part of it. */
   readonly associatedData: Uint8Array;
@@ -47,13 +47,13 @@ function lacksCipher(key: Uint8Array): boolean {
   return key.length === 24 && "Deno" in globalThis;
 }
 
-/** {@link seal} of AES in counter mode and GHASH, for where the machine has only these. */
+/** {@link seal} built from AES-CTR and GHASH, for runtimes that lack the GCM cipher. */
 export function assembledSeal(message: Uint8Array, options: GcmOptions): Uint8Array {
   const { mask, text } = counted(message, options);
   return joined(text, tagOf(text, mask, options));
 }
 
-/** {@link open}, likewise. */
+/** The matching fallback for {@link open}. */
 export function assembledOpen(sealed: Uint8Array, options: GcmOptions): Uint8Array {
   const ciphertext = sealed.subarray(0, -TAG_BYTES);
   const { mask, text } = counted(ciphertext, options);

@@ -13,7 +13,7 @@ const options = fc.record({
 });
 
 describe("AES-GCM", () => {
-  it("has the bytes of another implementation, whole or assembled, and takes them apart", () => {
+  it("matches another implementation, natively and in the fallback, and decrypts", () => {
     fc.assert(fc.property(options, bytes(0, 70), (given, message) => {
       const expected = gcm(given.key, given.nonce, given.associatedData).encrypt(message);
       assertEquals(seal(message, given), expected);
@@ -23,7 +23,7 @@ describe("AES-GCM", () => {
     }));
   });
 
-  it("refuses what was changed in one bit, and other associated data", () => {
+  it("rejects a flipped bit and different associated data", () => {
     fc.assert(fc.property(options, bytes(0, 40), fc.nat(), (given, message, bit) => {
       const sealed = seal(message, given);
       const associatedData = Uint8Array.of(...given.associatedData, 0);

@@ -1,10 +1,11 @@
-/** What of `process` is used here; every runtime has it as a global. */
+/** The part of the global `process` that is used here. */
 interface Runtime {
   readonly process: { getBuiltinModule?(name: string): unknown };
 }
 
 /**
- * The runtime's `node:crypto`, loaded when it is asked for: an import would cost every program on Bun 4 MB of memory, and few use it.
+ * Loads `node:crypto` lazily. An import would cost every program on Bun 4 MB of memory, and few
+ * need it.
  *
  * @throws {Error} On Node before 22.3.
  */

@@ -1,4 +1,7 @@
-/** Decodes a text file as its byte-order mark says, or as the zeros of UTF-16 without one; else as UTF-8, whatever is in it. */
+/**
+ * Decodes a text file by its byte-order mark, or as UTF-16 if its zero bytes suggest that, or else
+ * as lenient UTF-8.
+ */
 export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }

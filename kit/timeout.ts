@@ -1,5 +1,5 @@
 /**
- * Limits of any length.
+ * Timeouts of any length.
  *
  * @module
  */

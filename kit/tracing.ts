@@ -21,7 +21,7 @@ interface Span {
   end(): void;
 }
 
-/** What is used of the registered providers. */
+/** The parts of the registered providers that are used here. */
 interface Providers {
   readonly trace?: {
     getTracer(scope: string): {

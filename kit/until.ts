@@ -1,7 +1,10 @@
 import { StoppedError } from "./stopped_error.ts";
 import type { Watchers } from "./watch.ts";
 
-/** Resolves once something holds, which is looked at after each change. @throws What `signal` aborts with, or {@link StoppedError}. */
+/**
+ * Resolves once a condition holds, checking after each change. @throws The reason of `signal`, or
+ * {@link StoppedError}.
+ */
 export function until(
   watchers: Watchers,
   holds: () => boolean,

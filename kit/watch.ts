@@ -5,11 +5,14 @@
  */
 import { microtask } from "./microtask.ts";
 
-/** Something with a current value and changes. */
+/** An observable value. */
 export interface Watchable<T> {
-  /** The value now. */
+  /** The current value. */
   current(): T;
-  /** Calls `change` after every change and `end` when there will be none any more. Returns what ends the subscription. */
+  /**
+   * Calls `change` after every change, and `end` after the last. Returns a function that
+   * unsubscribes.
+   */
   subscribe(change: () => void, end: () => void): () => void;
 }
 
@@ -18,18 +21,18 @@ interface Watcher {
   readonly end: () => void;
 }
 
-/** Those who watch one source. */
+/** The subscribers of one source. */
 export class Watchers {
   readonly #watchers = new Set<Watcher>();
   #waking = false;
   #ended = false;
 
-  /** How many there are. */
+  /** The number of subscribers. */
   get size(): number {
     return this.#watchers.size;
   }
 
-  /** Adds one; see {@link Watchable.subscribe}. */
+  /** Adds a subscriber; see {@link Watchable.subscribe}. */
   subscribe(change: () => void, end: () => void): () => void {
     if (this.#ended) {
       end();
@@ -40,12 +43,12 @@ export class Watchers {
     return () => void this.#watchers.delete(watcher);
   }
 
-  /** Something changed. */
+  /** Notifies the subscribers of a change. */
   changed(): void {
     for (const { change } of [...this.#watchers]) change();
   }
 
-  /** Something changed; they hear of it once, when all that changes in this turn is in place. */
+  /** Notifies the subscribers once, after all changes of this turn. */
   changedSoon(): void {
     if (this.#waking || this.#watchers.size === 0) return;
     this.#waking = true;
@@ -55,7 +58,7 @@ export class Watchers {
     });
   }
 
-  /** Nothing will change any more. Idempotent. */
+  /** Ends all subscriptions. Idempotent. */
   end(): void {
     this.#ended = true;
     for (const { end } of [...this.#watchers]) end();

@@ -13,7 +13,9 @@ import type { Usage } from "../../tests/support/remote.ts";
 
 const SAMPLES = 30;
 const REQUESTS_PER_SECOND = 600;
-/** What the last third's median may exceed the middle third's by. The first third is warm-up. */
+/**
+ * The allowed growth of the median from the middle third to the last. The first third is warm-up.
+ */
 const TOLERANCES = { heap: 0.05, RSS: 0.1 } as const;
 
 /** Prints each copy's memory over time, and returns whether it stayed flat. */

@@ -10,7 +10,7 @@ export interface Event {
   readonly text: string;
 }
 
-/** What a process must be able to do. */
+/** The operations that a process implements. */
 export interface Bus {
   subscribe(listener: (event: Event) => void): Promise<unknown>;
   publish(event: Event): Promise<unknown>;
@@ -19,9 +19,9 @@ export interface Bus {
 /** The functions that the benchmark calls in a process. */
 export type Load = {
   subscribe(index: number): Promise<void>;
-  /** Runs publishers for so long, each with one call at a time. Returns the total ever published. */
+  /** Runs closed-loop publishers for a duration. Returns the cumulative number published. */
   publish(publishers: number, ms: number): Promise<number>;
-  /** Waits until so many messages have ever arrived. */
+  /** Waits until a cumulative number of messages has arrived. */
   received(count: number): Promise<void>;
   cpuMs(): number;
 };

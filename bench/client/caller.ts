@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console
 /**
- * A program outside: `calls|watch|etcd ADDR`. Prints the cells of its row.
+ * A client process: `calls|watch|etcd ADDR`. Prints the cells of its row.
  *
  * @module
  */
@@ -19,7 +19,9 @@ const connect = () =>
 const client = await connect();
 const base = `http://${client.members[0]!.services.http}`;
 
-/** One at a time, the ways in a new order each round, so that all meet the same machine. */
+/**
+ * Sequential calls. The variants are reordered each round, so that machine noise affects all alike.
+ */
 async function calls(): Promise<string[]> {
   const ways = [
     (key: string) => fetch(`${base}/${key}`),

@@ -1,4 +1,4 @@
-/** What the parts of the benchmark share. */
+/** Shared code of the benchmark's parts. */
 import { median } from "../../kit/pure/median.ts";
 import type { MemberStart } from "../../tests/support/store_member.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
@@ -6,7 +6,7 @@ import type { Done } from "./load.ts";
 import type { functions } from "./member.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 
-/** As the command line says. */
+/** The command-line options. */
 export interface Bench {
   readonly command: readonly string[];
   readonly callers: number;
@@ -17,7 +17,7 @@ export interface Bench {
 /** Figures by their names, for each row of a table. */
 export type Rows = Record<string, Record<string, number>>;
 
-/** Code gets warm, and partitions begin. */
+/** Time for JIT compilation and the first write of each partition. */
 export const WARM_MS = 8_000;
 
 /** Members as processes. */
@@ -34,12 +34,12 @@ export class Members implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** Starts so many more, and waits until they have their shares. */
+  /** Starts additional members, and waits until they have their shares. */
   async add(count: number): Promise<void> {
     await (await this.prepare(count))();
   }
 
-  /** Only starts their processes. @returns Does the rest. */
+  /** Only starts their processes. @returns A function that joins them. */
   async prepare(count: number): Promise<() => Promise<void>> {
     const ports = await freePorts(count);
     this.#ports.push(...ports);

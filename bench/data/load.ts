@@ -1,8 +1,8 @@
-/** Callers, and what they saw. */
+/** Load generators and their measurements. */
 import { randomBytes } from "node:crypto";
 import { setImmediate, setTimeout } from "node:timers/promises";
 
-/** What one process did. */
+/** One process's measurements. */
 export interface Done {
   readonly count: number;
   readonly perSecond: number;
@@ -22,7 +22,7 @@ export function randomText(length: number): string {
   return randomBytes(length / 2).toString("hex");
 }
 
-/** Runs callers for so long, each with one call at a time. */
+/** Runs closed-loop callers for a duration. */
 export async function flatOut(callers: number, ms: number, call: Call): Promise<Done> {
   const tookMs: number[] = [];
   const sinceMs = performance.now();
@@ -39,7 +39,7 @@ export async function flatOut(callers: number, ms: number, call: Call): Promise<
   return doneOf(tookMs, sinceMs);
 }
 
-/** Begins calls at a fixed rate, whether or not those before were answered. Times count from when a call was due. */
+/** Open-loop load: starts calls at a fixed rate. Latency counts from when a call was due. */
 export function steadily(perSecond: number, call: Call): () => Promise<Done> {
   const tookMs: number[] = [];
   const sinceMs = performance.now();

@@ -44,7 +44,7 @@ export const functions = {
     stop = steadily(perSecond, (key) => store.set(key, VALUE));
   },
   stop: () => stop(),
-  /** Writes those of so many entries that this member leads. */
+  /** Writes the entries that this member leads, out of a total count. */
   async fill(count: number, bytes: number) {
     const store = cluster.store("ballast");
     await inParallel(count, async (index) => {
@@ -52,7 +52,7 @@ export const functions = {
       if (cluster.leader(key)?.self) await store.set(key, key.padEnd(bytes, "x"));
     });
   },
-  /** Writes this member's third of so many entries of 100 bytes. */
+  /** Writes this member's third of the entries of 100 bytes. */
   async fillSmall(count: number, expiresAtMs: number = Infinity) {
     const store = cluster.store("small");
     const first = cluster.members.findIndex(({ self }) => self);
@@ -61,7 +61,7 @@ export const functions = {
       (index) => store.set(`key:${3 * index + first}`, VALUE, { ttlMs: expiresAtMs - Date.now() }),
     );
   },
-  /** Writes this member's third of so many entries. */
+  /** Writes this member's third of the entries. */
   async fillRandom(count: number, bytes: number) {
     const store = cluster.store("random");
     const first = cluster.members.findIndex(({ self }) => self);

@@ -1,6 +1,6 @@
 /**
  * The store's message pattern over HTTP/2 with no bookkeeping: caller, leader, two followers and
- * back, in one binary frame per peer and turn. It has no leases, log or retries, so it is a floor.
+ * back, in one binary frame per peer and turn. It has no leases, log or retries, so it is a lower bound.
  */
 import { Buffer } from "node:buffer";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-/** What metrics and tracing cost the write rate. */
+/** The effect of metrics and tracing on the write rate. */
 import { startRemote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";

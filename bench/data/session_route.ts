@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import { VALUE } from "./load.ts";
 
-/** What a route needs of a store or of Redis. */
+/** The operations that the route needs from a store or Redis. */
 export interface Backend {
   get(key: string): Promise<unknown>;
   set(key: string, value: string): Promise<unknown>;

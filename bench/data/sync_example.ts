@@ -36,5 +36,5 @@ async function serving(port: number): Promise<void> {
     await response?.text();
     if (response?.status === 404) return;
   }
-  throw new Error(`Nobody serves port ${port}`);
+  throw new Error(`No server listens on port ${port}`);
 }

@@ -1,6 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
- * One member for `deno task bench:etcd`: `PORT OPTIONS`. It tells its parent how it is, whenever that changes.
+ * One member for `deno task bench:etcd`: `PORT OPTIONS`. It reports each status change to its
+ * parent.
  *
  * @module
  */
@@ -8,10 +9,10 @@ import process from "node:process";
 import { engineInternalsOf } from "../../cluster/internals.ts";
 import { Cluster, etcd, raft } from "../../mod.ts";
 
-/** How a member is. */
+/** A member's status. */
 export interface Report {
   readonly atMs: number;
-  /** Partitions for which `isLeader()` says yes. */
+  /** Partitions for which `isLeader()` is true. */
   readonly leads: number;
   readonly decides: boolean;
   readonly healthy: boolean;

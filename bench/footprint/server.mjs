@@ -1,6 +1,7 @@
 /**
- * A server as users have them, told on the command line whether a node lives in it, and of which package. Plain JavaScript: to read
- * TypeScript costs Node some 20 MB, which would hide what a package costs.
+ * A typical server. The command line selects whether it hosts a node, and from which package. It is
+ * plain JavaScript, since loading TypeScript costs Node about 20 MB, which would hide the package's
+ * cost.
  */
 import { Hono } from "hono";
 import { serve } from "./serve.mjs";

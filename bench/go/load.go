@@ -11,7 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// figures are what a closed loop measured: of what ended after the warm-up, and before the time was over.
+// figures are a closed loop's measurements of the operations that ended between the warm-up and the
+// deadline.
 type figures struct {
 	Ops     int     `json:"ops"`
 	Seconds float64 `json:"seconds"`
@@ -20,8 +21,8 @@ type figures struct {
 	MaxMs   float64 `json:"maxMs"`
 }
 
-// closedLoop runs operations on so many goroutines, each one after the other. It ends when the time is over, or when
-// `count` operations were begun if that is positive, and returns when all have ended.
+// closedLoop runs sequential operations on each of several goroutines, until the deadline or, if
+// `count` is positive, until that many have started. It returns when all have ended.
 func closedLoop(concurrency, count int, warmup, measured time.Duration, op func(worker int, sequence uint64) error) (figures, error) {
 	var begun atomic.Int64
 	var firstError error
@@ -66,7 +67,7 @@ func closedLoop(concurrency, count int, warmup, measured time.Duration, op func(
 	return f, firstError
 }
 
-// apply commits one command and notes how it went.
+// apply commits one command and records its outcome.
 func (n *node) apply(command []byte) error {
 	err := n.raft.Apply(command, 0).Error()
 	switch {

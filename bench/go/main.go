@@ -1,5 +1,6 @@
-// Command bench is one node of a cluster built on hashicorp/raft, with a load generator inside, that is told what to do on standard
-// input, one JSON object a line, and answers on standard output: see ../raft/line_protocol.ts.
+// Command bench is one hashicorp/raft node with a built-in load generator. It reads requests from
+// standard input, one JSON object per line, and responds on standard output: see
+// ../raft/line_protocol.ts.
 package main
 
 import (
@@ -63,7 +64,7 @@ func main() {
 	flag.StringVar(&o.members, "members", "", "NAME=IP:PORT of all voters, this one too, separated by commas")
 	flag.StringVar(&o.dir, "dir", "", "folder of this node's files")
 	flag.StringVar(&o.store, "store", "memory", "memory, fsync or nosync")
-	flag.IntVar(&o.maxAppendEntries, "max-append-entries", 64, "most entries a message")
+	flag.IntVar(&o.maxAppendEntries, "max-append-entries", 64, "maximum entries per message")
 	flag.IntVar(&timeoutMs, "timeout-ms", 1000, "heartbeat and election timeout")
 	flag.Uint64Var(&o.trailing, "trailing-entries", 10240, "entries kept behind a snapshot")
 	flag.IntVar(&o.stateBytes, "state-bytes", 0, "ballast of the state machine")
@@ -81,7 +82,7 @@ func main() {
 	serve(n, os.Stdin, &lines{to: os.Stdout})
 }
 
-// serve answers requests until one says stop. Input that just ends is an order to crash.
+// serve handles requests until a stop request. The end of the input simulates a crash.
 func serve(n *node, in io.Reader, out *lines) {
 	reader := bufio.NewReader(in)
 	for {
@@ -193,7 +194,7 @@ func (n *node) takeover(r request, reply map[string]any) error {
 			if n.raft.State() == raft.Leader {
 				reply["leaderAtMs"] = nowMs()
 				if err := n.apply(command(n.runs.Add(1), 0, 0, r.Bytes)); err != nil {
-					continue // It lost the lead again: see who has it next.
+					continue // It lost the leadership again: wait for the next leader.
 				}
 				reply["atMs"], reply["won"], reply["term"] = nowMs(), true, n.raft.CurrentTerm()
 				return nil
@@ -205,7 +206,7 @@ func (n *node) takeover(r request, reply map[string]any) error {
 		}
 		time.Sleep(200 * time.Microsecond)
 	}
-	return errors.New("nobody took over in time")
+	return errors.New("no leader was elected in time")
 }
 
 func nowMs() float64 { return float64(time.Now().UnixMicro()) / 1000 }

@@ -19,10 +19,11 @@ const program = new URL("./member.ts", import.meta.url);
 const members = ports.map((port) =>
   new MemberProcess(port, [root, ...ports.map(String)], undefined, program)
 );
-const [gate, owner, third] = members as [MemberProcess, MemberProcess, MemberProcess];
-const url = (path: string, at = gate) => `http://127.0.0.1:${Reflect.get(at.seen!, "port")}${path}`;
+const [gateway, owner, third] = members as [MemberProcess, MemberProcess, MemberProcess];
+const url = (path: string, at = gateway) =>
+  `http://127.0.0.1:${Reflect.get(at.seen!, "port")}${path}`;
 
-async function ask(path: string, at = gate) {
+async function ask(path: string, at = gateway) {
   return await (await fetch(url(path, at))).json(); // a failure is no JSON, and ends the run
 }
 
@@ -65,8 +66,8 @@ async function connected(key: string): Promise<TestSocket> {
 
 async function echo(line: TestSocket, data: string | Uint8Array<ArrayBuffer>): Promise<void> {
   line.socket.send(data);
-  const [heard] = await line.take(1);
-  if (typeof data === "string" ? heard !== data : !heard) throw new Error(`heard ${heard}`);
+  const [echoed] = await line.take(1);
+  if (typeof data === "string" ? echoed !== data : !echoed) throw new Error(`echoed ${echoed}`);
 }
 
 async function streams(): Promise<void> {
@@ -146,10 +147,10 @@ async function storm(): Promise<void> {
 async function block(): Promise<void> {
   const blocked = ask("/things/culprit/block", owner).catch(() => {});
   const tookMs = await timed(() =>
-    gate.until("it is down", ({ live }) => live.length === 2).then(() => ask("/things/0/write"))
+    gateway.until("it is down", ({ live }) => live.length === 2).then(() => ask("/things/0/write"))
   );
   await blocked;
-  await gate.until("it is back", ({ live }) => live.length === 3);
+  await gateway.until("it is back", ({ live }) => live.length === 3);
   console.log(
     `An object blocks for 10 s: another member writes after ${
       tookMs.toFixed(0)

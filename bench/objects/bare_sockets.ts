@@ -1,4 +1,4 @@
-/** A server that takes WebSockets and does nothing with them: what they cost without objects. */
+/** A server that only accepts WebSockets, as the baseline without objects. */
 import { env } from "node:process";
 import { WebSocketServer } from "ws";
 import { serveCalls } from "../../tests/support/remote.ts";

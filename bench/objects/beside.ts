@@ -94,7 +94,7 @@ export function writes(run: Run): Promise<void> {
 async function messages(
   run: Run,
   sides: readonly (readonly [name: string, side: Side, protocol: Protocol])[],
-  { each, hearers, perSecond }: Readonly<Record<"each" | "hearers" | "perSecond", number>>,
+  { each, receivers, perSecond }: Readonly<Record<"each" | "receivers" | "perSecond", number>>,
 ): Promise<void> {
   head("", "median, ms", "p99, ms", "servers' CPU each, µs", "with clients, µs", "servers' MiB");
   for (const [name, side, protocol] of sides) {
@@ -102,7 +102,7 @@ async function messages(
       if (side.startsWith("Redis")) await fleet.all(protocol);
       await using clients = Program.of(new URL("./clients.ts", import.meta.url), run);
       const usages = () => Promise.all([usage(), clients.call<Usage>("usage")]);
-      const send = () => clients.call<Timing>("send", perSecond, 3 * run.forMs, hearers);
+      const send = () => clients.call<Timing>("send", perSecond, 3 * run.forMs, receivers);
       await clients.call("connect", protocol, fleet.ports.slice(0, 3), 100, each);
       await send(); // warms up
       const before = await usages();
@@ -119,7 +119,7 @@ export function rooms(run: Run): Promise<void> {
   return messages(run, [
     ["ours", "ours, disk", "room"],
     ["Socket.IO", "Redis, memory", "socketIo"],
-  ], { each: 10, hearers: 10, perSecond: 2_000 });
+  ], { each: 10, receivers: 10, perSecond: 2_000 });
 }
 
 /** 100 documents with an editor on each server, beside Hocuspocus, which stores nothing. */
@@ -128,7 +128,7 @@ export function edits(run: Run): Promise<void> {
     ["ours, each edit on three disks", "ours, disk", "doc"],
     ["ours, nothing stored", "ours, disk", "draft"],
     ["Hocuspocus, nothing stored", "Redis, memory", "hocuspocus"],
-  ], { each: 3, hearers: 2, perSecond: 1_000 });
+  ], { each: 3, receivers: 2, perSecond: 1_000 });
 }
 
 /** A job a second while one server after the other is restarted, beside BullMQ. All run at the same time, as they mostly wait. */

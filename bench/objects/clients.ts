@@ -13,7 +13,7 @@ const Y: typeof import("yjs") = requirePeer("yjs"); // the one that Hocuspocus h
 const senders: Send[] = [];
 let samplesMs: number[] = [];
 
-function heard(text: unknown): void {
+function onMessage(text: unknown): void {
   for (const sentMs of String(text).split(";").slice(0, -1)) {
     samplesMs.push(performance.now() - Number(sentMs));
   }
@@ -34,7 +34,7 @@ async function open(url: string, message: (data: Uint8Array) => void): Promise<W
 
 function typist(doc: import("yjs").Doc): Send {
   const text = doc.getText();
-  text.observe(({ delta }, { local }) => local || delta.forEach(({ insert }) => heard(insert)));
+  text.observe(({ delta }, { local }) => local || delta.forEach(({ insert }) => onMessage(insert)));
   return (word) => text.insert(text.length, word);
 }
 
@@ -47,14 +47,14 @@ async function editor(url: string): Promise<Send> {
 
 const connect = {
   async room(url, key) {
-    const socket = await open(`${url}/room/${key}`, heard);
+    const socket = await open(`${url}/room/${key}`, onMessage);
     return (text) => socket.send(text);
   },
   doc: (url, key) => editor(`${url}/doc/${key}`),
   draft: (url, key) => editor(`${url}/draft/${key}`),
   async socketIo(url, room) {
     const options = { transports: ["websocket"], forceNew: true, query: { room } };
-    const socket = requirePeer("socket.io-client").io(url, options).on("m", heard);
+    const socket = requirePeer("socket.io-client").io(url, options).on("m", onMessage);
     await once(socket, "connect");
     return (text) => socket.emit("m", text);
   },
@@ -75,7 +75,7 @@ const connect = {
   },
 } satisfies Record<string, (url: string, key: string) => Promise<Send>>;
 
-/** What clients can speak. */
+/** The clients' protocols. */
 export type Protocol = keyof typeof connect;
 
 serveCalls({
@@ -84,11 +84,11 @@ serveCalls({
       const port = ports[Math.floor(i / keys) % ports.length];
       senders[i] = await connect[protocol](`ws://127.0.0.1:${port}`, `k${i % keys}`);
     }),
-  async send(perSecond: number, forMs: number, hearers: number) {
+  async send(perSecond: number, forMs: number, receivers: number) {
     samplesMs = [];
     const send = (i: number) => senders[i % senders.length]!(`${performance.now().toFixed(2)};`);
     const sent = await openLoop(perSecond, AbortSignal.timeout(forMs), send);
-    await eventually("all has arrived, once", () => samplesMs.length === sent * hearers);
+    await eventually("every message has arrived once", () => samplesMs.length === sent * receivers);
     return { ...timingOf(samplesMs, forMs), count: sent };
   },
 });

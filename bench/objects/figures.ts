@@ -1,5 +1,5 @@
 /**
- * What objects cost and how long they take, beside their aims.
+ * The cost and latency of objects, compared with their targets.
  *
  * @module
  */
@@ -38,15 +38,18 @@ export async function routing({ runtime, forMs }: Run): Promise<void> {
   }
 }
 
-/** A gibibyte each way through a gate, whose memory is looked at on the way. */
+/** Streams a gibibyte each way through a gateway, and samples its memory. */
 export async function streams({ runtime }: Run): Promise<void> {
   await using fleet = await Fleet.start({ runtime, size: 2 });
-  const [owner, gate] = fleet.servers as [Program, Program];
+  const [owner, gateway] = fleet.servers as [Program, Program];
   const key = await owner.call<string>("ownKey");
   const url = `http://127.0.0.1:${fleet.ports[1]}/pipe/${key}`;
-  const looks: (readonly [live: number, rss: number])[] = [];
+  const samples: (readonly [live: number, rss: number])[] = [];
   const look = async () =>
-    looks.push([await gate.call<number>("liveBytes"), (await gate.call<Usage>("usage")).rssBytes]);
+    samples.push([
+      await gateway.call<number>("liveBytes"),
+      (await gateway.call<Usage>("usage")).rssBytes,
+    ]);
   const up = async (bytes: number) => {
     const sending = request(url, { method: "POST", agent: false });
     const answered = once(sending, "response");
@@ -70,10 +73,11 @@ export async function streams({ runtime }: Run): Promise<void> {
   await down(32 * MIB);
   head("", "MiB a second", "more in use at the gateway, MiB", "more resident, MiB");
   for (const [name, carry] of Object.entries({ up, down })) {
-    looks.length = 0;
+    samples.length = 0;
     await look();
     const tookMs = await timed(() => carry(GIB));
-    const more = (at: 0 | 1) => (Math.max(...looks.map((one) => one[at])) - looks[0]![at]) / MIB;
+    const more = (at: 0 | 1) =>
+      (Math.max(...samples.map((one) => one[at])) - samples[0]![at]) / MIB;
     row(`1 GiB ${name}`, 1_024_000 / tookMs, more(0), more(1));
   }
   const unread = await get(GIB);
@@ -96,7 +100,7 @@ async function added(fleet: Fleet, act: () => Promise<unknown>): Promise<readonl
   return (await look()).map((bytes, i) => bytes - before[i]!);
 }
 
-/** 10,000 sockets on a member that is their gate and their owner. */
+/** 10,000 sockets on a member that is their gateway and their owner. */
 export async function sockets(run: Run): Promise<void> {
   head("10,000 sockets", "in use, KiB each", "resident, KiB each");
   for (const [name, file] of [["objects", "member"], ["`ws` alone", "bare_sockets"]] as const) {
@@ -111,7 +115,7 @@ export async function sockets(run: Run): Promise<void> {
   }
 }
 
-/** How fast objects start, and what they take. */
+/** The activation rate and memory of objects. */
 export async function idle({ runtime }: Run): Promise<void> {
   await using fleet = await Fleet.start({ runtime });
   head("", "starts a second", "in use, MB", "resident, MB");
@@ -137,7 +141,7 @@ export async function scaling({ runtime }: Run): Promise<void> {
   const stay = [...fleet.servers];
   const touch = (operation: string) =>
     Promise.all(stay.map((one) => one.call("each", operation, 3_334)));
-  head("", "took, s", "partitions with a new owner", "moves", "a second", "least live holders");
+  head("", "took, s", "partitions with a new owner", "moves", "a second", "minimum live replicas");
   const change = async (name: string, act: () => Promise<unknown>) => {
     await stay[0]!.call("moves");
     const tookMs = await timed(act);
@@ -157,7 +161,10 @@ export async function scaling({ runtime }: Run): Promise<void> {
   );
 }
 
-/** From the end of an owner to the next write of its key. Each member is hit once, so also the one that decides. */
+/**
+ * The time from an owner's exit to the next write of its key. Each member exits once, including the
+ * controller.
+ */
 export async function failover({ runtime }: Run): Promise<void> {
   head("`leaseMs`", "first kill, ms", "second", "third");
   for (const leaseMs of [2_500, 500]) {

@@ -7,21 +7,21 @@ import { Program } from "../../tests/support/program.ts";
 
 /** Options of {@link Fleet.start}. */
 export interface FleetOptions {
-  /** The path of what runs the servers. */
+  /** The path of the servers' runtime. */
   readonly runtime: string;
   /** @default {member.ts} */
   readonly module?: URL;
-  /** So many start at first. @default {3} */
+  /** The initial number of servers. @default {3} */
   readonly size?: number;
   readonly leaseMs?: number;
   readonly partitions?: number;
-  /** Members have no directories. */
+  /** Members have no persistence. */
   readonly inMemory?: boolean;
   /** Of Redis or PostgreSQL. */
   readonly databasePort?: number;
 }
 
-/** What a server finds in the variable `SETTINGS`. */
+/** The content of a server's `SETTINGS` variable. */
 export interface Settings extends FleetOptions {
   readonly name: string;
   readonly port: number;
@@ -30,12 +30,12 @@ export interface Settings extends FleetOptions {
   readonly dir: string;
 }
 
-const MOST_SERVERS = 10;
+const MAX_SERVERS = 10;
 
 /** Copies of one server, as processes. */
 export class Fleet implements AsyncDisposable {
   readonly servers: Program[] = [];
-  /** Where each answers clients; behind those, where members reach each other. */
+  /** The ports for clients, followed by the ports between members. */
   readonly ports: readonly number[];
   readonly dir: string;
   readonly #options: FleetOptions;
@@ -43,7 +43,7 @@ export class Fleet implements AsyncDisposable {
   /** Resolves when all are ready. */
   static async start(options: FleetOptions): Promise<Fleet> {
     const dir = await mkdtemp(join(tmpdir(), "objects-"));
-    const fleet = new Fleet(options, dir, await freePorts(2 * MOST_SERVERS));
+    const fleet = new Fleet(options, dir, await freePorts(2 * MAX_SERVERS));
     const { size = 3 } = options;
     try {
       for (let at = 0; at < size; at++) fleet.launch(at);
@@ -64,7 +64,7 @@ export class Fleet implements AsyncDisposable {
   /** Starts a server, with the ports and the directory of its number. */
   launch(at: number): Program {
     const { runtime, size = 3, module = new URL("./member.ts", import.meta.url) } = this.#options;
-    const addrs = this.ports.slice(MOST_SERVERS).map((port) => `127.0.0.1:${port}`);
+    const addrs = this.ports.slice(MAX_SERVERS).map((port) => `127.0.0.1:${port}`);
     const settings: Settings = {
       ...this.#options,
       name: `${at}`,

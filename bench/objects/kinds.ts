@@ -5,7 +5,7 @@
  */
 import type { Handlers, Self } from "../../objects/mod.ts";
 
-/** A journal keeps so many of its latest entries. */
+/** The number of recent entries that a journal keeps. */
 export const JOURNAL_KEEPS = 100;
 
 /** A token bucket that is never empty. */

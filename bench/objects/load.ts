@@ -1,7 +1,7 @@
 import { Agent, request } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 
-/** How many were done, and how long each took. */
+/** The number of completed calls, and their latencies. */
 export interface Timing {
   readonly count: number;
   readonly perSecond: number;
@@ -34,7 +34,7 @@ export async function closedLoop(
   return timingOf(samplesMs, performance.now() - beganMs);
 }
 
-/** Begins so many a second, however long each takes, until `signal` aborts. @returns How many. */
+/** Starts calls at a fixed rate until `signal` aborts. @returns Their number. */
 export async function openLoop(
   perSecond: number,
   signal: AbortSignal,
@@ -48,7 +48,7 @@ export async function openLoop(
   return count;
 }
 
-/** Does something for each number below `count`, so many at a time. */
+/** Runs an action for each number below `count`, with limited concurrency. */
 export async function forEachBelow(
   count: number,
   atOnce: number,
@@ -64,8 +64,8 @@ export async function forEachBelow(
 const pool = new Agent({ keepAlive: true, timeout: 2_000 });
 
 /**
- * The body of the answer of a port of this machine. `isAlone`: on a connection of its own. Deno sends a request again, also a POST, when a
- * connection that was used before breaks.
+ * Returns the response body from a local port. `isAlone` uses a new connection, since Deno repeats
+ * even a POST when a reused connection breaks.
  *
  * @throws {Error} Unless the status is 200.
  */

@@ -46,7 +46,7 @@ const operations = {
   read: (key: string) => kinds.counter.get(key).read(),
 };
 
-/** What this member saw since it was last asked. */
+/** This member's observations since the last query. */
 export interface Moves {
   readonly leaders: [partition: number, atMs: number][];
   leastHolders: number;

@@ -1,8 +1,8 @@
-/** What every measurement is given. */
+/** The options of every measurement. */
 export interface Run {
-  /** The path of what runs the servers. */
+  /** The path of the servers' runtime. */
   readonly runtime: string;
-  /** How long each load lasts. */
+  /** The duration of each load. */
   readonly forMs: number;
 }
 

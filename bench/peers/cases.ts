@@ -1,16 +1,19 @@
-/** What is measured: lookups and changes of ours and of an outside peer, and of npm packages. */
+/**
+ * The benchmark cases: lookups and membership changes in this library, an external peer and npm
+ * packages.
+ */
 
 /** One measurement. */
 export interface Case {
   readonly name: string;
   readonly request: Readonly<Record<string, unknown>>;
-  /** The npm package that is asked; ours answers with a ring. */
+  /** The npm package to compare with our ring. */
   readonly rival?: string;
-  /** Least ratio of the peer's time to ours on Deno. */
+  /** Minimum ratio of the peer's time to ours on Deno. */
   readonly target?: number;
 }
 
-/** How many nodes there are. */
+/** The cluster sizes. */
 export const sizes: readonly number[] = [10, 100, 1_000];
 const targets: Readonly<Record<string, number>> = {
   "ring 10": 4,
@@ -50,7 +53,7 @@ for (const nodes of sizes) {
   });
 }
 
-/** What is asked of the npm packages: a lookup of 3 owners, or to add a node and do the first lookup after it. */
+/** The task of an npm package: look up 3 owners, or add a node and do the next lookup. */
 export type NpmTask = "lookup" | "add";
 
 /** The npm packages, as they are or with settings. */
@@ -63,7 +66,8 @@ export function npmCases(
     sizes.map((nodes) => ({
       name: `${what} ${algorithm} ${nodes}, ${called}`,
       rival: algorithm,
-      // As long a turn as above: in a short one the caches that the other has just filled with its own are half of what is measured.
+      // The same duration as above. In a shorter turn, half of the time would be cache misses
+      // caused by the other process.
       request: { what, algorithm, tokens: 512, nodes, count: 3, ms: 150, ...settings },
     }))
   );

@@ -58,7 +58,10 @@ function lookups({ lookup }: Ring, warm: boolean, ms: number): { ns: number; n: 
   return { ns, n };
 }
 
-/** One node more, and the first lookup, for which some build their ring; taken out again off the clock. */
+/**
+ * Adds a node and does one lookup, since some packages build their ring lazily. The removal is not
+ * timed.
+ */
 function additions(ring: Ring, warm: boolean, ms: number): { ns: number; n: number } {
   const unmeasured = warm ? 0 : 2;
   let n = 0;

@@ -19,19 +19,19 @@ import { benchKeys, benchPeers } from "./workload.ts";
 export interface BenchRequest {
   /** Number that the reply repeats. */
   readonly id?: number;
-  /** What to measure. */
+  /** The operation to measure. */
   readonly what: "lookup" | "rebuild" | "add";
   /** `ring`, `rendezvous` or `multiprobe`. */
   readonly algorithm: string;
   /** Tokens of a node of a ring. */
   readonly tokens: number;
-  /** How many nodes. */
+  /** The number of nodes. */
   readonly nodes: number;
-  /** Owners a lookup. With `add`, the first lookup of so many is part of what is measured. */
+  /** Owners per lookup. With `add`, the first such lookup is included in the time. */
   readonly count?: number;
-  /** How many different keys, a power of two. @default {8_192} */
+  /** The number of distinct keys, a power of two. @default {8_192} */
   readonly distinct?: number;
-  /** For how long, in milliseconds. */
+  /** The duration in milliseconds. */
   readonly ms: number;
 }
 
@@ -39,7 +39,7 @@ export interface BenchRequest {
 export interface BenchReply {
   /** Mean time of one, in nanoseconds. */
   readonly ns: number;
-  /** How many were measured. */
+  /** The number of operations. */
   readonly n: number;
   /** Bytes that the token table keeps. */
   readonly bytes?: number;

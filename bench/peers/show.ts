@@ -14,7 +14,7 @@ export function showTime(ns: number | undefined): string {
   return `${value.toFixed(digits)} ${UNITS[unit]}`;
 }
 
-/** How many times as long as ours theirs took: `4.8×`. */
+/** The ratio of their time to ours, such as `4.8×`. */
 export function showRatio(theirs: number | undefined, ours: number | undefined): string {
   return theirs === undefined || ours === undefined ? "–" : `${(theirs / ours).toFixed(1)}×`;
 }

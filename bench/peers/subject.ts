@@ -2,7 +2,7 @@ import { Program } from "../../tests/support/program.ts";
 
 /** A program that answers `bench` requests over JSON lines. */
 export interface Subject {
-  /** What the results call it. */
+  /** Its name in the results. */
   readonly name: string;
   /** Asks for one measurement; `undefined` if the program does not do it. */
   ask(request: Readonly<Record<string, unknown>>): Promise<Measurement | undefined>;

@@ -1,6 +1,7 @@
 /**
- * Keeps the cores from falling asleep while nobody has work, for everybody who is measured. One caller lets three nodes sleep and wake up
- * several times a command; on a virtual machine that takes longer than the work itself, and as long as the host likes.
+ * Keeps idle cores out of sleep states, for all contenders. With one caller, three nodes sleep and
+ * wake several times per command. On a virtual machine that takes longer than the work, and varies
+ * with the host.
  *
  * @module
  */

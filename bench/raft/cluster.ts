@@ -1,11 +1,11 @@
 /** Three nodes of one kind on loopback. */
 import { Ports } from "../../tests/interop/ports.ts";
-import { whyVoid } from "./gate.ts";
+import { validationProblem } from "./validation.ts";
 import type { NodeFlags, StatusReply } from "./line_protocol.ts";
 import { isUnsupported, NodeProgram } from "./program.ts";
 import { ProgramError } from "../../tests/support/program.ts";
 
-/** What is measured: a program, and how it is called in the results. */
+/** A program under test, and its name in the results. */
 export interface Contender {
   /** Such as `go`, `deno`. */
   readonly name: string;
@@ -13,12 +13,12 @@ export interface Contender {
   readonly command: readonly string[];
 }
 
-/** How the nodes of a cluster are started. */
+/** The flags that all nodes of a cluster share. */
 export type ClusterFlags = Omit<NodeFlags, "name" | "addr" | "members" | "dir">;
 
-/** A result that does not count, and why. */
-export class VoidError extends Error {
-  override readonly name: string = "VoidError";
+/** A measurement is invalid, for the reason in the message. */
+export class InvalidMeasurementError extends Error {
+  override readonly name: string = "InvalidMeasurementError";
 }
 
 const ports = new Ports(Math.random);
@@ -79,7 +79,7 @@ export class Cluster {
   /**
    * Waits until all running nodes agree on a leader that has committed in its term.
    *
-   * @throws {VoidError} When they do not within half a minute.
+   * @throws {InvalidMeasurementError} When they do not within half a minute.
    */
   async leader(): Promise<{ readonly node: NodeProgram; readonly status: StatusReply }> {
     const until = performance.now() + LEADER_MS;
@@ -97,16 +97,16 @@ export class Cluster {
       }
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
-    throw new VoidError(`no leader within ${LEADER_MS} ms`);
+    throw new InvalidMeasurementError(`no leader within ${LEADER_MS} ms`);
   }
 
   /**
-   * Waits until all running nodes have applied the same, and holds them to {@link whyVoid}.
+   * Waits until all running nodes have applied the same index, and checks {@link validationProblem}.
    *
    * @param earlier Acknowledged by processes that no longer run.
-   * @throws {VoidError} When the measurement does not count.
+   * @throws {InvalidMeasurementError} When the measurement does not count.
    */
-  async gate(earlier = 0): Promise<void> {
+  async validate(earlier = 0): Promise<void> {
     const { node: leader } = await this.leader();
     await leader.ask({ do: "barrier" });
     const { appliedIndex } = await leader.ask({ do: "status" });
@@ -116,8 +116,8 @@ export class Cluster {
       ),
     );
     const states = await Promise.all(this.nodes.map((node) => node.ask({ do: "applied" })));
-    const why = whyVoid(states, earlier);
-    if (why !== undefined) throw new VoidError(why);
+    const why = validationProblem(states, earlier);
+    if (why !== undefined) throw new InvalidMeasurementError(why);
   }
 
   /** Ends all nodes and removes their files. */
@@ -137,8 +137,10 @@ export async function withCluster<T>(
   try {
     return await run(cluster);
   } catch (error) {
-    // A node that dies or refuses what it can do makes the row void, not the whole run.
-    if (error instanceof ProgramError && !isUnsupported(error)) throw new VoidError(error.message);
+    // A crash or a failed request invalidates the row, not the whole run.
+    if (error instanceof ProgramError && !isUnsupported(error)) {
+      throw new InvalidMeasurementError(error.message);
+    }
     throw error;
   } finally {
     await cluster.close();

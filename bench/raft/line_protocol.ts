@@ -1,5 +1,5 @@
 /**
- * What `bench/raft.ts` and the nodes that it measures say to each other.
+ * The protocol between `bench/raft.ts` and the nodes that it measures.
  *
  * A node is a program, one process a node, that takes {@link NodeFlags} and then one JSON object a line on standard input, each with an
  * `id`. It answers each, in any order, with one line on standard output: `{"id":1,"ok":true,…}`, or `{"id":1,"error":"…"}`; an error that
@@ -27,8 +27,8 @@
 /**
  * The flags of a node, each as two arguments: `--name n0 --addr 127.0.0.1:7000 --members n0=127.0.0.1:7000,n1=127.0.0.1:7001,…`.
  *
- * A node whose folder holds no state begins as a voter of the cluster of `members`; all are given the same. One that is started again
- * with the folder that it had goes on where it was.
+ * A node with an empty folder starts as a voter among `members`, which is the same for all nodes. A
+ * node that restarts with its folder resumes from its state.
  */
 export interface NodeFlags {
   /** Unique name. */
@@ -43,7 +43,7 @@ export interface NodeFlags {
    * `memory`: nothing is written. `fsync`: an acknowledged command is synced to disk by a majority. `nosync`: written, never synced.
    */
   readonly store: StoreKind;
-  /** Most entries in one message of replication and one batch of the leader. */
+  /** Maximum entries per append message and per batch of the leader. */
   readonly "max-append-entries": number;
   /**
    * Base of the election timeout: a leader is suspected between once and twice this after it was last heard. Without it the node's own
@@ -69,7 +69,7 @@ export interface Loop {
   readonly warmupSeconds: number;
 }
 
-/** What a node is asked. */
+/** A request to a node. */
 export type NodeRequest =
   | { readonly do: "status" }
   /**
@@ -82,7 +82,7 @@ export type NodeRequest =
    * asked as.
    */
   | ({ readonly do: "read"; readonly on: "leader" | "follower" } & Loop)
-  /** What the state machine holds. */
+  /** Returns the state machine's count and checksum. */
   | { readonly do: "applied" }
   /** Of the leader: returns when everything committed so far, in earlier terms too, is applied here. */
   | { readonly do: "barrier" }
@@ -105,7 +105,7 @@ export type NodeRequest =
 
 /** Answers `status`. */
 export interface StatusReply {
-  /** `leader`, `follower` or `candidate`; others may be said, and count as none of them. */
+  /** `leader`, `follower` or `candidate`. Any other value counts as none of these. */
   readonly role: string;
   /** Name of the leader, or empty. */
   readonly leader: string;
@@ -125,13 +125,13 @@ export interface StatusReply {
   readonly version: string;
 }
 
-/** How the commands went that this process began, since its start. */
+/** The outcomes of the commands that this process has proposed since its start. */
 export interface Outcomes {
   /** Committed and applied. */
   readonly acknowledged: number;
-  /** Certainly not, and never will be. */
+  /** Definitely not committed. */
   readonly failed: number;
-  /** Nobody knows. */
+  /** The outcome is unknown. */
   readonly unknown: number;
 }
 
@@ -163,7 +163,7 @@ export interface AppliedReply extends Outcomes {
 
 /** Answers `awaitApplied`. */
 export interface AwaitAppliedReply {
-  /** When it was so: Unix time in milliseconds, with fractions. */
+  /** When the index was applied: Unix time in milliseconds, with fractions. */
   readonly atMs: number;
 }
 
@@ -175,7 +175,7 @@ export interface TakeoverReply {
   readonly term: number;
   /** When the node won: Unix time in milliseconds, with fractions. */
   readonly leaderAtMs?: number;
-  /** When its command was committed and applied, or when it heard of the other leader. */
+  /** When its command was committed and applied, or when it learned of the other leader. */
   readonly atMs: number;
 }
 

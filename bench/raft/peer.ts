@@ -42,7 +42,7 @@ const { values: flags } = parseArgs({
   },
 });
 
-/** Counts and sums up all commands, and keeps so many bytes beside that. */
+/** Counts and checksums all commands, and holds ballast of a given size. */
 class Sum implements StateMachine<number> {
   applied = 0;
   hash = 0;
@@ -89,7 +89,7 @@ class Sum implements StateMachine<number> {
   }
 }
 
-/** The machine's files, without waiting for the disk. */
+/** The local file system without syncs. */
 const unsynced: FileSystem = {
   ...nodeFileSystem,
   open: async (path, mode) => {
@@ -120,7 +120,7 @@ function stores(): { readonly log: LogStore; readonly snapshots: SnapshotStore }
 }
 
 const sum = new Sum(Number(flags["state-bytes"]));
-const founders = flags.members.split(",").map((member) => {
+const initialVoters = flags.members.split(",").map((member) => {
   const at = member.indexOf("=");
   return { id: member.slice(0, at), address: member.slice(at + 1) };
 });
@@ -135,7 +135,7 @@ const node = await RaftNode.open<number>({
   transport,
   ...stores(),
   stateMachine: sum,
-  bootstrap: founders,
+  bootstrap: initialVoters,
   maxBatchCommands: Number(flags["max-append-entries"]),
   trailingEntries: Number(flags["trailing-entries"]),
   ...(timeoutMs !== undefined && {
@@ -153,7 +153,7 @@ const cpuSeconds = () => {
 const tag = randomBytes(8);
 let numbered = 0;
 
-/** A command unlike any other. */
+/** A unique command. */
 function command(bytes: number): Uint8Array {
   const made = new Uint8Array(bytes);
   made.set(tag.subarray(0, bytes));
@@ -218,7 +218,7 @@ async function loop(
   };
 }
 
-/** Looks again and again, often enough for a measurement in milliseconds. */
+/** Polls often enough for millisecond resolution. */
 async function until<T>(timeoutMs: number, look: () => T | undefined): Promise<T> {
   const end = performance.now() + timeoutMs;
   for (;;) {
@@ -232,7 +232,7 @@ async function until<T>(timeoutMs: number, look: () => T | undefined): Promise<T
 async function takeover(term: number, bytes: number, timeoutMs: number) {
   const seen = await new Promise<{ won: boolean; term: number; atMs: number }>(
     (resolve, reject) => {
-      const late = setTimeout(() => reject(new Error("Nobody took over")), timeoutMs);
+      const late = setTimeout(() => reject(new Error("No leader was elected")), timeoutMs);
       const look = () => {
         const { role, term: now, leader } = node.status;
         if (now <= term || (role !== "leader" && leader === undefined)) return;

@@ -2,14 +2,14 @@
 import { median } from "../../kit/pure/median.ts";
 import type { Measured, Row, Target } from "./rows.ts";
 
-/** What one contender's measurements of a row came to. */
+/** One contender's measurements of a row. */
 export interface Cell {
   readonly measured: readonly Measured[];
-  /** Why measurements did not count. */
-  readonly voids: readonly string[];
+  /** The reasons for invalid measurements. */
+  readonly problems: readonly string[];
 }
 
-/** A row with what everybody reached. A contender that never does this is missing. */
+/** A row with each contender's results. Those that do not support it are absent. */
 export interface RowResult {
   readonly row: Row;
   readonly cells: ReadonlyMap<string, Cell>;
@@ -26,7 +26,7 @@ export interface Run {
   readonly loads: string;
   readonly date: string;
   readonly command: string;
-  /** What was measured how long. */
+  /** A description of the workload and its duration. */
   readonly scale: string;
 }
 
@@ -46,8 +46,8 @@ function values(cell: Cell | undefined): readonly number[] {
 export function showCell(cell: Cell | undefined, unit: Row["unit"]): string {
   if (cell === undefined) return "–";
   const all = values(cell);
-  const voids = cell.voids.length === 0 ? "" : ` **${cell.voids.length} void**`;
-  if (all.length === 0) return `**void**`;
+  const problems = cell.problems.length === 0 ? "" : ` **${cell.problems.length} invalid**`;
+  if (all.length === 0) return `**invalid**`;
   const range = all.length === 1
     ? ""
     : ` [${amount(Math.min(...all), unit)}–${amount(Math.max(...all), unit)}]`;
@@ -63,7 +63,7 @@ export function showCell(cell: Cell | undefined, unit: Row["unit"]): string {
   const latency = p50 === undefined ? "" : ` (${twoDigits(p50)} / ${twoDigits(p99!)} ms)`;
   return `${amount(median(all), unit)}${range}${latency}${
     cpu === undefined ? "" : `, ${cpu.toFixed(0)} µs`
-  }${voids}`;
+  }${problems}`;
 }
 
 function twoDigits(ms: number): string {
@@ -102,7 +102,7 @@ const notes: Readonly<Record<Row["section"], string>> = {
   writes:
     "Median [min–max] of the rounds, in parentheses latency p50 / p99, then processor time of all three nodes, load included, for one command. `memory`: hashicorp's inmem store; `fsync`: boltdb behind a LogCache; `nosync`: the same with NoSync. Batch: `MaxAppendEntries`, 64 by default.",
   failover:
-    "SIGKILL, nobody calling, memory store. By the clock of the machine: from just before the kill to when the new leader had applied a command of its own.",
+    "SIGKILL, no load, memory store. By the clock of the machine: from just before the kill to when the new leader had applied a command of its own.",
   reads:
     "Memory store. hashicorp: VerifyLeader, then wait until what was committed before is applied; it has no reads on followers.",
   "catch-up":
@@ -153,8 +153,10 @@ export function render(run: Run): string {
     const cell = run.results.map(({ cells }) => cells.get(name)?.measured[0]).find(Boolean);
     return `- ${name}: ${cell?.version ?? "nothing measured"}.`;
   });
-  const voids = run.results.flatMap(({ row, cells }) =>
-    [...cells].flatMap(([name, cell]) => cell.voids.map((why) => `- ${row.name}, ${name}: ${why}`))
+  const problems = run.results.flatMap(({ row, cells }) =>
+    [...cells].flatMap(([name, cell]) =>
+      cell.problems.map((why) => `- ${row.name}, ${name}: ${why}`)
+    )
   );
   return `# Raft: measurements
 
@@ -163,7 +165,7 @@ Measured by \`${run.command}\` on ${run.date}.
 - Machine: ${run.machine}; load average at the beginning and the end ${run.loads}.
 ${versions.join("\n")}
 - Three processes on loopback, the load generator in the leader's, closed loop, no core pinned; a new cluster with empty folders for every
-  measurement, everybody in turn (A B A B …). ${run.scale}
+  measurement, the contenders in turn (A B A B …). ${run.scale}
 - The disk: three writers at once make ${
     run.fsyncsPerSecond.toLocaleString("en", { maximumFractionDigits: 0 })
   } \`fdatasync\`s a second each, ${
@@ -182,5 +184,7 @@ ${versions.join("\n")}
       }.`
   }
 
-${sections.join("\n")}${voids.length === 0 ? "" : `\n## Void\n\n${voids.join("\n")}\n`}`;
+${sections.join("\n")}${
+    problems.length === 0 ? "" : `\n## Invalid measurements\n\n${problems.join("\n")}\n`
+  }`;
 }

@@ -1,17 +1,17 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { median } from "../../kit/pure/median.ts";
-import { whyVoid } from "./gate.ts";
+import { validationProblem } from "./validation.ts";
 import type { AppliedReply } from "./line_protocol.ts";
 import { type Cell, meets, render, showCell } from "./results.ts";
 import type { Row, Target } from "./rows.ts";
 
 const cell = (...values: number[]): Cell => ({
   measured: values.map((value) => ({ value, version: "1" })),
-  voids: [],
+  problems: [],
 });
 
-describe("whyVoid()", () => {
+describe("validationProblem()", () => {
   const state = (more: Partial<AppliedReply> = {}): AppliedReply => ({
     applied: 10,
     hash: "0a",
@@ -39,7 +39,7 @@ describe("whyVoid()", () => {
     ];
   for (const [name, states, earlier, expected] of cases) {
     it(name, () => {
-      const why = whyVoid(states, earlier);
+      const why = validationProblem(states, earlier);
       if (expected === undefined) assertEquals(why, undefined);
       else assertStringIncludes(why!, expected);
     });
@@ -126,12 +126,12 @@ describe("render()", () => {
     assertStringIncludes(text, "Only go was measured; 1 targets wait for ours.");
   });
 
-  it("shows what was void and why, and never as a number", () => {
-    const voided = { measured: [], voids: ["the nodes differ"] };
-    const text = run(new Map([["go", cell(900)], ["deno", voided]]), ["go", "deno"]);
-    assertStringIncludes(text, "| fsync, 1 callers | 900 | **void** | – |");
+  it("shows what was invalid and why, and never as a number", () => {
+    const invalid = { measured: [], problems: ["the nodes differ"] };
+    const text = run(new Map([["go", cell(900)], ["deno", invalid]]), ["go", "deno"]);
+    assertStringIncludes(text, "| fsync, 1 callers | 900 | **invalid** | – |");
     assertStringIncludes(text, "- fsync, 1 callers, deno: the nodes differ");
-    const some = showCell({ ...cell(5), voids: ["once"] }, "ms");
-    assertEquals(some, "5.0 **1 void**");
+    const some = showCell({ ...cell(5), problems: ["once"] }, "ms");
+    assertEquals(some, "5.0 **1 invalid**");
   });
 });

@@ -1,8 +1,8 @@
-/** What is measured of a cluster, one function a kind of row. */
-import { type Contender, VoidError, withCluster } from "./cluster.ts";
+/** The benchmark's rows, with one function per kind. */
+import { type Contender, InvalidMeasurementError, withCluster } from "./cluster.ts";
 import type { LoopReply, StoreKind } from "./line_protocol.ts";
 
-/** How long and how large. */
+/** Durations and sizes. */
 export interface Scale {
   readonly seconds: number;
   /** With many callers; a single one warms up longer, see {@link warmupSecondsOf}. */
@@ -13,18 +13,18 @@ export interface Scale {
   readonly missed: number;
 }
 
-/** One row of the results: the same question to everybody. */
+/** One row of the results: the same measurement for every contender. */
 export interface Row {
   /** Unique. */
   readonly name: string;
   readonly section: "writes" | "failover" | "reads" | "catch-up";
-  /** What the number is. */
+  /** The unit of the value. */
   readonly unit: "ops/s" | "ms";
-  /** How often it is asked in a run of so many rounds. */
+  /** The number of repetitions for a given number of rounds. */
   readonly times: (rounds: number, trials: number) => number;
   /** Measures once. */
   readonly measure: (contender: Contender, scale: Scale) => Promise<Measured>;
-  /** What ours is to reach; one of the two is enough. */
+  /** Our target. Meeting either criterion suffices. */
   readonly target?: Target;
 }
 
@@ -53,15 +53,16 @@ const defaults = {
   "trailing-entries": 10_240,
   "state-bytes": 0,
 };
-/** Of clusters in which nothing is elected while they are measured: it only shortens the start. */
+/** For measurements without elections, where it only shortens the start. */
 const QUICK_TIMEOUT_MS = 500;
 const TAKEOVER_MS = 60_000;
 const SETTLE_MS = 500;
 const BALLAST_BYTES = 32 * 1024 * 1024;
 
 /**
- * How long is called before anything counts, the same for everybody. Compilers optimise after so many calls, not so many seconds: at a
- * thousand commands a second both Node's and Bun's need some ten seconds, after which they are 1.2 to 1.9 times as fast.
+ * The warm-up time, which is the same for all contenders. JIT compilers count calls, not seconds:
+ * at a thousand commands per second Node and Bun need about ten seconds, and are then 1.2 to 1.9
+ * times as fast.
  */
 export function warmupSecondsOf({ warmupSeconds }: Scale, concurrency: number): number {
   return concurrency === 1 ? 10 * warmupSeconds : warmupSeconds;
@@ -113,7 +114,7 @@ function writes(
         const warmupSeconds = warmupSecondsOf(scale, concurrency);
         const reply = await node.ask({ do: "load", concurrency, seconds, warmupSeconds, bytes });
         const spent = await cpu() - before;
-        await cluster.gate();
+        await cluster.validate();
         return fromLoop(reply, spent, reply.acknowledged, status.version);
       }),
   };
@@ -123,9 +124,7 @@ function failover(given: number | undefined): Row {
   const timeoutMs = given ?? 1_000;
   const flags = { ...defaults, ...(given === undefined ? {} : { "timeout-ms": given }) };
   return {
-    name: `leader killed, ${
-      given === undefined ? "everybody's defaults" : `timeouts of ${given} ms`
-    }`,
+    name: `leader killed, ${given === undefined ? "default timeouts" : `timeouts of ${given} ms`}`,
     section: "failover",
     unit: "ms",
     times: (_, trials) => trials,
@@ -153,9 +152,9 @@ function failover(given: number | undefined): Row {
         const winner = (await Promise.all(takeovers)).filter(({ won }) => won)
           .sort((a, b) => a.atMs - b.atMs)[0];
         if (winner === undefined || winner.leaderAtMs! < killedAtMs) {
-          throw new VoidError("the leader had lost the lead when it was killed");
+          throw new InvalidMeasurementError("the leader had lost its leadershipwhen it was killed");
         }
-        await cluster.gate(acknowledged);
+        await cluster.validate(acknowledged);
         return { value: winner.atMs - killedAtMs, version: status.version };
       }),
   };
@@ -175,7 +174,7 @@ function reads(on: "leader" | "follower", concurrency: number): Row {
         await node.ask({ do: "load", concurrency: 16, seconds: 0.2, warmupSeconds: 0, bytes });
         const reader = on === "leader" ? node : cluster.nodes.find((one) => one !== node)!;
         const reply = await reader.ask({ do: "read", on, concurrency, seconds, warmupSeconds });
-        await cluster.gate();
+        await cluster.validate();
         return fromLoop(reply, 0, 0, status.version);
       }),
   };
@@ -216,7 +215,7 @@ function catchUp(by: "log" | "snapshot"): Row {
           index: appliedIndex,
           timeoutMs: TAKEOVER_MS,
         });
-        await cluster.gate();
+        await cluster.validate();
         return { value: atMs - startedAtMs, version: status.version };
       }),
   };

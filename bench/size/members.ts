@@ -10,7 +10,7 @@ import { Cluster, raft } from "../../mod.ts";
 import { objects } from "../../objects/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 
-/** What all members share. */
+/** The settings that all members share. */
 export interface Settings {
   readonly leaseMs: number;
   readonly partitions: number;

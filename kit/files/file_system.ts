@@ -1,44 +1,54 @@
 /**
- * The part of a file system that storage needs, so that tests can put a disk that fails in its place.
+ * The file system operations that storage needs. Tests substitute a disk that fails.
  *
  * @module
  */
 
-/** A file that is open. */
+/** An open file. */
 export interface OpenFile {
-  /** Its length. */
+  /** The file size in bytes. */
   sizeBytes(): Promise<number>;
-  /** Fills as much of `buffer` as there is from `offset`. @returns Bytes read: less than asked only at the end. */
+  /**
+   * Reads into `buffer` from `offset`. @returns The bytes read, which are fewer only at the end of
+   * the file.
+   */
   read(buffer: Uint8Array, offset: number): Promise<number>;
-  /** Writes all of `bytes` at `offset`; the file grows as needed. The bytes must stay as they are until it resolves. */
+  /**
+   * Writes all of `bytes` at `offset`, extending the file as needed. Do not modify the bytes until
+   * it resolves.
+   */
   write(bytes: Uint8Array, offset: number): Promise<void>;
   /** Makes bytes and size durable. */
   sync(): Promise<void>;
-  /** Lets go. */
+  /** Closes the file. */
   close(): Promise<void>;
-  /** The same as {@link OpenFile.write}, done when it returns. A file without it, or without `syncInline`, is written through `write`. */
+  /** Synchronous {@link OpenFile.write}. It is used only if `syncInline` exists too. */
   writeInline?(bytes: Uint8Array, offset: number): void;
-  /** The same as {@link OpenFile.sync}, done when it returns. */
+  /** Synchronous {@link OpenFile.sync}. */
   syncInline?(): void;
 }
 
 /**
- * How a file is opened. `read`: it must exist. `write`: for reading and writing, it must exist. `create`: for reading and writing, empty,
- * in place of any. `exclusive`: the same, there must be none (`EEXIST`).
+ * The mode of an opened file. `read` and `write` (read-write) need an existing file. `create`
+ * creates or truncates one for reading and writing. `exclusive` creates one, and fails with
+ * `EEXIST` if it exists.
  */
 export type OpenMode = "read" | "write" | "create" | "exclusive";
 
-/** Files and directories. What fails rejects with an error whose `code` is that of POSIX (`ENOSPC`, `ENOENT`, `EIO`, …). */
+/**
+ * Files and directories. A failure rejects with a POSIX error `code` (`ENOSPC`, `ENOENT`, `EIO`,
+ * …).
+ */
 export interface FileSystem {
-  /** Makes a directory and those above it, unless it exists. */
+  /** Creates a directory and its parents, unless they exist. */
   makeDirectory(path: string): Promise<void>;
-  /** Names in a directory, in no order. */
+  /** Lists a directory, in no particular order. */
   list(directory: string): Promise<readonly string[]>;
   /** Opens a file. */
   open(path: string, mode: OpenMode): Promise<OpenFile>;
-  /** Gives another name, atomically, in place of any. */
+  /** Renames a file atomically, replacing any existing target. */
   rename(from: string, to: string): Promise<void>;
-  /** Takes a name away; nothing if there is none. */
+  /** Removes a file, if it exists. */
   remove(path: string): Promise<void>;
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
@@ -65,7 +75,7 @@ export async function fileLength(files: FileSystem, path: string): Promise<numbe
   }
 }
 
-/** Reads a whole file, or nothing when there is none. */
+/** Reads a whole file. Returns `undefined` if it does not exist. */
 export async function readIfPresent(
   files: FileSystem,
   path: string,
@@ -78,7 +88,10 @@ export async function readIfPresent(
   }
 }
 
-/** Writes a whole file so that a crash leaves the old one or the new one: beside it, synced, renamed, directory synced. */
+/**
+ * Replaces a file atomically: writes and syncs a temporary file, renames it, and syncs the
+ * directory.
+ */
 export async function writeAtomically(
   files: FileSystem,
   directory: string,
@@ -96,7 +109,7 @@ export async function writeAtomically(
   await files.syncDirectory(directory);
 }
 
-/** The `code` of an error of the system. */
+/** The `code` of a system error. */
 export function errorCode(error: unknown): string | undefined {
   const code = (error as { readonly code?: unknown } | undefined)?.code;
   return typeof code === "string" ? code : undefined;

@@ -1,25 +1,28 @@
 /**
- * Whether a write and its sync are done in line, on the event loop, or handed to the thread pool.
+ * Decides whether a write and its sync run inline on the event loop, or in the thread pool.
  *
- * Two calls through the pool cost a batch more processor time than a fast disk takes for it, in wake-ups and switches of threads. In line
- * there are none, but nothing else runs meanwhile: so only what is small goes that way, only while the disk was measured to be fast, and
- * not for a while after it stalled once.
+ * On a fast disk, the wake-ups and context switches of two pool calls cost more than the I/O.
+ * Inline calls avoid them but block the event loop. They are therefore used only for small writes,
+ * while the disk is measured to be fast, and not soon after a stall.
  *
  * @module
  */
 
-/** Larger writes go to the pool: they take their time, and the cost of the hand-over hardly shows. */
+/** Larger writes use the pool, whose overhead is then negligible. */
 export const MAX_INLINE_BYTES: number = 32 * 1024;
 
-/** How much a measurement moves the mean. */
+/** The weight of a measurement in the moving average. */
 const WEIGHT = 1 / 8;
-/** A sync in line that takes this many times the limit is a stall. Less only moves the mean: heartbeats bear a hiccup. */
+/**
+ * An inline sync that takes this multiple of the limit is a stall. Heartbeats tolerate shorter
+ * delays.
+ */
 const STALL_FACTOR = 32;
-/** How long a stall keeps all to the pool; twice as long each time that one follows soon. */
+/** The time without inline writes after a stall. It doubles if another stall follows soon. */
 const MIN_PAUSE_MS = 1_000;
 const MAX_PAUSE_MS = 60_000;
 
-/** Decides by what it was told of earlier writes. Knows no clock. */
+/** Decides from the reported durations of earlier writes. It reads no clock. */
 export class InlineSync {
   readonly #belowMs: number;
   /** Unknown at first: the first write is measured in the pool. */
@@ -27,17 +30,20 @@ export class InlineSync {
   #pausedUntil = -Infinity;
   #pauseMs = 0;
 
-  /** @param belowMs The mean time of a write and sync below which they are done in line. 0 for never. */
+  /**
+   * @param belowMs Writes run inline while their mean duration, including the sync, is below this.
+   * 0 disables it.
+   */
   constructor(belowMs: number) {
     this.#belowMs = belowMs;
   }
 
-  /** Whether a write of so many bytes is to be done in line at this instant. */
+  /** Whether a write of this size should run inline now. */
   allows(bytes: number, now: number): boolean {
     return this.#meanMs < this.#belowMs && bytes <= MAX_INLINE_BYTES && now >= this.#pausedUntil;
   }
 
-  /** A write and sync took `ms` and ended at `now`; through the pool, the way there and back included. */
+  /** Records that a write and sync took `ms`, including any pool overhead, and ended at `now`. */
   took(ms: number, inline: boolean, now: number): void {
     this.#meanMs = this.#meanMs === Infinity ? ms : this.#meanMs + (ms - this.#meanMs) * WEIGHT;
     if (!inline || ms <= this.#belowMs * STALL_FACTOR) return;

@@ -2,7 +2,7 @@ import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { InlineSync, MAX_INLINE_BYTES } from "./inline_sync.ts";
 
-/** Tells of so many equal writes through the pool. */
+/** Reports a number of equal writes through the pool. */
 function pool(sync: InlineSync, ms: number, times: number, now: number): void {
   for (let i = 0; i < times; i++) sync.took(ms, false, now);
 }
@@ -15,7 +15,7 @@ describe("InlineSync", () => {
     assertEquals(sync.allows(300, 1), true);
   });
 
-  it("leaves what is large to the pool", () => {
+  it("uses the pool for large writes", () => {
     const sync = new InlineSync(1);
     sync.took(0.2, false, 0);
     assertEquals(sync.allows(MAX_INLINE_BYTES, 0), true);
@@ -43,7 +43,7 @@ describe("InlineSync", () => {
     assertEquals(sync.allows(300, 0), true);
   });
 
-  it("takes a hiccup for no stall: a few writes through the pool, and no pause", () => {
+  it("does not pause after a short delay, but uses the pool for a few writes", () => {
     const sync = new InlineSync(1);
     pool(sync, 0.2, 10, 0);
     sync.took(10, true, 0);
@@ -64,13 +64,13 @@ describe("InlineSync", () => {
     sync.took(500, true, 1_500);
     pool(sync, 0.2, 100, 1_500);
     assertEquals([sync.allows(300, 3_499), sync.allows(300, 3_500)], [false, true]);
-    // One that comes late counts as the first again.
+    // A much later stall resets the backoff.
     sync.took(500, true, 9_000);
     pool(sync, 0.2, 100, 9_000);
     assertEquals([sync.allows(300, 9_999), sync.allows(300, 10_000)], [false, true]);
   });
 
-  it("wants fast writes through the pool after a pause, not only time", () => {
+  it("requires fast writes through the pool after a pause", () => {
     const sync = new InlineSync(1);
     sync.took(0.2, false, 0);
     sync.took(500, true, 0);
@@ -83,7 +83,7 @@ describe("InlineSync", () => {
     assert(writes > 10, `${writes} writes`);
   });
 
-  it("takes a slow write through the pool for what it is, and pauses for none", () => {
+  it("does not treat a slow write through the pool as a stall", () => {
     const sync = new InlineSync(1);
     sync.took(0.2, false, 0);
     sync.took(6, false, 0); // a busy event loop, perhaps

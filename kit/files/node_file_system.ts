@@ -1,9 +1,10 @@
 /**
- * Files as `node:fs` has them, which all three runtimes offer.
+ * The file system of `node:fs`, which all three runtimes provide.
  *
- * Writes and syncs go to the thread pool through callbacks, which cost less there than `FileHandle` promises, or are done in line where the
- * store asks for it (`inline_sync.ts`). 328 bytes and one `fdatasync` to a file that has its length already, six medians of 300 each, two
- * cores, ext4, at real-time priority on a busy machine; latency, then processor time:
+ * Writes and syncs use the thread pool through callbacks, which are cheaper than `FileHandle`
+ * promises, or run inline if the store requests it (`inline_sync.ts`). The table shows latency,
+ * then CPU time, for 328 bytes and one `fdatasync` to a preallocated file (six medians of 300, two
+ * cores, ext4, real-time priority on a busy machine):
  *
  * ```txt
  *                            Node                     Bun                      Deno
@@ -13,7 +14,7 @@
  * write in line, then one    159–248 µs, 121–203 µs   163–213 µs, 151–171 µs   141–207 µs, 114–148 µs
  * ```
  *
- * O_DSYNC gains nothing over two calls in line.
+ * O_DSYNC is no faster than two inline calls.
  *
  * @module
  */
@@ -42,8 +43,8 @@ const NO_DIRECTORY_SYNC: readonly string[] = [
 ];
 
 /**
- * Gives an error the code of POSIX where the runtime has only its number, which of the rarer ones, as that of a quota that is used up, is
- * `Unknown system error -122` on Node and `Disk quota exceeded (os error 122)` on Deno.
+ * Adds the POSIX code to an error for which the runtime has only a number. An exceeded quota, for
+ * example, is `Unknown system error -122` on Node and `Disk quota exceeded (os error 122)` on Deno.
  */
 export function withPosixCode(error: unknown): unknown {
   if (!(error instanceof Error) || /^E[A-Z0-9]+$/.test(errorCode(error) ?? "")) return error;
@@ -53,7 +54,7 @@ export function withPosixCode(error: unknown): unknown {
   return known === undefined ? error : Object.assign(error, { code: known[0] });
 }
 
-/** What `node:fs` does with promises. */
+/** Wraps a promise-based call of `node:fs`. */
 async function promised<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
@@ -62,7 +63,7 @@ async function promised<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** What it does in line. */
+/** Wraps a synchronous call. */
 function inLine<T>(work: () => T): T {
   try {
     return work();
@@ -106,7 +107,7 @@ class NodeFile implements OpenFile {
   }
 
   async write(bytes: Uint8Array, offset: number): Promise<void> {
-    // A short write is legal; a full disk then says so on the next one.
+    // A short write is legal. If the disk is full, the next write fails.
     for (let at = 0; at < bytes.length;) {
       at += await call<number>((done) =>
         fs.write(this.#fd, bytes, at, bytes.length - at, offset + at, done)
@@ -135,12 +136,13 @@ class NodeFile implements OpenFile {
   }
 }
 
-/** The machine's own files. */
+/** The local file system. */
 export const nodeFileSystem: FileSystem = {
   async makeDirectory(path) {
     const topmost = await promised(fs.promises.mkdir(path, { recursive: true }));
     if (topmost === undefined) return;
-    // A new name is durable once the directory above is: without this a power failure could take the whole log with it.
+    // A new directory is durable only once its parent is synced. Otherwise a power failure could
+    // lose the whole log.
     for (let made = resolve(path);; made = dirname(made)) {
       await nodeFileSystem.syncDirectory(dirname(made));
       if (made === resolve(topmost) || made === dirname(made)) return;

@@ -8,7 +8,7 @@ import { needs } from "../../tests/_needs.ts";
 import { nodeFileSystem, withPosixCode } from "./node_file_system.ts";
 
 describe("nodeFileSystem.makeDirectory()", needs("read", "write", "sys"), () => {
-  it("makes what is missing, below what is there, and nothing twice", async () => {
+  it("creates only the missing directories", async () => {
     const root = fs.mkdtempSync(join(tmpdir(), "ck-directories-"));
     try {
       const wanted = join(root, "a", "b", "c");
@@ -43,7 +43,7 @@ describe("withPosixCode()", () => {
     const quota = constants.errno.EDQUOT;
     const failed = (message: string, fields: object = {}) =>
       (withPosixCode(Object.assign(new Error(message), fields)) as { code?: unknown }).code;
-    // A write to a full quota, in line and through the pool.
+    // A write to a full quota, inline and through the pool.
     assertEquals(failed("UNKNOWN: unknown error", { code: "UNKNOWN", errno: -quota }), "EDQUOT");
     const code = `Unknown system error -${quota}`;
     assertEquals(failed(`${code}: ${code}, write`, { code, errno: -quota }), "EDQUOT");

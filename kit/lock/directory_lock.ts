@@ -1,12 +1,14 @@
 /**
- * One process a directory.
+ * An exclusive lock on a directory, across processes.
  *
- * Nothing is ever taken over: between the look at a lock and its removal it may have become another's. Whoever wants the directory puts a
- * file of its own into it, whose name says who it is, and then looks for others. Of two, the one that looks later finds the other's file,
- * whatever steps they take in between: never do both find none. A file whose owner is gone is removed, by anybody and at any time, as no
- * other lock will ever have its name.
+ * A lock is never taken over, since it could change owners between a check and its removal. Each
+ * contender creates a file whose name identifies it, and then lists the directory. Of two
+ * contenders, the one that lists later sees the other's file in any interleaving, so at most one
+ * acquires the lock. Any process may remove a dead owner's file at any time, because names are
+ * never reused.
  *
- * Whether an owner is gone tells its sign of life (`life_sign.ts`), which it shows before its lock appears.
+ * An owner creates a liveness marker (`life_sign.ts`) before its lock file, which shows whether it
+ * is still running.
  *
  * @module
  */
@@ -15,27 +17,29 @@ import { DirectoryLockedError } from "./directory_locked_error.ts";
 import { hostOf, LivingOwners } from "./living_owners.ts";
 import { type LockOwner, machineProcesses, type ProcessTable } from "./process_table.ts";
 
-/** What a lock needs of a file system: names. */
+/** The file system operations that a lock needs. */
 export interface LockFiles {
-  /** Names in a directory, in no order. */
+  /** Lists a directory, in no particular order. */
   list(directory: string): Promise<readonly string[]>;
-  /** Makes an empty file; there must be none. */
+  /** Creates an empty file, which must not exist. */
   open(path: string, mode: "exclusive"): Promise<{ close(): Promise<void> }>;
-  /** Takes a name away; nothing if there is none. */
+  /** Removes a file, if it exists. */
   remove(path: string): Promise<void>;
 }
 
 /** Options of {@link lockDirectory}. */
 export interface DirectoryLockOptions {
-  /** The files. @default {the machine's own} */
+  /** The file system. @default {the local one} */
   readonly files?: LockFiles;
-  /** Whom a lock may belong to. @default {who shows a sign of life in the directory; with `files`, the machine's processes} */
+  /**
+   * Checks whether owners are running. @default {by liveness markers; with `files`, by process ids}
+   */
   readonly processes?: ProcessTable;
 }
 
-/** A directory that no other process has. */
+/** An acquired lock on a directory. */
 export interface DirectoryLock extends AsyncDisposable {
-  /** Gives it back. A process that ends gives it back, too, however it ends. */
+  /** Releases the lock. Any exit of the process releases it too. */
   close(): Promise<void>;
 }
 
@@ -45,11 +49,11 @@ const machineFiles: LockFiles = {
   remove: (path) => rm(path, { force: true }),
 };
 
-/** How often one that came first looks whether the others have given way. */
-const MAX_LOOKS = 50;
+/** The number of times that the first contender checks whether the others have backed off. */
+const MAX_CHECKS = 50;
 
 /**
- * Takes a directory, which must exist, for this process alone.
+ * Locks an existing directory for this process.
  *
  * @example Usage
  * ```ts ignore
@@ -57,7 +61,7 @@ const MAX_LOOKS = 50;
  * ```
  *
  * @throws {DirectoryLockedError} Another process holds it, or this one does.
- * @throws {TypeError} The process table names this process in a way that no file can have.
+ * @throws {TypeError} The process table's identity for this process is not a valid file name.
  * @throws {Error} The directory cannot be read or written; `code` is that of POSIX.
  */
 export async function lockDirectory(
@@ -65,7 +69,7 @@ export async function lockDirectory(
   options: DirectoryLockOptions = {},
 ): Promise<DirectoryLock> {
   const { files = machineFiles } = options;
-  // Signs of life need a directory that other processes see.
+  // Liveness markers need a directory that other processes can see.
   const { processes = files === machineFiles ? new LivingOwners(directory) : machineProcesses } =
     options;
   const self = await processes.self();
@@ -75,7 +79,7 @@ export async function lockDirectory(
     await files.remove(path);
   };
   try {
-    // One that others could not read would keep nobody out.
+    // A name that other processes cannot parse would not exclude them.
     if (ownerOf(fileNameOf(self)) === undefined) {
       throw new TypeError(
         `Cannot lock a directory as its owner must be letters, digits and '-': current value is ${
@@ -89,20 +93,20 @@ export async function lockDirectory(
       const others = await livingOwners(files, directory, processes, self.nonce);
       const [other] = others;
       if (other === undefined) return { close, [Symbol.asyncDispose]: close };
-      // Those that came later give way, unless one of them was done before this one came.
+      // Later contenders back off, unless one acquired the lock before this one arrived.
       const isFirst = others.every(({ nonce }) => self.nonce < nonce);
-      if (!isFirst || looks === MAX_LOOKS) {
+      if (!isFirst || looks === MAX_CHECKS) {
         throw new DirectoryLockedError(directory, other.pid, { host: hostOf(other) });
       }
       await processes.pause();
     }
   } catch (error) {
-    await close().catch(() => {}); // what failed says more
+    await close().catch(() => {}); // the original error is more useful
     throw error;
   }
 }
 
-/** All but one's own, and removes the files of those that are gone. */
+/** Lists the other live owners, and removes the files of dead ones. */
 async function livingOwners(
   files: LockFiles,
   directory: string,
@@ -122,7 +126,7 @@ async function livingOwners(
   return living;
 }
 
-/** A name appears as a whole, where a content would be written after it. */
+/** The owner is in the file's name, which appears atomically, unlike its content. */
 function fileNameOf({ pid, began, boot, nonce }: LockOwner): string {
   return `lock.${pid}.${began}.${boot}.${nonce}`;
 }

@@ -13,7 +13,7 @@ import { type LockOwner, machineProcesses, type ProcessTable } from "./process_t
 
 const GONE = 9;
 
-/** Processes that run, but for one. */
+/** A process table in which all processes but one are running. */
 function processes(pid: number): ProcessTable {
   const self: LockOwner = { pid, began: "", boot: "1", nonce: `${pid}` };
   return {
@@ -23,7 +23,7 @@ function processes(pid: number): ProcessTable {
   };
 }
 
-/** Names in one directory, for processes that are often put to sleep for long before a step. */
+/** An in-memory directory whose operations are often delayed. */
 function filesIn(names: Set<string>, random: () => number = () => 1): LockFiles {
   const late = async <T>(act: () => T): Promise<T> => {
     for (let left = random() < 0.2 ? 200 : 0; left > 0; left--) await Promise.resolve();
@@ -43,7 +43,7 @@ function filesIn(names: Set<string>, random: () => number = () => 1): LockFiles 
 }
 
 describe("lockDirectory()", () => {
-  it("gives the directory of a process that is gone to one of three that come at once", async () => {
+  it("grants a dead process's directory to one of three concurrent contenders", async () => {
     for (let seed = 1; seed <= 1000; seed++) {
       const names = new Set<string>();
       await lockDirectory("d", { files: filesIn(names), processes: processes(GONE) });
@@ -55,18 +55,18 @@ describe("lockDirectory()", () => {
       for (const { reason } of refused as PromiseRejectedResult[]) {
         if (!(reason instanceof DirectoryLockedError)) throw reason;
       }
-      assertEquals(outcomes.length - refused.length, 1, `seed ${seed}: so many hold it`);
+      assertEquals(outcomes.length - refused.length, 1, `seed ${seed}: number of holders`);
     }
   });
 
-  it("refuses an owner whom the others could not read", async () => {
+  it("rejects an owner whose name the others could not parse", async () => {
     const { self, ...rest } = processes(1);
     const odd = { ...rest, self: async () => ({ ...await self(), boot: "boot 1" }) };
     const on = { files: filesIn(new Set()), processes: odd };
     await assertRejects(() => lockDirectory("d", on), TypeError, "boot 1");
   });
 
-  it("refuses one that comes while another holds it, whichever has the lesser name", async () => {
+  it("refuses a contender while the lock is held, regardless of name order", async () => {
     for (const [first, second] of [[1, 2], [2, 1]] as const) {
       const names = new Set<string>();
       const files = filesIn(names);
@@ -96,13 +96,13 @@ describe(
       }
     }
 
-    // Beyond 103 bytes no socket has a path.
+    // A socket path has at most 103 bytes.
     for (const bytes of [20, 80, 120, 250]) {
       it(`holds below a path with a name of ${bytes} bytes, and leaves nothing`, () =>
         inDirectory(async (above) => {
           const directory = `${above}/${"d".repeat(bytes)}`;
           await mkdir(directory);
-          for (let life = 1; life <= 2; life++) {
+          for (let attempt = 1; attempt <= 2; attempt++) {
             const lock = await lockDirectory(directory);
             const { pid, host } = await assertRejects(
               () => lockDirectory(directory),
@@ -129,13 +129,13 @@ describe(
         await lock.close();
       }));
 
-    it("goes by the numbers of processes where an owner shows no life, as version 0.1.0", () =>
+    it("uses process ids for an owner without a liveness marker, as in version 0.1.0", () =>
       inDirectory(async (directory) => {
         const self = await machineProcesses.self();
         const child = spawnSync(process.execPath, ["--version"]);
         const hidden = self.began === "" || self.boot === "";
         for (
-          const [change, lives] of [
+          const [change, isRunning] of [
             [{}, true],
             [{ pid: child.pid }, false],
             [{ began: "1" }, hidden],
@@ -146,14 +146,14 @@ describe(
           const { pid, began, boot, nonce } = { ...self, ...change };
           const lock = `lock.${pid}.${began}.${boot}.${nonce}`;
           await writeFile(`${directory}/${lock}`, "");
-          if (lives) await assertRejects(() => lockDirectory(directory), DirectoryLockedError);
+          if (isRunning) await assertRejects(() => lockDirectory(directory), DirectoryLockedError);
           else await (await lockDirectory(directory)).close();
-          assertEquals(await readdir(directory), lives ? [lock] : [], lock);
+          assertEquals(await readdir(directory), isRunning ? [lock] : [], lock);
           await rm(`${directory}/${lock}`, { force: true });
         }
       }));
 
-    it("says whom to ask when it cannot be told whether the owner lives, and what to delete", () =>
+    it("names the owner and the file to delete when liveness is unknown", () =>
       inDirectory(async (directory) => {
         const id = "0123abcd";
         await writeFile(`${directory}/lock.77.1.2.01a297231f3e-${id}-file-web-1`, "");
@@ -168,7 +168,7 @@ describe(
         assertEquals(await readdir(directory), []);
       }));
 
-    it("passes on why a directory cannot be used", () =>
+    it("reports why a directory cannot be used", () =>
       inDirectory(async (above) => {
         const missing = await assertRejects(() => lockDirectory(`${above}/none`), Error);
         assertEquals((missing as { code?: string }).code, "ENOENT");

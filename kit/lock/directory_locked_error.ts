@@ -1,8 +1,8 @@
-/** What is known of who holds a directory, beside the process. */
+/** Details of a lock's holder, other than its process id. */
 export interface DirectoryHolder {
   /** The machine or container that the process runs on. */
   readonly host?: string;
-  /** Why it cannot be told whether the process still runs. */
+  /** The reason why the process's liveness is unknown. */
   readonly doubt?: unknown;
   /** The lock's file, to be deleted by hand if the process is known to be gone. */
   readonly file?: string;
@@ -10,21 +10,21 @@ export interface DirectoryHolder {
 
 /** Another process uses the directory, or may use it. */
 export class DirectoryLockedError extends Error {
-  /** Says which class it is. */
+  /** Identifies the error across realms. */
   override readonly name = "DirectoryLockedError";
   /** The directory. */
   readonly directory: string;
-  /** The process that holds it, by its own machine's or container's count; 0 when unknown. */
+  /** The holder's process id on its own machine or container; 0 when unknown. */
   readonly pid: number;
   /** The machine or container that the process runs on; empty when unknown. */
   readonly host: string;
 
   /**
-   * Says what was found.
+   * Creates the error.
    *
    * @param directory The directory.
    * @param pid The process that holds it.
-   * @param holder What else is known of it.
+   * @param holder Further details of that process.
    */
   constructor(directory: string, pid: number, { host = "", doubt, file }: DirectoryHolder = {}) {
     const who = `process ${pid}${host === "" ? "" : ` on ${host}`}`;

@@ -1,13 +1,14 @@
 /**
- * A file by which others see whether the process that made it still lives, without its number: the system itself ends the sign with the
- * process, however that ends.
+ * A liveness marker: a file that shows whether its process is running, without a process id. The
+ * kernel invalidates it on any exit.
  *
- * `socket`: a Unix socket that the process listens on; it takes connections, also while the process is stopped or busy, and refuses them
- * once the process is gone. `file`: a lock on the file, taken through SQLite, which all three runtimes have built in. It stands in where
- * there can be no socket: paths of more than 103 bytes, file systems without sockets, and those that several machines have open, where a
- * socket answers on one of them only. On Deno it comes first, as it needs no `--allow-net`, and as the children of a process there go on
- * listening when it is gone. What it does not bear is that the same process opens and closes the file in another way: POSIX then drops
- * the lock.
+ * `socket` is a Unix socket that the process listens on. It accepts connections even while the
+ * process is stopped or busy, and refuses them after an exit. `file` is a file lock taken through
+ * SQLite, which all three runtimes include. It is the fallback for paths above 103 bytes, file
+ * systems without sockets, and shared file systems, where a socket works on one machine only. Deno
+ * prefers it, because it needs no `--allow-net`, and because child processes there keep a dead
+ * parent's socket open. The owner must not otherwise open and close that file, since POSIX then
+ * drops the lock.
  *
  * @module
  */
@@ -17,25 +18,28 @@ import { connect, createServer, type Server } from "node:net";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
 
-/** How a process shows that it lives. */
+/** The mechanism of a liveness marker. */
 export type LifeSignKind = "socket" | "file";
 
 const kinds: readonly LifeSignKind[] = "Deno" in globalThis
   ? ["file", "socket"]
   : ["socket", "file"];
 
-/** What a process shows while it lives. */
+/** The liveness marker of this process. */
 export interface LifeSign {
-  /** How. */
+  /** Its mechanism. */
   readonly kind: LifeSignKind;
   /** Ends it, and removes the file. */
   end(): Promise<void>;
 }
 
-/** Most bytes of a socket's path on every system, its end included: 104. */
+/** The portable limit of a socket path is 104 bytes, including the terminator. */
 const MAX_SOCKET_PATH_BYTES = 103;
 
-/** File systems that several machines may have open, by Linux's numbers: NFS, SMB, FUSE, 9P, Ceph, Lustre, GPFS, OCFS2, GFS2, BeeGFS. */
+/**
+ * Linux's magic numbers of shared file systems: NFS, SMB, FUSE, 9P, Ceph, Lustre, GPFS, OCFS2,
+ * GFS2, BeeGFS.
+ */
 const SHARED_FILE_SYSTEMS: ReadonlySet<number> = new Set([
   0x6969,
   0x517b,
@@ -52,10 +56,10 @@ const SHARED_FILE_SYSTEMS: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Shows at `path`, where there must be no file, that this process lives.
+ * Creates this process's marker at `path`, which must not exist.
  *
  * @param path A function gives each kind a path of its own.
- * @returns `undefined` where neither way is open.
+ * @returns `undefined` if neither mechanism is available.
  */
 export async function showLife(
   path: string | ((kind: LifeSignKind) => string),
@@ -64,7 +68,7 @@ export async function showLife(
     const whole = resolve(typeof path === "string" ? path : path(kind));
     try {
       const end = await (kind === "socket" ? listenOn(whole) : lockFile(whole));
-      await chmod(whole, 0o666).catch(() => {}); // others may ask, whoever they are
+      await chmod(whole, 0o666).catch(() => {}); // processes of any user may check it
       return {
         kind,
         end: async () => {
@@ -73,16 +77,16 @@ export async function showLife(
         },
       };
     } catch {
-      await rm(whole, { force: true }).catch(() => {}); // what is left of the attempt
+      await rm(whole, { force: true }).catch(() => {}); // clean up the failed attempt
     }
   }
   return undefined;
 }
 
 /**
- * Whether the process that shows its life at `path` lives.
+ * Whether the process that created the marker at `path` is running.
  *
- * @throws {Error} It cannot be told; the error says why.
+ * @throws {Error} When that cannot be determined.
  */
 export async function isAlive(kind: LifeSignKind, path: string): Promise<boolean> {
   const whole = resolve(path);
@@ -96,13 +100,13 @@ export async function isAlive(kind: LifeSignKind, path: string): Promise<boolean
 
 async function listenOn(path: string): Promise<() => Promise<void>> {
   if (Buffer.byteLength(path) > MAX_SOCKET_PATH_BYTES) throw new Error("the path is too long");
-  // Where that is not told, the disk is taken for the machine's own.
+  // A file system of unknown type is assumed to be local.
   const type = await statfs(dirname(path)).then((found) => found.type >>> 0, () => 0);
   if (SHARED_FILE_SYSTEMS.has(type)) throw new Error("other machines could not see it");
   const server = await new Promise<Server>((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
     server.on("error", reject);
-    // In a worker of `node:cluster` the first process would listen in its place, were it not exclusive.
+    // Without `exclusive`, the primary of `node:cluster` would listen on a worker's behalf.
     server.listen({ path, exclusive: true }, () => resolve(server));
     server.unref();
   });
@@ -121,7 +125,7 @@ function isListenedOn(path: string): Promise<boolean> {
     });
     socket.on("error", (error: Error & { readonly code?: string }) => {
       if (error.code === "ECONNREFUSED") resolve(false);
-      else if (error.code === "EAGAIN") resolve(true); // so many ask that it has no place for more
+      else if (error.code === "EAGAIN") resolve(true); // its backlog is full
       else reject(error);
     });
   });
@@ -151,7 +155,7 @@ function isLocked(path: string): boolean {
   }
 }
 
-/** Loaded only where it is needed: it takes memory, and some versions of Node warn of it. */
+/** Loaded lazily, since it takes memory, and some versions of Node print a warning. */
 function database(path: string, readOnly: boolean) {
   const sqlite = process.getBuiltinModule("node:sqlite");
   if (sqlite === undefined) throw new Error("this runtime has no SQLite");

@@ -10,9 +10,9 @@ import {
   timePrefix,
 } from "./process_table.ts";
 
-/** What the nonce of a lock says whose owner shows a sign of life. */
+/** The fields in the nonce of an owner that has a liveness marker. */
 interface Mark {
-  /** The name of the sign's file. */
+  /** The marker's file name. */
   readonly file: string;
   readonly kind: LifeSignKind;
   /** The machine or container; empty when unknown. */
@@ -20,21 +20,21 @@ interface Mark {
 }
 
 /**
- * The owners of one directory's locks, each known by a {@link LifeSign} beside its lock. Where a process can show none, and for the locks of
- * version 0.1.0, the numbers of processes decide.
+ * The owners of one directory's locks, each checked by the {@link LifeSign} beside its lock.
+ * Process ids are the fallback for owners without one, including those of version 0.1.0.
  */
 export class LivingOwners implements ProcessTable {
   readonly #directory: string;
   readonly #own = new Map<string, LifeSign>();
-  /** Lets other processes go on for some milliseconds. */
+  /** Waits for other processes, in milliseconds. */
   readonly pause: () => Promise<void> = machineProcesses.pause;
 
-  /** Takes the directory, which must exist once it is asked. */
+  /** The directory must exist before the first method call. */
   constructor(directory: string) {
     this.#directory = directory;
   }
 
-  /** This process. From now on it shows that it lives. */
+  /** Identifies this process, and creates its marker. */
   async self(): Promise<LockOwner> {
     const owner = await machineProcesses.self();
     const id = randomBytes(4).toString("hex");
@@ -46,9 +46,9 @@ export class LivingOwners implements ProcessTable {
   }
 
   /**
-   * Whether the owner of a lock lives.
+   * Whether the owner of a lock is running.
    *
-   * @throws {DirectoryLockedError} It cannot be told, so it may.
+   * @throws {DirectoryLockedError} When that cannot be determined.
    */
   async runs(owner: LockOwner): Promise<boolean> {
     const mark = markOf(owner);
@@ -61,7 +61,7 @@ export class LivingOwners implements ProcessTable {
     }
   }
 
-  /** Ends the sign of this process, or removes what one that is gone has left of its own. */
+  /** Closes this process's marker, or removes that of a dead owner. */
   async forget(owner: LockOwner): Promise<void> {
     const own = this.#own.get(owner.nonce);
     this.#own.delete(owner.nonce);

@@ -1,7 +1,8 @@
 /**
- * Who runs on this machine, by the numbers of processes.
+ * Checks by process id whether a lock's owner is running on this machine.
  *
- * It cannot see into other containers, and under Deno's limited permissions not at all. Locks that show a sign of life need none of it.
+ * It cannot see other containers, or any process under Deno's restricted permissions. Locks with a
+ * liveness marker do not need it.
  *
  * @module
  */
@@ -10,31 +11,31 @@ import { readFile } from "node:fs/promises";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 
-/** Who holds a directory, or wants it. All texts are letters, digits and `-`. */
+/** A holder of or contender for a lock. All strings consist of letters, digits and `-`. */
 export interface LockOwner {
-  /** The process. */
+  /** The process id. */
   readonly pid: number;
-  /** When it began, in the machine's own unit; empty where that is not told. */
+  /** The process's start time, in the system's unit; empty when unknown. */
   readonly began: string;
-  /** Which start of the machine; empty where that is not told. */
+  /** The machine's boot id; empty when unknown. */
   readonly boot: string;
-  /** Differs for every lock. Of those that come at once, the one with the least gets the directory. */
+  /** Unique for each lock. Of concurrent contenders, the one with the smallest wins. */
   readonly nonce: string;
 }
 
-/** What the machine knows of its processes. */
+/** The machine's view of its processes. */
 export interface ProcessTable {
   /** This process, for one lock. */
   self(): Promise<LockOwner>;
   /** Whether the owner of a lock still runs. */
   runs(owner: LockOwner): Promise<boolean>;
-  /** Lets other processes go on for some milliseconds. */
+  /** Waits for other processes, in milliseconds. */
   pause(): Promise<void>;
-  /** Told before the lock of an owner is taken away: of one that is gone, or of this process. */
+  /** Called before the lock of a dead owner, or of this process, is removed. */
   forget?(owner: LockOwner): Promise<void>;
 }
 
-/** The machine's own processes. */
+/** The local process table. */
 export const machineProcesses: ProcessTable = {
   async self() {
     return {
@@ -49,7 +50,7 @@ export const machineProcesses: ProcessTable = {
     if (boot !== "" && thisBoot !== "" && boot !== thisBoot) return false;
     const found = await beganAt(pid);
     if (began !== "" && found !== "") return began === found;
-    // A container's processes have the same numbers in every life.
+    // A restarted container reuses its process ids.
     if (pid === process.pid) return nonce >= timePrefix(Date.now() - 1_000 * process.uptime());
     try {
       process.kill(pid, 0);
@@ -61,7 +62,7 @@ export const machineProcesses: ProcessTable = {
   pause: () => setTimeout(10),
 };
 
-/** A time in milliseconds, so that texts that begin with it have its order. */
+/** Formats a time in milliseconds as a prefix that sorts chronologically. */
 export function timePrefix(ms: number): string {
   return Math.floor(ms).toString(16).padStart(12, "0");
 }

@@ -2,13 +2,13 @@ import { readU32, readU64 } from "./little_endian.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Reads numbers (lowest byte first) and bytes. What is not there is refused by the protocol's `fail`, which throws. */
+/** Reads little-endian numbers and bytes. Truncated input throws through the protocol's `fail`. */
 export abstract class ByteReader {
-  /** What is read. */
+  /** The input. */
   protected readonly bytes: Uint8Array;
-  /** Where it ends. */
+  /** The end offset, exclusive. */
   protected end: number;
-  /** Where it reads next. */
+  /** The offset of the next read. */
   protected next: number;
 
   /** Reads `bytes[start, end)`. */
@@ -18,7 +18,7 @@ export abstract class ByteReader {
     this.end = end;
   }
 
-  /** Where it reads next. */
+  /** The offset of the next read. */
   get at(): number {
     return this.next;
   }
@@ -28,10 +28,10 @@ export abstract class ByteReader {
     return this.end - this.next;
   }
 
-  /** Refuses what was read, at `offset`: where it reads next unless told otherwise. */
+  /** Rejects the input at `offset`, by default the current one. */
   abstract fail(what: string, reason?: "decode" | "limit", offset?: number): never;
 
-  /** Refuses bytes that nobody asked for. */
+  /** Rejects trailing bytes. */
   done(): void {
     if (this.next !== this.end) this.fail("it is longer than what it holds");
   }
@@ -58,14 +58,14 @@ export abstract class ByteReader {
     return value;
   }
 
-  /** The next `length` bytes, in the same memory. */
+  /** The next `length` bytes, without a copy. */
   raw(length: number): Uint8Array {
     this.need(length);
     this.next += length;
     return this.bytes.subarray(this.next - length, this.next);
   }
 
-  /** The next `length` bytes, which must be there, as UTF-8, or a refusal at `offset`. */
+  /** Decodes the next `length` bytes, which must exist. Invalid UTF-8 fails at `offset`. */
   protected text(length: number, offset?: number): string {
     const start = this.next;
     this.next += length;
@@ -87,7 +87,7 @@ export abstract class ByteReader {
     }
   }
 
-  /** Refuses an end that comes sooner than in `count` bytes. */
+  /** Fails unless `count` bytes remain. */
   protected need(count: number): void {
     if (this.next + count > this.end) this.fail("it is truncated");
   }

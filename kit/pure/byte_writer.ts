@@ -1,13 +1,16 @@
 import { writeU32, writeU64 } from "./little_endian.ts";
 
-/** Writes numbers (lowest byte first) and bytes into memory that grows as needed. A protocol adds how it writes texts. */
+/**
+ * Writes little-endian numbers and bytes into a growing buffer. Each protocol adds its string
+ * encoding.
+ */
 export class ByteWriter {
-  /** The memory; what follows {@link at} is not written yet. Another one after {@link reserve}. */
+  /** The buffer, written up to {@link at}. {@link reserve} may replace it. */
   protected memory: Uint8Array<ArrayBuffer>;
-  /** Where the next byte goes. */
+  /** The offset of the next write. */
   protected at: number;
 
-  /** Begins with room for `capacity` bytes, of which the first `skipped` are left for a header. */
+  /** Allocates `capacity` bytes, and leaves the first `skipped` for a header. */
   constructor(capacity = 128, skipped = 0) {
     this.memory = new Uint8Array(capacity);
     this.at = skipped;
@@ -18,7 +21,7 @@ export class ByteWriter {
     return this.at;
   }
 
-  /** What was written. The writer is not to be used afterwards. */
+  /** The written bytes. Do not use the writer afterwards. */
   finish(): Uint8Array<ArrayBuffer> {
     return this.memory.subarray(0, this.at);
   }
@@ -43,7 +46,7 @@ export class ByteWriter {
     this.at += 8;
   }
 
-  /** Bytes as they are. */
+  /** Raw bytes. */
   raw(bytes: Uint8Array): void {
     this.reserve(bytes.length);
     this.memory.set(bytes, this.at);

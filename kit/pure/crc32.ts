@@ -13,7 +13,10 @@ function slicingTables(polynomial: number): Uint32Array {
   return tables;
 }
 
-/** Tables made when they are first needed: making them wakes the compiler of the runtime, which costs an idle program 4 to 6 MB. */
+/**
+ * Builds the tables lazily, since that starts the JIT compiler, which costs an idle program 4 to 6
+ * MB.
+ */
 function tablesOf(polynomial: number): () => Uint32Array {
   let tables: Uint32Array | undefined;
   return () => tables ??= slicingTables(polynomial);
@@ -42,15 +45,15 @@ const castagnoli = tablesOf(0x82f63b78);
 const ieee = tablesOf(0xedb88320);
 
 /**
- * CRC-32C of `bytes[start, end)`, going on from `before`, the checksum of what precedes.
+ * CRC-32C of `bytes[start, end)`, continuing from the checksum `before`.
  *
- * It finds truncation and faults, and stops no attacker.
+ * It detects truncation and corruption, not tampering.
  */
 export function crc32c(bytes: Uint8Array, options: CrcOptions = {}): number {
   return checksum(castagnoli(), bytes, options);
 }
 
-/** The same for CRC-32, the one of zlib. */
+/** The same for zlib's CRC-32. */
 export function crc32(bytes: Uint8Array, options: CrcOptions = {}): number {
   return checksum(ieee(), bytes, options);
 }

@@ -1,30 +1,30 @@
-/** How long something took, each time. Frozen. */
+/** A histogram of durations. Frozen. */
 export interface DurationStats {
-  /** How often it was done. */
+  /** The number of observations. */
   readonly count: number;
-  /** Milliseconds of all together. */
+  /** Their sum in milliseconds. */
   readonly sumMs: number;
-  /** How many took at most so many milliseconds: bounds ascend, and the counts grow with them. */
+  /** Cumulative counts by ascending upper bound in milliseconds. */
   readonly atMost: readonly (readonly [ms: number, count: number])[];
 }
 
 /** From 1/8 to 8192, doubling. */
 const BOUNDS_MS: readonly number[] = Array.from({ length: 17 }, (_, at) => 2 ** (at - 3));
 
-/** Counts how long something takes, in as little memory for a million times as for one. */
+/** Records durations in constant memory. */
 export class Durations {
   readonly #boundsMs: readonly number[];
   #sumMs = 0;
-  /** The last one: longer than any bound. */
+  /** The last bucket counts durations above all bounds. */
   readonly #counts: number[];
 
-  /** @param boundsMs Where one count ends and the next begins, ascending. Default: from 1/8 to 8192, doubling. */
+  /** @param boundsMs Ascending bucket bounds. Default: from 1/8 to 8192, doubling. */
   constructor(boundsMs: readonly number[] = BOUNDS_MS) {
     this.#boundsMs = boundsMs;
     this.#counts = new Array(boundsMs.length + 1).fill(0);
   }
 
-  /** It took this long, `times` more. */
+  /** Records a duration `times` times. */
   add(ms: number, times: number = 1): void {
     this.#sumMs += ms * times;
     let at = 0;
@@ -32,7 +32,7 @@ export class Durations {
     this.#counts[at]! += times;
   }
 
-  /** The counts now. */
+  /** A snapshot of the histogram. */
   get stats(): DurationStats {
     let count = 0;
     const atMost = this.#boundsMs.map((ms, at) =>

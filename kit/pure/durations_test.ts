@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Durations } from "./durations.ts";
 
 describe("Durations", () => {
-  it("count what took at most so long, the bound included", () => {
+  it("count cumulatively, with inclusive bounds", () => {
     const durations = new Durations();
     for (const ms of [0, 0.125, 0.126, 1, 3, 8192, 9000]) durations.add(ms);
     const { count, sumMs, atMost } = durations.stats;

@@ -1,10 +1,12 @@
-/** What an event does. An object rather than a function: one allocation an event. */
+/**
+ * An event's action. It is an object rather than a closure, so that an event needs one allocation.
+ */
 export interface Task {
-  /** Does it. */
+  /** Runs the action. */
   run(): void;
 }
 
-/** One event to come. */
+/** A scheduled event. */
 export interface Scheduled {
   /** Instant, microseconds. */
   readonly at: number;
@@ -24,7 +26,7 @@ class Entry implements Scheduled {
   }
 }
 
-/** Stands for what was taken back or happened. */
+/** Marks an event that was cancelled or has run. */
 const NOTHING: Task = Object.freeze({ run: () => {} });
 
 function precedes(a: Entry, b: Entry): boolean {
@@ -38,7 +40,7 @@ export class EventHeap {
   #cancelled = 0;
   #at = 0;
 
-  /** Events to come. */
+  /** The number of pending events. */
   get size(): number {
     return this.#heap.length - this.#cancelled;
   }
@@ -50,7 +52,7 @@ export class EventHeap {
     let index = heap.push(entry) - 1;
     while (index > 0) {
       const parent = (index - 1) >> 1;
-      // It came last: among those of one instant it stays below.
+      // It has the highest sequence number, so it stays below events of the same instant.
       if (at >= heap[parent]!.at) break;
       heap[index] = heap[parent]!;
       index = parent;
@@ -59,7 +61,7 @@ export class EventHeap {
     return entry;
   }
 
-  /** Takes an event back; one that happened or was taken back already is ignored. */
+  /** Cancels an event, unless it has run or is already cancelled. */
   cancel(scheduled: Scheduled): void {
     if (!(scheduled instanceof Entry) || scheduled.task === NOTHING) return;
     scheduled.task = NOTHING;

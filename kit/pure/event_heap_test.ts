@@ -8,7 +8,7 @@ function drain(heap: EventHeap, until = Infinity): void {
 }
 
 describe("EventHeap", () => {
-  it("take() gives events by instant, and by order of entry within one", () => {
+  it("take() returns events by time, then by insertion order", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(20)), (instants) => {
         const heap = new EventHeap();
@@ -23,7 +23,7 @@ describe("EventHeap", () => {
     );
   });
 
-  it("cancel() takes an event back, however often, and keeps the others in order", () => {
+  it("cancel() is idempotent and keeps the other events in order", () => {
     const heap = new EventHeap();
     const taken: number[] = [];
     const scheduled: Scheduled[] = [];
@@ -42,7 +42,7 @@ describe("EventHeap", () => {
     assertEquals([taken.length, heap.size], [1667, 0]);
   });
 
-  it("take() stops before what lies beyond the limit", () => {
+  it("take() returns no event beyond the limit", () => {
     const heap = new EventHeap();
     heap.add(5, { run: () => {} });
     assertEquals(heap.take(4), undefined);

@@ -1,9 +1,9 @@
 /**
- * GHASH, the checksum inside of AES-GCM (NIST SP 800-38D, 6.4): multiplies in GF(2^128), bit by bit and without branches or tables, so that
- * the time it takes says nothing about the key.
+ * GHASH, the authenticator of AES-GCM (NIST SP 800-38D, 6.4). It multiplies in GF(2^128) bit by
+ * bit, without branches or tables, so that its timing does not depend on the key.
  *
  * @param key The hash subkey, 16 bytes.
- * @param blocks What is hashed, a multiple of 16 bytes.
+ * @param blocks The input, a multiple of 16 bytes.
  * @returns 16 bytes.
  */
 export function ghash(key: Uint8Array, blocks: Uint8Array): Uint8Array {

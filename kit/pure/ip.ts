@@ -1,5 +1,5 @@
 /**
- * IP addresses and `host:port` texts: parsing, one canonical spelling, and the ranges that matter when an address is chosen.
+ * IP addresses and `host:port` strings: parsing, one canonical spelling, and the ranges that matter when an address is chosen.
  *
  * @module
  */
@@ -11,7 +11,7 @@ export interface Ip {
   readonly bytes: readonly number[];
 }
 
-/** A text split at its port; `host` is without brackets. */
+/** An address split into host and port. `host` has no brackets. */
 export interface HostPort {
   readonly host: string;
   readonly port: number | undefined;
@@ -19,10 +19,13 @@ export interface HostPort {
 
 const V4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
 
-/** What `isIP` of `node:net` says of texts without a zone; that module would cost a server on Bun 4 MB of memory. */
+/**
+ * Like `isIP` of `node:net`, for strings without a zone. That module would cost a server on Bun 4
+ * MB of memory.
+ */
 function familyOf(text: string): 0 | 4 | 6 {
   if (V4.test(text)) return 4;
-  // URLs of Bun 1.4.5 take a colon too many at the end.
+  // The URL parser of Bun 1.4.5 accepts an extra trailing colon.
   return /^[\da-f:.]*(?:[\da-f]|::)$/i.test(text) && URL.canParse(`http://[${text}]`) ? 6 : 0;
 }
 
@@ -68,7 +71,7 @@ export function isLinkLocal(ip: Ip): boolean {
     : first === 0xfe && (second & 0xc0) === 0x80;
 }
 
-/** `0.0.0.0` and `::`: a place to listen, never one to be reached at. */
+/** `0.0.0.0` and `::`, which can be bound but not dialled. */
 export function isUnspecified(ip: Ip): boolean {
   return ip.bytes.every((byte) => byte === 0);
 }

@@ -62,7 +62,7 @@ describe("parseIp()", () => {
     }
   });
 
-  it("tells unspecified addresses", () => {
+  it("recognizes unspecified addresses", () => {
     assert(isUnspecified(ip("0.0.0.0")));
     assert(isUnspecified(ip("::")));
     assert(!isUnspecified(ip("::1")));

@@ -1,6 +1,6 @@
 /** The name that stands for all names beyond the limit. */
 export const OTHER_NAMES = "(other)";
-/** How many names have counters of their own. */
+/** The maximum number of names with counters of their own. */
 export const MAX_NAMES = 100;
 
 /** Counters for names that users choose, in bounded memory and so with bounded metric labels. */

@@ -30,7 +30,7 @@ describe("compareNames()", () => {
 });
 
 describe("compareNumbered()", () => {
-  it("orders numbers by their size, wherever they stand, and all else by its bytes", () => {
+  it("orders embedded numbers numerically, and everything else by bytes", () => {
     const ordered = [
       "",
       "10",
@@ -54,7 +54,7 @@ describe("compareNumbered()", () => {
     assertEquals(ordered.toReversed().sort(compareNumbered), ordered);
   });
 
-  it("is one order: it does not matter in which two names are given, nor who stands between", () => {
+  it("is a total order: antisymmetric and transitive", () => {
     const name = fc.string({ unit: fc.constantFrom(..."012a-~"), maxLength: 6 });
     fc.assert(
       fc.property(name, name, name, (a, b, c) => {

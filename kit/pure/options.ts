@@ -1,13 +1,13 @@
-/** The text of an error of misuse. */
+/** The message of an error for misuse. */
 export function misuse(action: string, rule: string, value: unknown): string {
   return `Cannot ${action} as ${rule}: current value is ${String(value)}`;
 }
 
 /**
- * The defaults with what the options say instead. Throws if one has no default: a misspelt setting that is ignored would place keys
- * elsewhere than on the other members.
+ * Merges options into their defaults. An unknown option throws, since ignoring a misspelt setting
+ * would place keys differently than the other members do.
  *
- * @param action What cannot be done otherwise, such as `create a ring`.
+ * @param action The action named in errors, such as `create a ring`.
  */
 export function withDefaults<T extends object>(
   action: string,

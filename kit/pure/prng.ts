@@ -20,11 +20,11 @@ export function sfc32(seed: readonly [number, number, number, number]): Prng {
   };
 }
 
-/** Numbers drawn and thrown away, until all words depend on the whole seed. */
+/** Initial outputs that are discarded, so that all words depend on the whole seed. */
 const WARM_UP = 15;
 
 /**
- * One seed, many streams of random numbers, each by its name: one more draw in one of them does not shift the others.
+ * Independent named random streams from one seed. A draw from one does not affect the others.
  *
  * @example Usage
  * ```ts ignore

@@ -41,7 +41,7 @@ describe("Streams", () => {
     assertEquals(mixed, b);
   });
 
-  it("new Streams() refuses what is no seed", () => {
+  it("new Streams() rejects an invalid seed", () => {
     for (const seed of [-1, 1.5, NaN, 2 ** 53]) assertThrows(() => new Streams(seed), RangeError);
   });
 });

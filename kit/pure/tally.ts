@@ -1,4 +1,4 @@
-/** Counts by name, of bounded many names: beyond 64, names count as `other`. */
+/** Counters by name. Names beyond the first 64 count as `other`. */
 export class Tally {
   readonly #counts = new Map<string, number>();
 
@@ -8,14 +8,14 @@ export class Tally {
     this.#counts.set(key, (this.#counts.get(key) ?? 0) + by);
   }
 
-  /** All counts together. */
+  /** The sum of all counts. */
   get total(): number {
     let sum = 0;
     for (const count of this.#counts.values()) sum += count;
     return sum;
   }
 
-  /** The counts now. */
+  /** A snapshot of the counts. */
   get counts(): Readonly<Record<string, number>> {
     return Object.freeze(Object.fromEntries(this.#counts));
   }

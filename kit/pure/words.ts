@@ -1,10 +1,10 @@
 /**
- * How values that come from outside appear in messages: on one line, of bounded length, whatever they are.
+ * Formats untrusted values for messages, on one line of bounded length.
  *
  * @module
  */
 
-/** An error in a few words. Never throws, also when the error does. */
+/** A short description of an error. It never throws, even if the error's getters do. */
 export function wordOf(error: unknown): string {
   try {
     return error instanceof Error ? `${error.name}: ${error.message}` : String(error);

@@ -1,5 +1,5 @@
 /**
- * The `bench` request of our peer: how fast keys are placed.
+ * The `bench` request of our peer, which measures key placement.
  *
  * @module
  */
@@ -26,7 +26,7 @@ export function algorithm(name: string, tokens = 512): Algorithm {
   }
 }
 
-/** What a `bench` request asks. */
+/** The parameters of a `bench` request. */
 export interface BenchRequest {
   readonly what?: string;
   readonly algorithm?: string;
@@ -37,7 +37,10 @@ export interface BenchRequest {
   readonly ms?: number;
 }
 
-/** How long one operation took, over how many; `bytes`: memory that one sharder keeps, where the runtime can tell. */
+/**
+ * The time per operation, and their number. `bytes` is one sharder's retained memory, if the
+ * runtime reports it.
+ */
 export interface BenchReply {
   readonly ns: number;
   readonly n: number;

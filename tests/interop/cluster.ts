@@ -1,5 +1,5 @@
 /**
- * A cluster of peers under test, and the one thing that every scenario asks of it: that all who live agree.
+ * A cluster of peers under test, and the check that all live nodes have converged.
  *
  * @module
  */
@@ -23,9 +23,9 @@ import { ProgramError } from "../support/program.ts";
 export interface Member {
   /** Unique in the cluster. */
   readonly name: string;
-  /** Where it listens. */
+  /** Its listen address. */
   readonly addr: string;
-  /** What it is. */
+  /** Its implementation. */
   readonly kind: PeerKind;
   /** The process that it runs in. */
   readonly program: PeerProgram;
@@ -35,7 +35,7 @@ export interface Member {
 
 /** Options of {@link Cluster}. */
 export interface ClusterOptions {
-  /** Where addresses come from. */
+  /** Allocates ports. */
   readonly ports: Ports;
   /** Seeds the keys that are looked up. */
   readonly seed: number;
@@ -50,31 +50,32 @@ export interface ClusterOptions {
 /** Options of {@link Cluster.agree}. */
 export interface AgreeOptions {
   /**
-   * How long it may take until all lists are right. Default: as long as gossip that missed a node needs to be healed, which is noted
-   * ({@link Cluster.late}).
+   * The timeout for all peer lists to converge. The default allows for the state exchange that
+   * repairs a missed update, which {@link Cluster.late} counts.
    */
   readonly withinMs?: number;
   /** Keys looked up; 0: none. @default {10000} */
   readonly keys?: number;
 }
 
-/** What {@link Cluster.agree} saw. */
+/** The result of {@link Cluster.agree}. */
 export interface Agreement {
-  /** How many nodes had the right list: all. */
+  /** The number of nodes, all of which had the expected list. */
   readonly nodes: number;
-  /** How many of them looked up the keys, alike. */
+  /** The number of nodes that looked up the keys, all with the same result. */
   readonly answered: number;
   /** When the last list became right, in wall milliseconds; 0 when only processes of many nodes were asked. */
   readonly at: number;
 }
 
 /**
- * What gossip reaches, it reaches within seconds. It carries each piece of news on 4·⌈log₁₀(n + 1)⌉ packets a node, to nodes drawn at
- * random: at 9 nodes one piece in sixteen misses somebody, at 150 one in a thousand. Those wait for the periodic exchange of states.
+ * Gossip delivers within seconds or not at all. Each node sends an update in 4·⌈log₁₀(n + 1)⌉
+ * packets to random peers, so one update in sixteen misses a node among 9, and one in a thousand
+ * among 150. Those nodes wait for the periodic state exchange.
  */
 const lateAfterMs = 5_000;
 
-/** Longer than two exchanges of whole states are apart, the second for a partner that missed the news as well. */
+/** Covers two state exchanges, since the first partner may have missed the update too. */
 function healingMs(nodes: number): number {
   return 2 * pushPullIntervalMs(nodes, 30_000) + 10_000;
 }
@@ -86,7 +87,7 @@ const lookups = [
   { algorithm: "multiprobe", count: 3, op: "read" },
 ] as const;
 
-/** Runs peers, and knows what each of them must say. */
+/** Runs peers, and tracks the peer list that each must report. */
 export class Cluster {
   readonly #options: ClusterOptions;
   readonly #members = new Map<string, Member>();
@@ -102,22 +103,24 @@ export class Cluster {
     this.#options = options;
   }
 
-  /** Those that live and were joined, by name. */
+  /** The live, joined members, by name. */
   get members(): readonly Member[] {
     return [...this.#members.values()];
   }
 
-  /** How many joins, with an outside peer or of a node in a crowd, were begun anew after a timeout. */
+  /**
+   * The number of joins retried after a timeout, which needs an external peer or a shared process.
+   */
   get repeatedJoins(): number {
     return this.#repeatedJoins;
   }
 
-  /** How many agreements waited for an exchange of states as gossip missed somebody, and how many did not. */
+  /** The numbers of convergence checks that did and did not wait for a state exchange. */
   get late(): { readonly late: number; readonly timely: number } {
     return { late: this.#late, timely: this.#timely };
   }
 
-  /** What a member must be in every list. */
+  /** A member's expected state in every list. */
   stateOf(member: Member): PeerState {
     return this.#expected.get(member.name)?.state ?? "viewer";
   }
@@ -127,7 +130,7 @@ export class Cluster {
     return this.#options.ports.take(1);
   }
 
-  /** Starts a process with one node. It is no member yet. */
+  /** Starts a process with one node, which has not joined yet. */
   spawn(kind: PeerKind, name: string, args: readonly string[] = []): Member {
     const addr = `127.0.0.1:${this.#options.ports.take(1)}`;
     const program = this.#run(kind, ["--name", name, "--addr", addr, ...args]);
@@ -145,7 +148,10 @@ export class Cluster {
     });
   }
 
-  /** Starts a node with a process of its own and joins it through `via`; without, it begins the cluster. */
+  /**
+   * Starts a node in its own process and joins it through `via`. Without `via`, it bootstraps the
+   * cluster.
+   */
   async add(
     kind: PeerKind,
     name: string,
@@ -169,8 +175,9 @@ export class Cluster {
         await about(member, "start", member.program.request(request));
         break;
       } catch (error) {
-        // ckit loses about one reply in a thousand, also among its own (a sleeping reader is not woken before its 2 s are over); and dozens
-        // of nodes in one process may be busy for longer than that. Whoever embeds them starts again; so does the driver, but only then.
+        // ckit loses about one reply in a thousand, even among its own nodes (a sleeping reader is
+        // not woken within its 2 s), and a process with dozens of nodes may be busy for longer.
+        // Applications retry, so the driver does too, but only in these cases.
         const excused = (member.node !== undefined || [member, ...via].some((one) =>
           one.kind.outside
         )) &&
@@ -183,7 +190,7 @@ export class Cluster {
     this.#expected.set(member.name, { name: member.name, addr: member.addr, state: "viewer" });
   }
 
-  /** Changes a node's state; resolves once it says that the others were told. */
+  /** Changes a node's state. Resolves once the node has broadcast it. */
   async state(member: Member, state: PeerState): Promise<void> {
     this.#expected.set(member.name, { name: member.name, addr: member.addr, state });
     await about(
@@ -248,7 +255,7 @@ export class Cluster {
     return { nodes: this.#members.size, answered, at };
   }
 
-  /** Waits until one member's list is as `accepts` wants it. */
+  /** Waits until one member's list satisfies `accepts`. */
   until(member: Member, accepts: (view: PeerView) => boolean, withinMs: number): Promise<PeerView> {
     return member.program.until(accepts, AbortSignal.timeout(withinMs));
   }
@@ -310,7 +317,7 @@ export class Cluster {
     withinMs: number,
   ): Promise<number> {
     const keys = randomKeys(seeded(this.#options.seed + this.#agreements++), keyCount);
-    // A process of many nodes answers for all of them, or fails as they differ.
+    // A multi-node process responds for all of its nodes, or fails if they differ.
     const asked = new Map<PeerProgram, Member>();
     for (const member of this.#members.values()) {
       if (!asked.has(member.program)) asked.set(member.program, member);
@@ -342,7 +349,10 @@ export class Cluster {
     return this.members.filter((member) => answered.has(member.program)).length;
   }
 
-  /** What a member answers while its list is as expected: what it says while that changes belongs to another cluster. */
+  /**
+   * A member's response while its list is as expected. A response during a change would describe
+   * another membership.
+   */
   async #ownersOf(
     member: Member,
     query: OwnersQuery,

@@ -1,6 +1,6 @@
 import type { PeerClaim, PeerView } from "./line_protocol.ts";
 
-/** What is wrong with the list of peers that the node `own` gave; nothing when it is as expected, `expected` being sorted by name. */
+/** The differences between the peer list of node `own` and `expected`, which is sorted by name. */
 export function differences(
   own: string,
   peers: PeerView["peers"],

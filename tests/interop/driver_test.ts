@@ -6,7 +6,7 @@ import { isTimeout } from "./line_protocol.ts";
 import { randomKeys, seeded } from "./seeded.ts";
 
 describe("outside()", () => {
-  it("calls a peer as it is named, or as its program", () => {
+  it("names a peer as given, or after its program", () => {
     assertEquals(outside("ckit=/opt/some/peer --verbose"), {
       name: "ckit",
       command: ["/opt/some/peer", "--verbose"],
@@ -20,7 +20,7 @@ describe("outside()", () => {
 });
 
 describe("isTimeout()", () => {
-  it("knows a join that may be begun anew, in the words of every kind of peer", () => {
+  it("recognizes a retryable join in the errors of every kind of peer", () => {
     for (
       const message of [
         'Post "http://127.0.0.1:7001/api/v1/ckit/transport/stream": context deadline exceeded',
@@ -66,7 +66,7 @@ describe("bench()", () => {
       assert(ns > 0 && n > 0, what);
     }
   });
-  it("says what it cannot do", () => {
+  it("reports unsupported requests", () => {
     assertThrows(() => algorithm("modulo"), Error, "unsupported");
   });
 });

@@ -1,6 +1,6 @@
 /**
- * What a cluster costs that does nothing: bytes, packets, processor time and memory of each node; and how fast news travels in it. Run by
- * hand, on a quiet machine.
+ * Measures each node's bytes, packets, CPU time and memory in an idle cluster, and the propagation
+ * time of updates. Run it manually on a quiet machine.
  *
  * @module
  */
@@ -9,13 +9,13 @@ import type { Cluster, Member } from "./cluster.ts";
 import type { PeerKind } from "./kinds.ts";
 import { type Lab, participate, type Scenario } from "./scenario.ts";
 
-/** How long a cluster is left alone before it is measured. */
+/** The settling time before a measurement. */
 const settleSeconds = 30;
 
-/** One change may have luck with the rounds of gossip. */
+/** A single change depends too much on the timing of gossip rounds. */
 const stateChanges = 15;
 
-/** What one node of a kind costs. */
+/** The cost of one node of a kind. */
 interface Cost {
   readonly kind: string;
   readonly processes: number;
@@ -27,12 +27,12 @@ interface Cost {
   readonly crashSeconds: number;
 }
 
-/** Idle clusters of Go and of ours beside each other. */
+/** Compares idle clusters of Go nodes and of ours. */
 export const idle: Scenario = {
   name: "idle",
-  about: "what each of many idle nodes costs, Go and ours beside each other",
+  about: "the cost per node of a large idle cluster, for Go nodes and ours",
   processes: Infinity,
-  byHand: true,
+  isManual: true,
   async run(lab) {
     const costs: Cost[] = [];
     for (const kind of [lab.go(0), ...lab.ours]) costs.push(await costOf(lab, kind));
@@ -66,8 +66,8 @@ async function costOf(lab: Lab, kind: PeerKind): Promise<Cost> {
     for (const changing of members.slice(2, 2 + stateChanges)) {
       const changed = Date.now();
       await cluster.state(changing, "terminating");
-      const told = await cluster.agree({ withinMs: 60_000, keys: 0 });
-      stateChangeSeconds.push(((told.at || Date.now()) - changed) / 1_000);
+      const converged = await cluster.agree({ withinMs: 60_000, keys: 0 });
+      stateChangeSeconds.push(((converged.at || Date.now()) - changed) / 1_000);
     }
     const crashed = Date.now();
     await cluster.kill(members[1]!);
@@ -91,7 +91,8 @@ async function costOf(lab: Lab, kind: PeerKind): Promise<Cost> {
 async function populate(lab: Lab, cluster: Cluster, kind: PeerKind): Promise<Member[]> {
   const seed = await cluster.add(kind, "node-seed");
   const members = [seed];
-  // Few at a time, and told before the next come: a machine that forms it all at once thinks half of them dead.
+  // Join in small batches. Starting all nodes at once overloads the machine, and causes false
+  // failure detections.
   const batch = 4;
   while (members.length < idleNodes(lab)) {
     const names = Array.from(
@@ -99,7 +100,7 @@ async function populate(lab: Lab, cluster: Cluster, kind: PeerKind): Promise<Mem
       (_, i) => `node-${members.length + i}`,
     );
     const added = names.map((name) => cluster.spawn(kind, name));
-    // A process that still starts up would not be through with its join in time.
+    // The join of a process that is still starting would time out.
     await Promise.all(added.map((member) => member.program.request({ do: "peers" })));
     for (const member of added) await joinAtLast(cluster, member, seed);
     await participate(cluster, added);
@@ -110,7 +111,7 @@ async function populate(lab: Lab, cluster: Cluster, kind: PeerKind): Promise<Mem
   return members;
 }
 
-/** Joins, however long the machine needs for it: only what comes after is measured. */
+/** Retries until the join succeeds, since joining is not measured. */
 async function joinAtLast(cluster: Cluster, member: Member, seed: Member): Promise<void> {
   for (let attempt = 1;; attempt++) {
     try {

@@ -1,5 +1,5 @@
 /**
- * Which programs stand for which peers: our own on three runtimes, the Go one of this folder, and others that the caller brings.
+ * The peer programs: ours on three runtimes, the Go peer in this folder, and external ones.
  *
  * @module
  */
@@ -8,11 +8,14 @@ import { fromFileUrl } from "./paths.ts";
 
 /** A kind of peer. */
 export interface PeerKind {
-  /** What it is called in names and results: `deno`, `bun`, `node`, `go`, or the name given with `--peer`. */
+  /**
+   * Its name in node names and results: `deno`, `bun`, `node`, `go`, or the name given with
+   * `--peer`.
+   */
   readonly name: string;
   /** Program and fixed arguments. */
   readonly command: readonly string[];
-  /** Whether the caller brought it. */
+  /** Whether it is an external peer. */
   readonly outside: boolean;
 }
 
@@ -24,7 +27,7 @@ export const runtimes: readonly string[] = ["deno", "bun", "node"];
 /**
  * Our own peer on one runtime, which is installed from npm when the machine has none that is new enough.
  *
- * @throws {Error} When the runtime cannot be had: a scenario without it would prove less than it says.
+ * @throws {Error} When the runtime is unavailable. Skipping it would weaken the scenarios.
  */
 export async function ours(name: string): Promise<PeerKind> {
   const script = `${here}peer.ts`;
@@ -69,7 +72,9 @@ export async function go(): Promise<PeerKind> {
   return { name: "go", command: [`${here}go/peer`], outside: false };
 }
 
-/** A peer that the caller brings, as `COMMAND` or `NAME=COMMAND`; without a name it is called as its program. */
+/**
+ * An external peer, given as `COMMAND` or `NAME=COMMAND`. The default name is that of its program.
+ */
 export function outside(text: string): PeerKind {
   const named = /^([A-Za-z0-9_-]+)=(.+)$/.exec(text);
   const command = (named?.[2] ?? text).trim().split(/\s+/);

@@ -1,6 +1,6 @@
 /**
- * The driver's end of a peer: a program that is told what to do on standard input, one JSON object a line, and answers on standard
- * output. `peer.ts` and `go/` are such programs; so is any other that speaks the protocol (`README.md`).
+ * The driver's side of the line protocol (`README.md`). A peer, such as `peer.ts` or `go/`, reads
+ * requests from standard input, one JSON object per line, and responds on standard output.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export interface TlsFiles {
   readonly ca: string;
 }
 
-/** What a peer is asked. `node` says which one, of a program that runs many. */
+/** A request to a peer. `node` selects one node of a multi-node process. */
 export type PeerRequest =
   | { readonly do: "start"; readonly node?: string; readonly peers: readonly string[] }
   | { readonly do: "state"; readonly node?: string; readonly state: string }
@@ -30,9 +30,9 @@ export type PeerRequest =
 export interface OwnersQuery {
   /** `ring`, `rendezvous` or `multiprobe`. */
   readonly algorithm: string;
-  /** Tokens a node; `ring` only. */
+  /** Tokens per node; `ring` only. */
   readonly tokens?: number;
-  /** Owners a key. */
+  /** Owners per key. */
   readonly count: number;
   /** `read` or `readWrite`. */
   readonly op: string;
@@ -40,10 +40,10 @@ export interface OwnersQuery {
   readonly keys: readonly string[];
 }
 
-/** What is expected of one peer in every peer list. */
+/** A peer's expected entry in every peer list. */
 export type PeerClaim = Pick<Peer, "name" | "addr" | "state">;
 
-/** A peer's answer; the fields depend on the request. */
+/** A peer's response. The fields depend on the request. */
 export interface PeerReply {
   readonly id: number;
   readonly ok?: boolean;
@@ -58,7 +58,7 @@ export interface PeerView {
   readonly peers: readonly Peer[];
 }
 
-/** Whether a peer failed as somebody else did not answer in time, in the words of Go or ours. */
+/** Whether a Go peer's or our peer's error is a timeout. */
 export function isTimeout(error: Error): boolean {
   return /timeout|timed out|deadline exceeded|no reply/i.test(error.message);
 }

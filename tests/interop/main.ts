@@ -1,5 +1,5 @@
 /**
- * Runs mixed clusters of real processes: Go nodes and ours, on three runtimes, and tells which stories came true.
+ * Runs scenarios on mixed clusters of real processes: Go nodes, and ours on three runtimes.
  *
  * ```sh
  * deno task interop [--peer [NAME=]COMMAND]… [--scenario NAME]… [--seconds N] [--seed N] [--record] [--list]
@@ -20,7 +20,7 @@ import { crash } from "./scenarios/crash.ts";
 import { formGoSeed, formOurSeed } from "./scenarios/form.ts";
 import { label } from "./scenarios/label.ts";
 import { leave } from "./scenarios/leave.ts";
-import { manners } from "./scenarios/manners.ts";
+import { conformance } from "./scenarios/conformance.ts";
 import { many } from "./scenarios/many.ts";
 import { restartCrashed, restartLeft } from "./scenarios/restart.ts";
 import { soak } from "./scenarios/soak.ts";
@@ -29,7 +29,7 @@ import { tls } from "./scenarios/tls.ts";
 import { packages } from "../../tasks/runtimes.ts";
 import { seeded } from "./seeded.ts";
 
-/** Those that wait longest come first; the largest alone, at the end. */
+/** The slowest scenarios come first. The largest runs alone, at the end. */
 const scenarios: readonly Scenario[] = [
   restartCrashed,
   crash,
@@ -40,22 +40,22 @@ const scenarios: readonly Scenario[] = [
   restartLeft,
   label,
   tls,
-  manners,
+  conformance,
   churn,
   many,
   soak,
   idle,
 ];
 
-/** How many processes run beside each other, over all scenarios. */
+/** The maximum number of concurrent processes, over all scenarios. */
 const processBudget = 44;
 
 const help = `deno task interop [OPTION]...
-  --scenario NAME        play only this one; may be repeated
+  --scenario NAME        run only this one; may be repeated
   --list                 list the scenarios
   --peer [NAME=]COMMAND  stands where a scenario says "Go"; may be repeated, "go" is the one of this folder
   --runtime NAME         run ours only on deno, bun or node; may be repeated
-  --seconds N            how long the churn or the soak goes on, or the idle cluster is measured (180, 60, 60)
+  --seconds N            how long the churn or the soak runs, or the idle cluster is measured (180, 60, 60)
   --nodes N              how many nodes idle, or take part in "many" (151, 150)
   --seed N               repeats a run's choices
   --record               print a Markdown report at the end`;
@@ -78,17 +78,17 @@ async function main(args: string[]): Promise<number> {
   if (flags.help) return say(help), 0;
   if (flags.list) {
     for (const one of scenarios) {
-      say(`${one.name.padEnd(16)} ${one.about}${one.byHand ? " (only when named)" : ""}`);
+      say(`${one.name.padEnd(16)} ${one.about}${one.isManual ? " (only when named)" : ""}`);
     }
     return 0;
   }
   const chosen = scenarios.filter((one) =>
-    flags.scenario === undefined ? one.byHand !== true : flags.scenario.includes(one.name)
+    flags.scenario === undefined ? one.isManual !== true : flags.scenario.includes(one.name)
   );
   const unknown = flags.scenario?.find((name) => !scenarios.some((one) => one.name === name));
   if (unknown !== undefined) {
     throw new RangeError(
-      `Cannot play as there is no such scenario (see --list): current value is ${unknown}`,
+      `Cannot run as there is no such scenario (see --list): current value is ${unknown}`,
     );
   }
   const seed = flags.seed === undefined
@@ -116,7 +116,7 @@ async function main(args: string[]): Promise<number> {
   Deno.addSignalListener("SIGINT", interrupted);
   Deno.addSignalListener("SIGTERM", interrupted);
 
-  const play = async (scenario: Scenario): Promise<Outcome> => {
+  const execute = async (scenario: Scenario): Promise<Outcome> => {
     const mine: Cluster[] = [];
     const cleanups: (() => Promise<void>)[] = [];
     const lab: Lab = {
@@ -168,7 +168,7 @@ async function main(args: string[]): Promise<number> {
     return { ...outcome, seconds: tookS };
   };
 
-  const outcomes = await playBesideEachOther(chosen, play);
+  const outcomes = await runConcurrently(chosen, execute);
   Deno.removeSignalListener("SIGINT", interrupted);
   Deno.removeSignalListener("SIGTERM", interrupted);
   const failed = outcomes.filter((one) => !one.passed).length;
@@ -188,10 +188,10 @@ async function main(args: string[]): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
-/** Plays in order, as many at a time as the budget of processes allows. */
-async function playBesideEachOther(
+/** Runs scenarios in order, as many at a time as the process budget allows. */
+async function runConcurrently(
   chosen: readonly Scenario[],
-  play: (scenario: Scenario) => Promise<Outcome>,
+  execute: (scenario: Scenario) => Promise<Outcome>,
 ): Promise<Outcome[]> {
   const outcomes: Promise<Outcome>[] = [];
   const running = new Set<Promise<unknown>>();
@@ -200,9 +200,9 @@ async function playBesideEachOther(
     const cost = Math.min(scenario.processes, processBudget);
     while (used > 0 && used + cost > processBudget) await Promise.race(running);
     used += cost;
-    const playing = play(scenario);
-    outcomes.push(playing);
-    const ended = playing.finally(() => {
+    const execution = execute(scenario);
+    outcomes.push(execution);
+    const ended = execution.finally(() => {
       used -= cost;
       running.delete(ended);
     });
@@ -211,7 +211,7 @@ async function playBesideEachOther(
   return await Promise.all(outcomes);
 }
 
-/** Notes how often gossip missed somebody. More often than chance explains is a fault. */
+/** Reports how often gossip missed a node, and fails if chance cannot explain it. */
 function lateness(
   outcome: Omit<Outcome, "seconds">,
   clusters: readonly Cluster[],
@@ -249,7 +249,7 @@ function say(line: string): void {
   Deno.stdout.writeSync(new TextEncoder().encode(line + "\n"));
 }
 
-/** @throws {RangeError} When it is none: a churn of NaN seconds would end before it began. */
+/** @throws {RangeError} Unless it is a whole number. A churn of NaN seconds would test nothing. */
 function whole(name: string, text: string): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(value)) return value;

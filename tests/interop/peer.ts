@@ -1,6 +1,7 @@
 /**
- * A node of ours as a program, on Deno, Bun or Node: told what to do on standard input, one JSON object a line, it answers on standard
- * output. With `--nodes` it runs many nodes, on ports in a row; a request names one with `node`, or means all.
+ * Our peer program, for Deno, Bun and Node. It reads requests from standard input, one JSON object
+ * per line, and responds on standard output. With `--nodes` it runs many nodes on consecutive
+ * ports, and a request addresses all of them unless it has `node`.
  *
  * @module
  */
@@ -22,7 +23,7 @@ interface Request {
   readonly [field: string]: unknown;
 }
 
-/** One node, its server, and what it was asked to look up keys with. */
+/** One node, its server, and the sharders that requests have used. */
 interface Host {
   readonly name: string;
   readonly node: Node;
@@ -163,14 +164,15 @@ async function answer(hosts: readonly Host[], request: Request): Promise<object>
 }
 
 /**
- * What all nodes answer alike, each at a moment when its list is the one in the request: a list may change any time, as somebody busy is
- * taken for dead and says that he is not. Between them the event loop goes on: a node that is silent for long would be suspected.
+ * The common response of all nodes, each taken while its list matches the request. A list may
+ * change at any time, when a busy node is declared dead and refutes that. The event loop runs
+ * between nodes, so that none is suspected.
  */
 async function commonOwners(
   hosts: readonly Host[],
   request: Request,
 ): Promise<readonly (readonly string[] | null)[]> {
-  // Who asks a process of one node sees its list himself, and sends none.
+  // The driver watches the list of a single-node process itself, and sends none.
   const listed = (host: Host) => request.peers === undefined ? undefined : agree(host, request);
   await listed(hosts[0]!);
   const common = owners(hosts[0]!, request);

@@ -4,16 +4,16 @@
  * @module
  */
 
-/** Hands out ports that nobody listens on, each once. */
+/** Allocates free ports, each once. */
 export class Ports {
   #next: number;
 
-  /** Begins at a place of its own, so that two drivers on one machine rarely meet. */
+  /** Starts at its own offset, so that two drivers on one machine rarely collide. */
   constructor(random: () => number) {
     this.#next = 10_000 + Math.floor(random() * 200) * 100;
   }
 
-  /** The first of `count` free ports in a row. */
+  /** The first of `count` consecutive free ports. */
   take(count: number): number {
     for (;;) {
       if (this.#next + count > 32_000) this.#next = 10_000;

@@ -1,5 +1,5 @@
 /**
- * A member that does nothing by itself: it says what it is told to say, hears all, and answers pings.
+ * A scripted member: it sends given messages, records all that it receives, and acknowledges pings.
  *
  * @module
  */
@@ -18,12 +18,12 @@ import { VERSIONS } from "../../gossip/swim/wire/versions.ts";
 import { listen, type Listener } from "../../transport/server/listen.ts";
 import { http2, type Http2Transport } from "../../transport/http2.ts";
 
-/** A message that the raw node heard. */
-export interface Heard {
+/** A received message. */
+export interface Received {
   /** Of `performance.now`. */
   readonly at: number;
   readonly message: PacketMessage;
-  /** What a user message declares. */
+  /** The state declaration in a user message. */
   readonly state: StateMessage | undefined;
 }
 
@@ -33,10 +33,10 @@ export interface RawNodeOptions {
   readonly port: number;
 }
 
-const patienceMs = 5_000;
+const timeoutMs = 5_000;
 const loopback = Uint8Array.of(127, 0, 0, 1);
 
-/** Takes part in a cluster under one name, and vouches for any number of others at its address. */
+/** Joins a cluster under one name, and responds for any number of other names at its address. */
 export class RawNode {
   /** Names whose pings stay unanswered. */
   readonly silent = new Set<string>();
@@ -44,7 +44,7 @@ export class RawNode {
   readonly #listener: Listener;
   readonly #packets: PacketCodec;
   readonly #streams: StreamCodec;
-  readonly #heard: Heard[] = [];
+  readonly #received: Received[] = [];
   readonly #waiting = new Set<() => void>();
 
   private constructor(transport: Http2Transport, listener: Listener, label: string) {
@@ -109,36 +109,40 @@ export class RawNode {
   }
 
   /** Sends messages as one packet. */
-  tell(to: string, ...messages: readonly PacketMessage[]): void {
-    this.tellBytes(to, ...messages.map(encodeMessage));
+  send(to: string, ...messages: readonly PacketMessage[]): void {
+    this.sendBytes(to, ...messages.map(encodeMessage));
   }
 
   /** Sends encoded messages as one packet. */
-  tellBytes(to: string, ...parts: readonly Uint8Array[]): void {
-    for (const packet of this.#packets.seal(parts, { crc: true })) this.tellPacket(to, packet);
+  sendBytes(to: string, ...parts: readonly Uint8Array[]): void {
+    for (const packet of this.#packets.seal(parts, { crc: true })) this.sendPacket(to, packet);
   }
 
   /** Sends a packet as it is. */
-  tellPacket(to: string, packet: Uint8Array): void {
+  sendPacket(to: string, packet: Uint8Array): void {
     this.#transport.send(to, packet);
   }
 
   /** Sends a declaration. */
   declare(to: string, nodeName: string, newState: number, time: bigint): void {
-    this.tell(to, {
+    this.send(to, {
       type: "user",
       payload: encodeStateMessage({ nodeName, newState, time }),
     });
   }
 
-  /** Waits for a message; one that came since `since` will do. */
-  async hear(what: string, accepts: (heard: Heard) => boolean, since: number): Promise<Heard> {
-    const until = performance.now() + patienceMs;
+  /** Waits for a matching message, including any received after `since`. */
+  async receive(
+    what: string,
+    accepts: (received: Received) => boolean,
+    since: number,
+  ): Promise<Received> {
+    const until = performance.now() + timeoutMs;
     for (;;) {
-      const found = this.#heard.find((one) => one.at >= since && accepts(one));
+      const found = this.#received.find((one) => one.at >= since && accepts(one));
       if (found !== undefined) return found;
       const left = until - performance.now();
-      if (left <= 0) throw new Error(`${what} was not heard within ${patienceMs} ms`);
+      if (left <= 0) throw new Error(`${what} was not received within ${timeoutMs} ms`);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, left);
         this.#waiting.add(() => (clearTimeout(timer), resolve()));
@@ -146,51 +150,51 @@ export class RawNode {
     }
   }
 
-  /** What came since an instant. */
-  since(since: number): readonly Heard[] {
-    return this.#heard.filter((one) => one.at >= since);
+  /** The messages received since an instant. */
+  since(since: number): readonly Received[] {
+    return this.#received.filter((one) => one.at >= since);
   }
 
-  /** Pings, and waits for the answer: whatever was sent before is dealt with then. */
+  /** Pings and waits for the ack, by which time all earlier packets have been processed. */
   async settle(to: string, name: string): Promise<void> {
     const seqNo = 1 + Math.floor(Math.random() * 2 ** 31);
     const since = performance.now();
-    this.tell(to, this.ping(name, seqNo));
-    await this.hear(`an ack of ${seqNo}`, acks(seqNo), since);
+    this.send(to, this.ping(name, seqNo));
+    await this.receive(`an ack of ${seqNo}`, acks(seqNo), since);
   }
 
-  /** Exchanges states; without `message`, the own entry. */
+  /** Exchanges states. Without `message`, it sends this node's entry. */
   async pushPull(to: string, message: Partial<PushPull> = {}): Promise<PushPull> {
     const nodes = [this.entry("raw")];
     const whole = { type: "pushPull", join: false, nodes, userState: new Uint8Array(0) } as const;
-    const reply = await this.converse(to, this.seal({ ...whole, ...message }));
+    const reply = await this.request(to, this.seal({ ...whole, ...message }));
     if (reply?.type !== "pushPull") {
       throw new Error(`a push/pull was answered with ${JSON.stringify(reply) ?? "nothing"}`);
     }
     return reply;
   }
 
-  /** Encodes what opens a stream. */
+  /** Encodes the first message of a stream. */
   seal(message: StreamMessage): Uint8Array {
     return this.#streams.seal(message, { label: true });
   }
 
-  /** Sends bytes over a stream of its own, `chunkBytes` in a frame. Returns the answer; `undefined` when the stream ended without. */
-  async converse(
+  /** Sends bytes on a new stream, `chunkBytes` per frame. Returns the response, if there is one. */
+  async request(
     to: string,
     bytes: Uint8Array,
     chunkBytes = Infinity,
   ): Promise<StreamMessage | undefined> {
-    const conn = await this.#transport.dial(to, { timeoutMs: patienceMs });
+    const conn = await this.#transport.dial(to, { timeoutMs });
     try {
-      conn.setReadDeadline(patienceMs);
+      conn.setReadDeadline(timeoutMs);
       const step = Math.min(chunkBytes, Math.max(1, bytes.length));
       for (let at = 0; at < bytes.length; at += step) {
         await conn.write(bytes.subarray(at, at + step));
       }
       const reader = this.#streams.reader({ label: false });
       for (;;) {
-        // Nobody has to end a stream politely that is not worth an answer.
+        // A peer may reset a stream that it does not respond to.
         const chunk = await conn.read().catch((error) => {
           if (/deadline/i.test(error.message)) throw error;
           return undefined;
@@ -203,7 +207,7 @@ export class RawNode {
     }
   }
 
-  /** Hangs up on everybody. */
+  /** Closes all connections. */
   async close(): Promise<void> {
     await this.#transport.close();
     await this.#listener.close();
@@ -220,10 +224,10 @@ export class RawNode {
           // Not a declaration.
         }
       }
-      this.#heard.push({ at, message, state });
+      this.#received.push({ at, message, state });
       if (message.type === "ping" && !this.silent.has(message.node)) {
         const ack: Ack = { type: "ack", seqNo: message.seqNo, payload: undefined };
-        this.tell(`${message.sourceAddr.join(".")}:${message.sourcePort}`, ack);
+        this.send(`${message.sourceAddr.join(".")}:${message.sourcePort}`, ack);
       }
     }
     for (const wake of this.#waiting) wake();
@@ -232,6 +236,6 @@ export class RawNode {
 }
 
 /** Accepts the ack of one ping. */
-export function acks(seqNo: number): (heard: Heard) => boolean {
+export function acks(seqNo: number): (received: Received) => boolean {
   return ({ message }) => message.type === "ack" && message.seqNo === seqNo;
 }

@@ -6,16 +6,16 @@
 import { type PeerKind, versionOf } from "./kinds.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** How a scenario ended. */
+/** The outcome of a scenario. */
 export interface Outcome {
   readonly scenario: Scenario;
   readonly passed: boolean;
-  /** What was seen, or what was wrong. May have lines of its own after the first. */
+  /** The result or the failure. It may have several lines. */
   readonly seen: string;
   readonly seconds: number;
 }
 
-/** What {@link report} renders. */
+/** The input of {@link report}. */
 export interface Run {
   readonly outcomes: readonly Outcome[];
   readonly kinds: readonly PeerKind[];
@@ -25,8 +25,8 @@ export interface Run {
 
 function titleOf({ outcomes, kinds }: Run): string {
   const names = outcomes.map(({ scenario }) => scenario.name).sort();
-  const played = names.length > 3 ? `${names.length} scenarios` : names.join(", ");
-  return `\n## ${played}, with ${kinds.map(({ name }) => name).join(", ")}\n`;
+  const subject = names.length > 3 ? `${names.length} scenarios` : names.join(", ");
+  return `\n## ${subject}, with ${kinds.map(({ name }) => name).join(", ")}\n`;
 }
 
 /** The results, versions and machine as Markdown. */

@@ -1,5 +1,5 @@
 /**
- * What a scenario is, and what it is given.
+ * The scenario interface, and shared steps.
  *
  * @module
  */
@@ -8,35 +8,38 @@ import type { Cluster, ClusterOptions, Member } from "./cluster.ts";
 import type { PeerKind } from "./kinds.ts";
 import type { TlsFiles } from "./line_protocol.ts";
 
-/** A story with peers that must come true. */
+/** A test on a mixed cluster. */
 export interface Scenario {
-  /** What `--scenario` calls it. */
+  /** Its name for `--scenario`. */
   readonly name: string;
-  /** What it shows, in one line. */
+  /** A one-line description. */
   readonly about: string;
-  /** How many processes it runs at most: the driver runs scenarios beside each other up to a sum. `Infinity`: alone. */
+  /**
+   * Its maximum number of processes, which limits concurrent scenarios. With `Infinity` it runs
+   * alone.
+   */
   readonly processes: number;
   /** Not part of a plain run. */
-  readonly byHand?: boolean;
-  /** Plays it. Returns what was seen, in one line. */
+  readonly isManual?: boolean;
+  /** Runs it, and returns a one-line result. */
   run(lab: Lab): Promise<string>;
 }
 
-/** What a scenario works with. Everything it starts is ended for it. */
+/** A scenario's environment. The driver stops everything that the scenario starts. */
 export interface Lab {
-  /** The kinds that stand where a scenario says "Go", taking turns. */
+  /** The kinds that take the role of Go nodes, in rotation. */
   go(turn: number): PeerKind;
-  /** Ours, one kind a runtime. */
+  /** Our peers, one kind per runtime. */
   readonly ours: readonly PeerKind[];
   /** Repeatable randomness. */
   readonly random: Prng;
-  /** How long scenarios of a chosen length go on; their own default when none was chosen. */
+  /** The duration of timed scenarios; `undefined` for each one's default. */
   readonly seconds: number | undefined;
-  /** How large the large clusters are; `undefined`: as each scenario likes. */
+  /** The size of large clusters; `undefined` for each scenario's default. */
   readonly nodes: number | undefined;
   /** Certificates for 127.0.0.1. */
   readonly tls: TlsFiles;
-  /** Has something done when the scenario ends, or the run is interrupted: after all processes are gone. */
+  /** Registers a cleanup, which runs after all processes have exited, even on an interrupt. */
   defer(cleanup: () => Promise<void>): void;
   /** A new empty cluster. */
   cluster(options?: Pick<ClusterOptions, "tls" | "label" | "netns">): Cluster;
@@ -59,7 +62,10 @@ export async function participate(cluster: Cluster, members: readonly Member[]):
   await Promise.all(members.map((member) => cluster.state(member, "participant")));
 }
 
-/** A cluster of one Go seed, two more Go nodes and one of ours a runtime, all participants and of one mind. */
+/**
+ * A converged cluster of participants: three Go nodes, one of them the seed, and one of ours per
+ * runtime.
+ */
 export async function mixedCluster(lab: Lab, cluster: Cluster): Promise<Member[]> {
   const seed = await cluster.add(lab.go(0), `${lab.go(0).name}-seed`);
   const others = await addAll(cluster, [lab.go(1), lab.go(2), ...lab.ours], [seed]);

@@ -1,5 +1,5 @@
 /**
- * Randomness that a seed repeats.
+ * Seeded random numbers.
  *
  * @module
  */

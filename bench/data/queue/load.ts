@@ -8,7 +8,7 @@ export interface Data {
   readonly text: string;
 }
 
-/** What is measured. */
+/** The queue under test. */
 export interface Subject {
   add(all: readonly Data[]): Promise<unknown>;
   work(handler: (data: Data) => void, concurrency: number): { close(): Promise<unknown> };

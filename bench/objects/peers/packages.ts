@@ -1,5 +1,6 @@
 /**
- * The packages that objects are measured beside. They lie in this folder alone, and are loaded without their types.
+ * The packages that objects are compared with. They are installed only in this folder, and loaded
+ * without types.
  *
  * @module
  */

@@ -7,11 +7,11 @@ import { eventually } from "../../../tests/support/program.ts";
 
 const JOURNALS = 8;
 
-/** The one writer of a journal, and what it was told. */
+/** A journal's only writer, and the responses that it received. */
 class Writer {
   readonly #path: string;
   /** In the order of the answers. */
-  #told: (readonly [position: number, id: number])[] = [];
+  #responses: (readonly [position: number, id: number])[] = [];
   sent = 0;
   acknowledged = 0;
 
@@ -25,26 +25,27 @@ class Writer {
       undefined
     );
     if (answer === undefined) return;
-    this.#told.push([Number(answer), id]);
+    this.#responses.push([Number(answer), id]);
     this.acknowledged++;
   }
 
-  /** @throws {Error} When a write is lost, doubled or there in part. */
+  /** @throws {Error} When a write is lost, duplicated or partial. */
   async audit(port: number): Promise<void> {
-    const told = [...this.#told];
+    const responses = [...this.#responses];
     let text = "";
     await eventually("a journal is read", async () => text = await http("GET", port, this.#path));
     const { last = 0, ...entries } = JSON.parse(text) as Record<string, number>;
     const ids = Object.values(entries);
     const isKept = (position: number) => position > last - JOURNAL_KEEPS;
-    const lost = told.find(([position, id], i) =>
-      (isKept(position) && entries[position] !== id) || position >= (told[i + 1]?.[0] ?? Infinity)
+    const lost = responses.find(([position, id], i) =>
+      (isKept(position) && entries[position] !== id) ||
+      position >= (responses[i + 1]?.[0] ?? Infinity)
     );
     const wrong = (what: string) => new Error(`${this.#path}: ${what}: ${text}`);
     if (lost !== undefined) throw wrong(`write ${lost[1]} at position ${lost[0]} is lost`);
     if (new Set(ids).size < ids.length) throw wrong("a write is there twice");
     if (ids.length !== Math.min(last, JOURNAL_KEEPS)) throw wrong("a change is there in part");
-    this.#told = this.#told.filter(([position]) => isKept(position));
+    this.#responses = this.#responses.filter(([position]) => isKept(position));
   }
 }
 
@@ -68,7 +69,7 @@ export async function kills(runtime: string, count: number, seed: number): Promi
   }
   try {
     for (let round = 1; made < count; round++) {
-      isBurst = true; // so that the kill meets writes under way
+      isBurst = true; // so that writes are in flight at the kill
       await delay(40 + fate() * 80);
       const first = Math.floor(fate() * 3);
       const length = Math.min(count - made, fate() < 0.9 ? 1 : 2 + Math.floor(fate() * 2));

@@ -18,13 +18,13 @@ const cluster = await Cluster.join({ name, listen, seeds, coordination: raft({ l
 let woke: ((changedRows: number) => void) | undefined;
 const account = accounts(cluster, {
   async query(sql, values) {
-    const tell = sql.startsWith("UPDATE") ? woke : undefined;
-    if (tell !== undefined) {
+    const report = sql.startsWith("UPDATE") ? woke : undefined;
+    if (report !== undefined) {
       woke = undefined;
       process.kill(process.pid, "SIGSTOP");
     }
     const result = await pool.query(sql, values);
-    tell?.(result.rowCount);
+    report?.(result.rowCount);
     return result;
   },
 }).get("it's mine");

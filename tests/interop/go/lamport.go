@@ -1,15 +1,16 @@
 package main
 
-// lamportClock orders state changes: a counter that moves past every time it hears of. Not safe for concurrent use.
+// lamportClock orders state changes: it advances past every time that it observes. Not safe for
+// concurrent use.
 type lamportClock uint64
 
-// tick moves on by one and returns the new time.
+// tick increments the clock and returns the new time.
 func (c *lamportClock) tick() uint64 {
 	*c++
 	return uint64(*c)
 }
 
-// observe moves past t, unless t lies behind. Time wraps at 2^64.
+// observe advances past t, unless t is older. Time wraps at 2^64.
 func (c *lamportClock) observe(t uint64) {
 	if t >= uint64(*c) {
 		*c = lamportClock(t + 1)

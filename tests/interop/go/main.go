@@ -1,5 +1,5 @@
-// Command peer is a cluster node built on hashicorp/memberlist that is told what to do on standard input, one
-// JSON object a line, and answers on standard output.
+// Command peer is a cluster node built on hashicorp/memberlist. It reads requests from standard
+// input, one JSON object per line, and responds on standard output.
 package main
 
 import (
@@ -102,7 +102,7 @@ func mutualTLS(cert, key, ca string) (server, client *tls.Config, err error) {
 	return server, client, nil
 }
 
-// serve answers requests until one says stop. Input that just ends is an order to crash.
+// serve handles requests until a stop request. The end of the input simulates a crash.
 func serve(n *node, in io.Reader, out *lines) {
 	reader := bufio.NewReader(in)
 	for {
@@ -137,7 +137,7 @@ func answer(n *node, r request, out *lines) {
 		reply["peers"] = n.states.peers()
 	case "stop":
 		if err := n.stop(); err != nil {
-			log.Print(err) // a leave that nobody heard in time is still a leave
+			log.Print(err) // the node leaves even if the broadcast timed out
 		}
 		out.write(reply)
 		os.Exit(0)

@@ -52,7 +52,7 @@ func newNode(o nodeOptions) (*node, error) {
 	}
 	n := &node{transport: newHTTPTransport(o.client), states: newStateTable(o.name), stopped: make(chan struct{})}
 	n.server = &http.Server{Handler: n.transport.handler(), ErrorLog: log.New(o.logOutput, "", log.LstdFlags), Protocols: new(http.Protocols)}
-	n.server.Protocols.SetHTTP1(true) // only to be told that it is not supported
+	n.server.Protocols.SetHTTP1(true) // only to respond that it is not supported
 	n.server.Protocols.SetHTTP2(o.server != nil)
 	n.server.Protocols.SetUnencryptedHTTP2(o.server == nil)
 	n.server.TLSConfig = o.server
@@ -84,7 +84,7 @@ func newNode(o nodeOptions) (*node, error) {
 	return n, nil
 }
 
-// report tells of the latest peer list: none twice, and not of those that passed meanwhile.
+// report prints the latest peer list, skipping duplicates and intermediate lists.
 func (n *node) report(onPeers func([]peerEntry)) {
 	var last []peerEntry
 	for {
@@ -111,12 +111,12 @@ func (n *node) start(peers []string) error {
 func (n *node) changeState(ctx context.Context, to peerState) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	told, err := n.states.change(to)
+	broadcastDone, err := n.states.change(to)
 	if err != nil {
 		return err
 	}
 	select {
-	case <-told:
+	case <-broadcastDone:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

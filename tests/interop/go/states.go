@@ -145,7 +145,8 @@ func (t *stateTable) receive(m stateMessage) (stateMessage, bool) {
 	return m, true
 }
 
-// change declares another state. The channel is closed once the others were told as often as gossip tells anything.
+// change declares another state. The channel is closed once the broadcast has used all its
+// retransmissions.
 func (t *stateTable) change(to peerState) (<-chan struct{}, error) {
 	t.mu.Lock()
 	if to != t.own+1 || to > terminating {
@@ -158,13 +159,13 @@ func (t *stateTable) change(to peerState) (<-chan struct{}, error) {
 	alone := len(t.addrs) <= 1
 	t.mu.Unlock()
 	t.notify()
-	told := t.gossip(m)
+	broadcastDone := t.gossip(m)
 	if alone {
 		now := make(chan struct{})
 		close(now)
 		return now, nil
 	}
-	return told, nil
+	return broadcastDone, nil
 }
 
 func (t *stateTable) gossip(m stateMessage) <-chan struct{} {
@@ -249,7 +250,8 @@ func (t *stateTable) NotifyJoin(n *memberlist.Node) {
 // NotifyUpdate implements memberlist.EventDelegate.
 func (t *stateTable) NotifyUpdate(n *memberlist.Node) { t.NotifyJoin(n) }
 
-// NotifyLeave implements memberlist.EventDelegate: who comes back is a viewer until it says otherwise.
+// NotifyLeave implements memberlist.EventDelegate. A returning node is a viewer until it declares a
+// state.
 func (t *stateTable) NotifyLeave(n *memberlist.Node) {
 	t.mu.Lock()
 	delete(t.addrs, n.Name)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Vectors V-30 to V-36 of the wire specification.
+// The golden vectors of ckit's state messages, which gossip/swim/wire also tests.
 func TestStateVectors(t *testing.T) {
 	for want, m := range map[string]stateMessage{
 		"12010183a84e6577537461746501a84e6f64654e616d65a161a454696d6501":                 {participant, "a", 1},
@@ -46,10 +46,10 @@ func TestDecodeStateRefuses(t *testing.T) {
 }
 
 func TestLamportClock(t *testing.T) {
-	for heard, want := range map[uint64]lamportClock{4: 5, 5: 6, 9: 10, math.MaxUint64: 0} {
+	for observed, want := range map[uint64]lamportClock{4: 5, 5: 6, 9: 10, math.MaxUint64: 0} {
 		c := lamportClock(5)
-		if c.observe(heard); c != want {
-			t.Errorf("5 observing %d: %d, want %d", heard, c, want)
+		if c.observe(observed); c != want {
+			t.Errorf("5 observing %d: %d, want %d", observed, c, want)
 		}
 	}
 }
@@ -76,23 +76,23 @@ func TestDecisionAboutOthers(t *testing.T) {
 	table := newStateTable("a")
 	table.NotifyJoin(member("a"))
 	table.NotifyJoin(member("b"))
-	tell := func(m stateMessage) int {
+	deliver := func(m stateMessage) int {
 		table.NotifyMsg(encodeState(m))
 		return len(queued(t, table))
 	}
-	if tell(stateMessage{participant, "b", 5}) != 1 || table.peers()[1].State != "participant" {
-		t.Error("news was not taken")
+	if deliver(stateMessage{participant, "b", 5}) != 1 || table.peers()[1].State != "participant" {
+		t.Error("the update was not applied")
 	}
-	if tell(stateMessage{terminating, "b", 5}) != 0 || tell(stateMessage{terminating, "b", 4}) != 0 || table.peers()[1].State != "participant" {
-		t.Error("old news was taken")
+	if deliver(stateMessage{terminating, "b", 5}) != 0 || deliver(stateMessage{terminating, "b", 4}) != 0 || table.peers()[1].State != "participant" {
+		t.Error("a stale update was applied")
 	}
-	if tell(stateMessage{participant, "c", 9}) != 1 || len(table.peers()) != 2 {
-		t.Error("news of a stranger must be gossiped on without making it a peer")
+	if deliver(stateMessage{participant, "c", 9}) != 1 || len(table.peers()) != 2 {
+		t.Error("an unknown node's update must be forwarded without making it a peer")
 	}
 	table.NotifyLeave(member("b"))
 	table.NotifyJoin(member("b"))
 	if table.peers()[1].State != "viewer" {
-		t.Error("who comes back is a viewer")
+		t.Error("a returning node must be a viewer")
 	}
 }
 
@@ -101,7 +101,7 @@ func TestRefutation(t *testing.T) {
 	table.NotifyJoin(member("a"))
 	table.NotifyMsg(encodeState(stateMessage{participant, "a", 100}))
 	if got := queued(t, table); len(got) != 1 || got[0] != (stateMessage{viewer, "a", 102}) {
-		t.Errorf("told @100: %v", got)
+		t.Errorf("received @100: %v", got)
 	}
 	table.NotifyMsg(encodeState(stateMessage{viewer, "a", 102}))
 	if got := queued(t, table); len(got) != 0 {
@@ -119,23 +119,23 @@ func TestChange(t *testing.T) {
 	if _, err := table.change(terminating); err == nil {
 		t.Error("viewer to terminating")
 	}
-	told, err := table.change(participant)
+	broadcastDone, err := table.change(participant)
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-told // alone: at once
+	<-broadcastDone // alone: at once
 	if _, err := table.change(participant); err == nil {
 		t.Error("participant to participant")
 	}
 	table.NotifyJoin(member("b"))
-	told, err = table.change(terminating)
+	broadcastDone, err = table.change(terminating)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 4 * 1 { // multiplier 4, one more for every power of ten of the size
 		table.GetBroadcasts(2, 1400)
 	}
-	<-told
+	<-broadcastDone
 }
 
 func TestReplacedBroadcastIsNotLost(t *testing.T) {
@@ -144,7 +144,7 @@ func TestReplacedBroadcastIsNotLost(t *testing.T) {
 	table.NotifyJoin(member("b"))
 	table.NotifyMsg(encodeState(stateMessage{viewer, "a", 1}))
 	table.GetBroadcasts(0, 1<<20)
-	told, err := table.change(participant)
+	broadcastDone, err := table.change(participant)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func TestReplacedBroadcastIsNotLost(t *testing.T) {
 		table.GetBroadcasts(0, 1<<20)
 	}
 	select {
-	case <-told:
+	case <-broadcastDone:
 	default:
 		t.Error("the state change was dropped from the queue")
 	}

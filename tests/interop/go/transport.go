@@ -98,7 +98,7 @@ func (t *httpTransport) WriteTo(b []byte, addr string) (time.Time, error) {
 	return time.Now(), nil
 }
 
-// deliver posts one packet at a time. A packet that cannot be delivered is lost: that is what packets are.
+// deliver posts one packet at a time, and drops those that cannot be delivered.
 func (t *httpTransport) deliver() {
 	defer t.done.Done()
 	for {
@@ -137,7 +137,7 @@ func (t *httpTransport) request(ctx context.Context, addr, path string, body io.
 	return req, nil
 }
 
-// DialTimeout opens a stream that has timeout for its whole life, not only for its first answer.
+// DialTimeout opens a stream. The timeout covers its whole lifetime, not only the first response.
 func (t *httpTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(t.ctx, timeout)
 	in, out := io.Pipe()
@@ -231,7 +231,7 @@ func (t *httpTransport) acceptStream(w http.ResponseWriter, r *http.Request) {
 	case <-conn.closed:
 	case <-r.Context().Done():
 	}
-	// A write under way may not outlive the handler.
+	// A write in progress must not outlive the handler.
 	conn.write.Lock()
 	defer conn.write.Unlock()
 }

@@ -1,4 +1,4 @@
-// A client of MigrationService on grpc-go: streams one partition in or out, goes on after breaks, and prints one line of JSON.
+// A client of MigrationService on grpc-go: streams one partition in or out, resumes after disconnects, and prints one line of JSON.
 //
 //	CLUSTER_SECRET=… grpc [-partition N] [-entries N] [-bytes N] push|pull|put|get host:port
 //
@@ -31,7 +31,7 @@ var (
 	size      = flag.Int("bytes", 1000, "length of each value")
 )
 
-// transfer is how far one partition is.
+// transfer is the progress of one partition.
 type transfer struct {
 	name     string
 	Count    uint32  `json:"count"`
@@ -68,7 +68,7 @@ func main() {
 	}
 }
 
-// run repeats a call for as long as it is the connection that fails.
+// run retries a call after connection failures.
 func (t *transfer) run(ctx context.Context, addr string, call func(context.Context, *grpc.ClientConn) error) error {
 	conn, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {

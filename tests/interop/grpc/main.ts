@@ -16,7 +16,7 @@ const names = (["deno", "bun", "node"] as const).filter((name) => (Deno.args[0] 
 if (names.length === 0) usage("Cannot run as the runtime must be deno, bun or node");
 const go = await goClient();
 
-/** @returns The breaks of each direction. */
+/** @returns The number of disconnects in each direction. */
 async function inAndOut(addr: string, entries: number, bytes: number): Promise<number[]> {
   const both = [await go("push", addr, { entries, bytes }), await go("pull", addr)];
   for (const { status, message, count, checksum } of both) {
@@ -26,12 +26,14 @@ async function inAndOut(addr: string, entries: number, bytes: number): Promise<n
 }
 
 const scenarios: Readonly<Record<string, (member: Running, name: RuntimeName) => Promise<void>>> = {
-  async "40 MB over a line that breaks every 6 MB take one import and one export"({ grpc, http }) {
+  async "40 MB over a connection that breaks every 6 MB take one import and one export"(
+    { grpc, http },
+  ) {
     await using line = await relay(Number(grpc.split(":")[1]), 6_000_000);
     assert((await inAndOut(line.addr, 2_000, 20_000)).every((breaks) => breaks >= 6));
     assertEquals(await (await fetch(`http://${http}/calls`)).json(), { exports: 1, imports: 1 });
   },
-  async "none, small ones and the largest"({ grpc }) {
+  async "transfers no entries, small entries and the largest entry"({ grpc }) {
     for (const [entries, bytes] of [[0, 0], [5_000, 0], [4, 2 ** 20 - 8]] as const) {
       assertEquals(await inAndOut(grpc, entries, bytes), [0, 0]);
     }
@@ -49,7 +51,7 @@ const scenarios: Readonly<Record<string, (member: Running, name: RuntimeName) =>
       signal,
     });
     assertEquals(await inAndOut(member.addr, 40, 1_000_000), [0, 0]);
-    await guest.setting("heard").set(true, { signal });
+    await guest.setting("received").set(true, { signal });
     assertEquals(guest.members.map(({ live }) => live), [true, true]);
   },
   async "refusals have their status"({ grpc }) {
@@ -70,9 +72,9 @@ const scenarios: Readonly<Record<string, (member: Running, name: RuntimeName) =>
 let failed = 0;
 for (const name of names) {
   await using member = await startMember(name);
-  for (const [what, play] of Object.entries(scenarios)) {
+  for (const [what, execute] of Object.entries(scenarios)) {
     try {
-      await play(member, name);
+      await execute(member, name);
       console.log(`ok     ${name}: ${what}`);
     } catch (error) {
       failed++;

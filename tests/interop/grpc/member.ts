@@ -23,7 +23,7 @@ import { migrationHandler, serveMigration } from "../../../migrate/mod.ts";
 /** `OPTIONS`, as JSON. */
 export interface MemberOptions {
   readonly limits?: DataLimits;
-  /** Of an etcd that decides. The cluster's name is then `bench`. */
+  /** The endpoints of a coordinating etcd. The cluster's name is then `bench`. */
   readonly endpoints?: readonly string[];
   /** One `node:http2` server on `PORT` serves both the members and gRPC. */
   readonly onePort?: boolean;

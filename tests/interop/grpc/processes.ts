@@ -9,7 +9,7 @@ import { MemberProcess } from "../../_harness_members.ts";
 import { goTool } from "../kinds.ts";
 import type { MemberOptions } from "./member.ts";
 
-/** What the Go client prints. */
+/** The Go client's output. */
 export interface Moved {
   readonly count: number;
   readonly checksum: number;
@@ -31,7 +31,7 @@ export type GoClient = (
   },
 ) => Promise<Moved>;
 
-/** Builds it. */
+/** Builds the Go client. */
 export async function goClient(): Promise<GoClient> {
   const binary = `${rootFolder}.runtimes/grpc-client`;
   await run(
@@ -50,13 +50,13 @@ export async function goClient(): Promise<GoClient> {
   };
 }
 
-/** How to run a program on a runtime. */
+/** The command that runs a program on a runtime. */
 export async function commandOf(name: RuntimeName): Promise<readonly string[]> {
   await packages();
   return [await runtime(name), ...name === "deno" ? ["run", "-A", "--no-check"] : []];
 }
 
-/** A member that runs, and its addresses. */
+/** A running member and its addresses. */
 export interface Running extends AsyncDisposable {
   readonly process: MemberProcess;
   readonly addr: string;
@@ -64,7 +64,7 @@ export interface Running extends AsyncDisposable {
   readonly http: string;
 }
 
-/** Starts one. */
+/** Starts a member. */
 export async function startMember(
   name: RuntimeName,
   options: MemberOptions = {},

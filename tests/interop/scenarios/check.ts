@@ -1,9 +1,9 @@
 import { delay } from "@std/async";
 import type { PacketMessage } from "../../../gossip/swim/messages.ts";
 import type { Cluster, Member } from "../cluster.ts";
-import type { Heard, RawNode } from "../raw_node.ts";
+import type { RawNode, Received } from "../raw_node.ts";
 
-/** One node that is asked. */
+/** The node under test. */
 export class Check {
   readonly to: string;
   readonly name: string;
@@ -23,10 +23,10 @@ export class Check {
     this.raw = raw;
   }
 
-  /** Plays one question. */
-  async that(what: string, play: (since: number) => Promise<void>): Promise<void> {
+  /** Runs one check. */
+  async that(what: string, execute: (since: number) => Promise<void>): Promise<void> {
     this.current = what;
-    await play(performance.now());
+    await execute(performance.now());
     this.count++;
   }
 
@@ -38,19 +38,19 @@ export class Check {
     }
   }
 
-  /** Tells, and waits until it was dealt with. */
-  async tell(...messages: readonly PacketMessage[]): Promise<void> {
-    this.raw.tell(this.to, ...messages);
+  /** Sends messages, and waits until they are processed. */
+  async send(...messages: readonly PacketMessage[]): Promise<void> {
+    this.raw.send(this.to, ...messages);
     await this.settled();
   }
 
-  /** Waits until what was told is dealt with: memberlist does so on a thread of its own. */
+  /** Waits until the sent messages are processed, which memberlist does on a separate goroutine. */
   async settled(): Promise<void> {
     await this.raw.settle(this.to, this.name);
     await delay(50);
   }
 
-  /** What its record of a name says, as the next push/pull tells. */
+  /** The node's record of a name, read by a push/pull. */
   async record(name: string): Promise<string> {
     const { nodes } = await this.raw.pushPull(this.to);
     const node = nodes.find((one) => one.name === name);
@@ -58,7 +58,7 @@ export class Check {
     return `${["alive", "suspect", "dead", "left"][node.state]} @${node.incarnation}`;
   }
 
-  /** What its peer list says of a name. */
+  /** The node's peer list entry for a name. */
   async listed(name: string): Promise<string> {
     const { peers = [] } = await this.#member.program.request({ do: "peers" });
     const peer = peers.find((one) => one.name === name);
@@ -66,7 +66,7 @@ export class Check {
   }
 
   /** Whether something was gossiped; waits for two rounds. */
-  async gossiped(since: number, accepts: (heard: Heard) => boolean): Promise<boolean> {
+  async gossiped(since: number, accepts: (received: Received) => boolean): Promise<boolean> {
     await delay(450);
     return this.raw.since(since).some(accepts);
   }

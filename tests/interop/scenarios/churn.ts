@@ -5,7 +5,7 @@ import { pick } from "../seeded.ts";
 
 const size = { least: 22, most: 36, first: 30 };
 
-/** Joins, leaves, kills and state changes, one after another, then peace. */
+/** A sequence of joins, leaves, kills and state changes, followed by a quiet period. */
 export const churn: Scenario = {
   name: "churn",
   about: "30 nodes of all kinds join, leave, crash and change their states, then agree",
@@ -20,16 +20,16 @@ export const churn: Scenario = {
     await cluster.agree({ keys: 500 });
 
     const count = { joined: 0, left: 0, killed: 0, changed: 0 };
-    const underway = new Map<Member, Promise<void>>();
+    const inProgress = new Map<Member, Promise<void>>();
     const failures: unknown[] = [];
     const begin = (member: Member, action: () => Promise<void>) => {
       const done = action().catch((error) => void failures.push(error)).finally(() => {
-        underway.delete(member);
+        inProgress.delete(member);
       });
-      underway.set(member, done);
+      inProgress.set(member, done);
     };
     const join = async () => {
-      const via = cluster.members.filter((member) => !underway.has(member));
+      const via = cluster.members.filter((member) => !inProgress.has(member));
       const through = [pick(lab.random, via), pick(lab.random, via), pick(lab.random, via)];
       const kind = pick(lab.random, kinds);
       const member = cluster.spawn(kind, `${kind.name}-late-${count.joined++}`);
@@ -42,7 +42,7 @@ export const churn: Scenario = {
     const began = performance.now();
     while (performance.now() - began < seconds * 1_000 && failures.length === 0) {
       await delay(500 + lab.random() * 2_500);
-      const idle = cluster.members.filter((member) => !underway.has(member));
+      const idle = cluster.members.filter((member) => !inProgress.has(member));
       const member = pick(lab.random, idle);
       const roll = lab.random();
       if (idle.length <= size.least || (roll < 0.4 && idle.length < size.most)) {
@@ -67,13 +67,13 @@ export const churn: Scenario = {
           ));
       }
     }
-    await Promise.all(underway.values());
+    await Promise.all(inProgress.values());
     if (failures.length > 0) throw failures[0];
     const ended = performance.now();
     await cluster.agree({ withinMs: 240_000, keys: 0 });
-    const peace = secondsSince(ended);
+    const convergence = secondsSince(ended);
     const { nodes } = await cluster.agree();
     return `${count.joined} joined, ${count.left} left, ${count.killed} killed, ${count.changed} changed; ` +
-      `${nodes} nodes of one mind ${peace} after ${seconds} s`;
+      `${nodes} nodes converged ${convergence} after ${seconds} s`;
   },
 };

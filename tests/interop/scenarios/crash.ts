@@ -1,6 +1,6 @@
 import { addAll, mixedCluster, participate, type Scenario, secondsSince } from "../scenario.ts";
 
-/** SIGKILL of both. */
+/** Kills Go nodes and ours with SIGKILL. */
 export const crash: Scenario = {
   name: "crash",
   about: "Go nodes and ours are killed, and every survivor notices",

@@ -3,7 +3,7 @@ import { addAll, mustFail, participate, type Scenario } from "../scenario.ts";
 /** Clusters of different names do not mix. */
 export const label: Scenario = {
   name: "label",
-  about: "nodes of another cluster are refused by both sides, and find their own kind",
+  about: "nodes of another cluster are refused by both sides, and form their own",
   processes: 8,
   async run(lab) {
     const home = lab.cluster();

@@ -1,7 +1,7 @@
 import type { Member } from "../cluster.ts";
 import { addAll, mixedCluster, participate, type Scenario } from "../scenario.ts";
 
-/** Graceful leave of both. */
+/** Go nodes and ours leave gracefully. */
 export const leave: Scenario = {
   name: "leave",
   about: "Go nodes and ours leave, and the others drop them without suspicion",
@@ -25,9 +25,9 @@ export const leave: Scenario = {
       await leaves(member);
       await cluster.agree({ keys: 500 });
     }
-    await leaves(members.at(-1)!); // without a word of warning
+    await leaves(members.at(-1)!); // without a prior state change
     const { nodes, answered } = await cluster.agree();
-    // A crash takes more than 20 s to be declared; a leave is told, and but for bad luck heard at once.
+    // Detecting a crash takes more than 20 s. A leave is broadcast, and usually arrives at once.
     const median = took.sort((a, b) => a - b)[took.length >> 1]!;
     if (median > 10_000) {
       throw new Error(`the median leave took ${median.toFixed(0)} ms to be known`);

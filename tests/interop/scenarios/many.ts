@@ -4,16 +4,19 @@ import { pick } from "../seeded.ts";
 /** Nodes that join at the same time: more would not all be answered within the 2 s that an exchange may take. */
 const wave = 4;
 
-/** Of those that share processes. Each opens a connection to nearly every other, which costs `fetch` on Deno the most. */
+/**
+ * Nodes in shared processes. Each connects to nearly every other, which is costliest with Deno's
+ * `fetch`.
+ */
 function shareOf(lab: Lab, at: number): number {
-  const crowdSize = Math.max((lab.nodes ?? 150) - 10, 12);
-  const denoShare = Math.ceil(crowdSize / 6);
+  const sharedNodeCount = Math.max((lab.nodes ?? 150) - 10, 12);
+  const denoShare = Math.ceil(sharedNodeCount / 6);
   const names = lab.ours.map((kind) => kind.name);
   const deno = names.length > 1 && names.includes("deno") ? denoShare : undefined;
   if (deno !== undefined && names[at] === "deno") return deno;
   const others = deno === undefined ? names.length : names.length - 1;
   const rank = names.slice(0, at).filter((name) => deno === undefined || name !== "deno").length;
-  return Math.floor((crowdSize - (deno ?? 0) + rank) / others);
+  return Math.floor((sharedNodeCount - (deno ?? 0) + rank) / others);
 }
 
 /** A cluster of 150. */
@@ -43,7 +46,7 @@ export const many: Scenario = {
         shareOf(lab, i),
       )
     );
-    // All at once, many would miss many others, and learn of them only from the exchanges that follow.
+    // If all joined at once, many would miss each other until later state exchanges.
     for (let i = 0; i < crowd.length; i += wave) {
       await Promise.all(
         crowd.slice(i, i + wave).map((member) =>

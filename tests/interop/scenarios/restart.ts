@@ -14,7 +14,8 @@ export const restartLeft: Scenario = {
       await cluster.agree({ keys: 0 });
       const again = await cluster.add(member.kind, member.name, [seed]);
       if (again.addr === member.addr) throw new Error("the same port was taken again");
-      // News of its earlier state may still go round, and is taken for its state until the next exchange with it.
+      // An update with its earlier state may still circulate, and applies until the next exchange
+      // with it.
       await cluster.agree({ keys: 0 });
       await cluster.state(again, "participant");
       await cluster.agree({ keys: 500 });
@@ -31,7 +32,7 @@ export const restartLeft: Scenario = {
 export const restartCrashed: Scenario = {
   name: "restart-crashed",
   about:
-    "a node that was killed comes back at another port, and is accepted once its old life is forgotten",
+    "a node that was killed comes back at another port, and is accepted once its old incarnation is forgotten",
   processes: 6,
   async run(lab) {
     const cluster = lab.cluster();

@@ -5,12 +5,12 @@ import { addAll, participate, type Scenario } from "../scenario.ts";
 /** Longer than a killed node takes to be declared dead in so small a cluster. */
 const declaredDeadMs = 180_000;
 
-/** Two of each side, for long: one is killed, one leaves, one comes back. */
+/** A long run with two nodes of each side: one is killed, one leaves, one returns. */
 export const soak: Scenario = {
   name: "soak",
   about: "two Go nodes and two of ours for a while: one is killed, one leaves and comes back",
   processes: 5,
-  byHand: true,
+  isManual: true,
   async run(lab) {
     const cluster = lab.cluster();
     const pause = () => delay((lab.seconds ?? 60) * 1_000 / 5);
@@ -54,6 +54,6 @@ export const soak: Scenario = {
       (sum, member) => sum + member.program.err.split("\n").length - 1,
       0,
     );
-    return `${nodes} survivors of one mind, ${answered} place alike; no error among ${lines} lines that the Go nodes logged`;
+    return `${nodes} survivors converged, ${answered} place alike; no error among ${lines} lines that the Go nodes logged`;
   },
 };

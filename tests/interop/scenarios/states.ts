@@ -3,7 +3,7 @@ import { addAll, mustFail, participate, type Scenario } from "../scenario.ts";
 /** State changes from both sides. */
 export const states: Scenario = {
   name: "states",
-  about: "every kind of node changes its state, and nobody takes a forbidden step",
+  about: "every kind of node changes its state, and rejects forbidden transitions",
   processes: 5,
   async run(lab) {
     const cluster = lab.cluster();

@@ -5,7 +5,7 @@ const message = "/api/v1/ckit/transport/message";
 const stream = "/api/v1/ckit/transport/stream";
 const kind = "application/x.ckit";
 
-interface Question {
+interface StatusCase {
   readonly what: string;
   readonly path?: string;
   readonly type?: string | null;
@@ -15,30 +15,30 @@ interface Question {
   readonly expected: number;
 }
 
-const questions: readonly Question[] = [
-  { what: "C-04: no frame", expected: 200 },
-  { what: "C-05: two frames", body: "cc0001ffcc0001ff", expected: 200 },
-  { what: "C-03: the long form of a short frame", body: "cd00000001ff", expected: 200 },
+const questions: readonly StatusCase[] = [
+  { what: "no frame", expected: 200 },
+  { what: "two frames", body: "cc0001ffcc0001ff", expected: 200 },
+  { what: "the long form of a short frame", body: "cd00000001ff", expected: 200 },
   { what: "an empty frame", body: "cc0000", expected: 200 },
-  { what: "C-06: a frame, then none", body: "cc0001ffaa0000", expected: 400 },
-  { what: "C-07: part of a header", body: "cc", expected: 400 },
-  { what: "C-07: more of a header", body: "cc00", expected: 400 },
-  { what: "C-07: part of a payload", body: "cc00050102", expected: 400 },
+  { what: "a frame, then none", body: "cc0001ffaa0000", expected: 400 },
+  { what: "part of a header", body: "cc", expected: 400 },
+  { what: "more of a header", body: "cc00", expected: 400 },
+  { what: "part of a payload", body: "cc00050102", expected: 400 },
   { what: "part of a long header", body: "cd000000", expected: 400 },
-  { what: "C-15: byte by byte", body: "cc0002ffffcc0001ff", pieces: true, expected: 200 },
-  { what: "C-09: no content type", type: null, expected: 400 },
-  { what: "C-09: a parameter", type: `${kind}; charset=utf-8`, expected: 400 },
-  { what: "C-09: another case", type: "Application/X.ckit", expected: 400 },
+  { what: "byte by byte", body: "cc0002ffffcc0001ff", pieces: true, expected: 200 },
+  { what: "no content type", type: null, expected: 400 },
+  { what: "a parameter", type: `${kind}; charset=utf-8`, expected: 400 },
+  { what: "another case", type: "Application/X.ckit", expected: 400 },
   { what: "another content type, for a stream", path: stream, type: "text/plain", expected: 400 },
-  { what: "C-11: GET", method: "GET", expected: 200 },
+  { what: "GET", method: "GET", expected: 200 },
   { what: "PUT", method: "PUT", body: "cc0001ff", expected: 200 },
-  { what: "C-12: no such path", path: "/api/v1/ckit/transport/foo", expected: 404 },
+  { what: "no such path", path: "/api/v1/ckit/transport/foo", expected: 404 },
 ];
 
-/** What requests are answered with, before any of it is understood. */
+/** The HTTP status for each form of request, before any message is decoded. */
 export async function statuses(check: Check): Promise<void> {
   const http2 = Deno.createHttpClient({ http1: false, http2: true });
-  const ask = async (question: Omit<Question, "what" | "expected">) => {
+  const ask = async (question: Omit<StatusCase, "what" | "expected">) => {
     const { path = message, type = kind, method = "POST", body = "", pieces } = question;
     const bytes = decodeHex(body);
     const response = await fetch(`http://${check.to}${path}`, {
@@ -60,14 +60,14 @@ export async function statuses(check: Check): Promise<void> {
         check.equal(await ask(question), expected, "the status");
       });
     }
-    await check.that("C-10: HTTP/1.1", async () => {
+    await check.that("HTTP/1.1", async () => {
       check.equal(await askHttp1(check, message, kind), 505, "the status");
       check.equal(await askHttp1(check, message, "text/plain"), 505, "of another type the status");
       check.equal(await askHttp1(check, stream, kind), 505, "of a stream the status");
     });
-    await check.that("C-14: a stream that says nothing", async () => {
+    await check.that("an empty stream", async () => {
       const began = performance.now();
-      const reply = await check.raw.converse(check.to, new Uint8Array(0));
+      const reply = await check.raw.request(check.to, new Uint8Array(0));
       const tookMs = performance.now() - began;
       check.equal(reply ?? "closed", "closed", "the answer");
       if (tookMs < 1_500 || tookMs > 4_000) throw new Error(`closed after ${tookMs} ms`);
@@ -77,7 +77,10 @@ export async function statuses(check: Check): Promise<void> {
   }
 }
 
-/** Whether a port speaks HTTP/1.1 at all is up to the program around ckit: one that hangs up will do for an outside peer. */
+/**
+ * HTTP/1.1 support depends on the program that embeds ckit, so an external peer may close the
+ * connection instead.
+ */
 async function askHttp1(check: Check, path: string, type: string): Promise<number> {
   const [hostname, port] = check.to.split(":");
   const conn = await Deno.connect({ hostname: hostname!, port: Number(port) });

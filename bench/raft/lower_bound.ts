@@ -1,9 +1,10 @@
 // deno-lint-ignore-file no-console
 /**
- * What a command takes at least, without any Raft: a process sends a record to two others, all three write it and `fdatasync` it, and the
- * next record follows as soon as the own sync and one answer are there. One caller of a group of three cannot be served faster.
+ * A lower bound for the latency of one caller in a group of three, without Raft. A process sends a
+ * record to two others, all three write and `fdatasync` it, and the next record follows the local
+ * sync and one response.
  *
- * `node bench/raft/least.ts [--over tcp|transport] [--no-sync] [--seconds 3] [--warmup 1]`, and the same with `bun` and `deno run -A`.
+ * `node bench/raft/lower_bound.ts [--over tcp|transport] [--no-sync] [--seconds 3] [--warmup 1]`, and the same with `bun` and `deno run -A`.
  *
  * @module
  */
@@ -21,14 +22,14 @@ import { help, parseOrExit } from "../../tasks/usage.ts";
 const RECORD_BYTES = 300;
 const ANSWER_BYTES = 60;
 const LOG_BYTES = 16 * 1024 * 1024;
-/** As `FileLogStore` has it: when what was sent before is on its way. */
+/** As in `FileLogStore`, the write waits until earlier messages have been sent. */
 const TURNS_TO_SEND = "Deno" in globalThis ? 3 : 1;
 
-/** The way to one other process. */
+/** A connection to another process. */
 interface Link {
   readonly send: (bytes: Uint8Array) => void;
-  /** Told how many bytes came. */
-  heard: (bytes: number) => void;
+  /** Called with the number of bytes received. */
+  onData: (bytes: number) => void;
 }
 
 help(import.meta.url);
@@ -44,9 +45,9 @@ const { values } = parseOrExit("measure", () =>
     },
   }));
 
-/** Writes one record after the other into a file that has its length already. */
+/** Appends records to a preallocated file. */
 function recorder(): () => void {
-  const directory = fs.mkdtempSync(`${tmpdir()}/raft-least-`);
+  const directory = fs.mkdtempSync(`${tmpdir()}/raft-bound-`);
   const fd = fs.openSync(`${directory}/log`, "w+");
   fs.writeSync(fd, new Uint8Array(LOG_BYTES));
   fs.fsyncSync(fd);
@@ -63,10 +64,10 @@ function recorder(): () => void {
 /** Both ways over one socket. */
 function overSocket(socket: net.Socket): Link {
   socket.setNoDelay(true);
-  const link: Link = { send: (bytes) => void socket.write(bytes), heard: () => {} };
-  socket.on("data", ({ length }) => link.heard(length));
+  const link: Link = { send: (bytes) => void socket.write(bytes), onData: () => {} };
+  socket.on("data", ({ length }) => link.onData(length));
   socket.on("error", () => {});
-  socket.on("close", () => link.heard(0));
+  socket.on("close", () => link.onData(0));
   return link;
 }
 
@@ -74,12 +75,12 @@ function overSocket(socket: net.Socket): Link {
 function overStreams(incoming: Conn, outgoing: Conn): Link {
   const link: Link = {
     send: (bytes) => void outgoing.write(bytes).catch(() => {}),
-    heard: () => {},
+    onData: () => {},
   };
   const read = async () => {
     for (;;) {
       const chunk = await incoming.read().catch(() => undefined);
-      link.heard(chunk?.length ?? 0);
+      link.onData(chunk?.length ?? 0);
       if (chunk === undefined) return;
     }
   };
@@ -87,7 +88,7 @@ function overStreams(incoming: Conn, outgoing: Conn): Link {
   return link;
 }
 
-/** Listens, and tells of everybody who dials. @returns The own address. */
+/** Listens, and reports each connection. @returns The local address. */
 async function accept(joined: (link: Link) => void): Promise<string> {
   if (values.over === "tcp") {
     const server = net.createServer((socket) => joined(overSocket(socket)));
@@ -105,7 +106,7 @@ async function accept(joined: (link: Link) => void): Promise<string> {
   return (await listen({ fetch: transport.fetch })).addr;
 }
 
-/** Dials who {@link accept}s. */
+/** Dials a process that has called {@link accept}. */
 async function join(address: string): Promise<Link> {
   if (values.over === "tcp") {
     return overSocket(net.connect(Number(address.split(":")[1]), "127.0.0.1"));
@@ -125,7 +126,7 @@ async function follow(address: string): Promise<void> {
   const link = await join(address);
   const answer = new Uint8Array(ANSWER_BYTES);
   let bytes = 0;
-  link.heard = (more) => {
+  link.onData = (more) => {
     if (more === 0) process.exit(0);
     for (bytes += more; bytes >= RECORD_BYTES; bytes -= RECORD_BYTES) {
       record();
@@ -172,7 +173,7 @@ function lead(links: readonly Link[]): void {
     process.exit(0);
   };
   links.forEach((link, i) =>
-    link.heard = (more) => {
+    link.onData = (more) => {
       answered[i]! += more;
       look();
     }

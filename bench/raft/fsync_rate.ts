@@ -1,6 +1,6 @@
 /**
- * What the disk allows at best: three writers at once, as three nodes are, each with one small write and one `fdatasync` after the other to
- * a file that has its length already. A caller that waits for its command cannot be served faster, whatever the program.
+ * The disk's limit: three concurrent writers, like three nodes, each repeat a small write and an
+ * `fdatasync` to a preallocated file. No implementation can serve a sequential caller faster.
  *
  * @module
  */
@@ -15,7 +15,7 @@ interface Order {
 
 /** `fdatasync`s a second of each writer. */
 export async function fsyncsPerSecond(): Promise<number> {
-  const directory = await Deno.makeTempDir({ prefix: "raft-floor-" });
+  const directory = await Deno.makeTempDir({ prefix: "raft-fsync-" });
   const workers = Array.from(
     { length: WRITERS },
     () => new Worker(import.meta.url, { type: "module" }),
