@@ -12,7 +12,7 @@ const COMMIT_DELAY_MS = 100;
 export class Revocations {
   readonly #context: MemberContext;
   readonly #changed: (partition: number) => void;
-  /** By session, the command number up to which it has confirmed. */
+  /** By session, the version up to which it has confirmed. */
   readonly #confirmed = new Map<number, number>();
   #pending: ReadonlySet<number> = new Set();
   #state: State = NO_STATE;

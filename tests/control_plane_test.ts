@@ -1,0 +1,29 @@
+import { assert, assertEquals } from "@std/assert";
+import { readdirSync, readFileSync } from "node:fs";
+import { describe, it } from "node:test";
+import { needs } from "./_needs.ts";
+
+const ROOT = new URL("../", import.meta.url);
+const MODULES = "adapters cli client cluster coordination jobs messaging objects store".split(" ");
+
+describe("the control plane", needs("read"), () => {
+  it("has every symbol that its safety argument links to", () => {
+    const page = new URL("docs/internals/safety.md", ROOT);
+    const links = [...readFileSync(page, "utf8").matchAll(/\[`([^`]+)`\]\(([^)]+\.ts)\)/g)];
+    assert(links.length > 0);
+    for (const [, symbol, path] of links) {
+      const code = readFileSync(new URL(path, page), "utf8").replace(/^\s*(\/?\*|\/\/).*$/gm, "");
+      assert(new RegExp(`\\W${symbol}\\b`).test(code), `${path} has no ${symbol}`);
+    }
+  });
+
+  it("gates behaviour by hasFeature(), and never by a protocol level's number", () => {
+    const bare = /\blevel(Of\(.*\))? ([<>]=?|[=!]==) (\d|[A-Z_]+\b)|const \w+_LEVEL = \d/;
+    const offenders = MODULES.flatMap((module) =>
+      readdirSync(new URL(module, ROOT), { recursive: true }).map((name) => `${module}/${name}`)
+    ).filter((file) =>
+      /(?<!_test)\.ts$/.test(file) && bare.test(readFileSync(new URL(file, ROOT), "utf8"))
+    );
+    assertEquals(offenders, []);
+  });
+});
