@@ -1,6 +1,7 @@
 /**
- * TCP sockets on the native APIs of Deno and Bun. Their `node:net` is written in JavaScript, and a
- * node that opens a socket to each of its peers pays several megabytes for it.
+ * TCP sockets on Deno's native API, which cost less memory than its emulation of `node:net`.
+ * `Bun.connect` would save memory too, but cannot cancel an attempt: a lost host would hold sockets
+ * open, and the process alive, for minutes.
  *
  * @module
  */
@@ -25,35 +26,27 @@ interface Target {
   readonly port: number;
 }
 
-interface Handle {
-  /** Returns the number of bytes taken. */
-  write(bytes: Uint8Array): number | Promise<number>;
+interface DenoConn {
+  read(into: Uint8Array): Promise<number | null>;
+  write(bytes: Uint8Array): Promise<number>;
+  closeWrite(): Promise<void>;
   close(): void;
   setNoDelay(isOn: boolean): void;
   ref(): void;
   unref(): void;
-  /** Deno's half-close. */
-  closeWrite?(): Promise<void>;
-  /** Bun's half-close. */
-  shutdown?(): void;
 }
 
-interface Runtimes {
-  readonly Deno?: {
-    connect(options: object): Promise<Handle & { read(into: Uint8Array): Promise<number | null> }>;
-  };
-  readonly Bun?: { connect(options: object): Promise<unknown> };
+interface DenoRuntime {
+  connect(options: Target & { readonly signal: AbortSignal }): Promise<DenoConn>;
 }
 
-const runtimes = globalThis as unknown as Runtimes;
-
-/** On Deno an idle socket holds its read buffer, so that is large only while data streams in. */
+/** An idle socket holds its read buffer, so that is large only while data streams in. */
 const IDLE_READ_BYTES = 512;
 const BUSY_READ_BYTES = 64 * 1024;
 
-/** Begins to connect. Returns `undefined` on Node, and for host names, which `node:net` resolves. */
+/** Begins to connect. Returns `undefined` on other runtimes, and for host names. */
 export function nativeSocket(to: string): LightSocket | undefined {
-  if (runtimes.Deno === undefined && runtimes.Bun === undefined) return undefined;
+  if (!("Deno" in globalThis)) return undefined;
   const { host, port } = splitHostPort(to) ?? {};
   if (!host || !port || /[^\w.:[\]]/.test(to) || parseIp(host) === undefined) return undefined;
   return new NativeSocket({ hostname: host, port });
@@ -62,7 +55,7 @@ export function nativeSocket(to: string): LightSocket | undefined {
 class NativeSocket extends EventEmitter implements LightSocket {
   writable = true;
   readonly #writes: { bytes: Uint8Array; readonly onWritten: (() => void) | undefined }[] = [];
-  #handle: Handle | undefined;
+  #conn: DenoConn | undefined;
   #connecting: AbortController | undefined;
   #isFlushing = false;
   #isDestroyed = false;
@@ -70,8 +63,7 @@ class NativeSocket extends EventEmitter implements LightSocket {
 
   constructor(target: Target) {
     super();
-    const running = runtimes.Deno === undefined ? this.#runOnBun(target) : this.#runOnDeno(target);
-    running.catch((error) => this.destroy(error));
+    this.#run(target).catch((error) => this.destroy(error));
   }
 
   write(bytes: Uint8Array, onWritten?: () => void): void {
@@ -91,8 +83,8 @@ class NativeSocket extends EventEmitter implements LightSocket {
     this.writable = false;
     this.#writes.length = 0;
     this.#connecting?.abort();
-    this.#handle?.close();
-    this.#handle = undefined;
+    this.#conn?.close();
+    this.#conn = undefined;
     queueMicrotask(() => {
       if (error) this.emit("error", error);
       this.emit("close");
@@ -100,22 +92,23 @@ class NativeSocket extends EventEmitter implements LightSocket {
   }
 
   setNoDelay(isOn: boolean): void {
-    this.#handle?.setNoDelay(isOn);
+    this.#conn?.setNoDelay(isOn);
   }
 
   ref(): void {
     this.#hasRef = true;
-    this.#handle?.ref();
+    this.#conn?.ref();
   }
 
   unref(): void {
     this.#hasRef = false;
-    this.#handle?.unref();
+    this.#conn?.unref();
   }
 
-  async #runOnDeno(target: Target): Promise<void> {
+  async #run(target: Target): Promise<void> {
+    const { Deno } = globalThis as unknown as { Deno: DenoRuntime };
     this.#connecting = new AbortController();
-    const conn = await runtimes.Deno!.connect({ ...target, signal: this.#connecting.signal });
+    const conn = await Deno.connect({ ...target, signal: this.#connecting.signal });
     this.#connecting = undefined;
     this.#opened(conn);
     for (let buffer = new Uint8Array(IDLE_READ_BYTES); !this.#isDestroyed;) {
@@ -127,40 +120,24 @@ class NativeSocket extends EventEmitter implements LightSocket {
     }
   }
 
-  async #runOnBun(target: Target): Promise<void> {
-    const close = (_: Handle, error?: unknown) => this.destroy(error);
-    await runtimes.Bun!.connect({
-      ...target,
-      socket: {
-        // Bun may connect before the caller has added its listeners.
-        open: (handle: Handle) => queueMicrotask(() => this.#opened(handle)),
-        data: (_: Handle, bytes: Uint8Array) => void this.emit("data", bytes),
-        drain: () => void this.#flush(),
-        error: close,
-        close,
-      },
-    });
-  }
-
-  #opened(handle: Handle): void {
-    if (this.#isDestroyed) return handle.close();
-    this.#handle = handle;
-    if (!this.#hasRef) handle.unref();
+  #opened(conn: DenoConn): void {
+    if (this.#isDestroyed) return conn.close();
+    this.#conn = conn;
+    if (!this.#hasRef) conn.unref();
     this.emit("connect");
     void this.#flush();
   }
 
   async #flush(): Promise<void> {
-    if (this.#isFlushing || this.#handle === undefined) return;
+    if (this.#isFlushing || this.#conn === undefined) return;
     this.#isFlushing = true;
     try {
       for (let next; (next = this.#writes[0]) !== undefined;) {
-        const length = await this.#handle.write(next.bytes);
+        const length = await this.#conn.write(next.bytes);
         if (length === next.bytes.length) this.#writes.shift()?.onWritten?.();
-        else if (length > 0) next.bytes = next.bytes.subarray(length);
-        else return; // Bun's buffer is full, and `drain` follows.
+        else next.bytes = next.bytes.subarray(length);
       }
-      if (!this.writable) await (this.#handle?.closeWrite?.() ?? this.#handle?.shutdown?.());
+      if (!this.writable) await this.#conn?.closeWrite();
     } catch (error) {
       this.destroy(error);
     } finally {

@@ -382,7 +382,7 @@ function clientTests(usesTlsClient: boolean): void {
           return begin.call(this, { port: 1, host: "nowhere.test", lookup: () => {} });
         };
         try {
-          await assertRejects(() => transport.dial("localhost:1"), UnreachableError);
+          await assertRejects(() => transport.dial("127.0.0.1:1"), UnreachableError);
         } finally {
           Socket.prototype.connect = connect;
         }
