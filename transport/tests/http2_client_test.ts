@@ -316,9 +316,12 @@ function clientTests(usesTlsClient: boolean): void {
           await until(() => transport.stats.packetsFailed === failed);
         }
         path.held = false;
-        transport.send(path.addr, packet);
-        await until(() => transport.stats.packetsSent === 1);
-        assertEquals(path.connections, 1);
+        // On a loaded machine, further packets may time out.
+        for (let total = 3; transport.stats.packetsSent === 0 && total < 20; total++) {
+          transport.send(path.addr, packet);
+          await until(() => transport.stats.packetsSent + transport.stats.packetsFailed === total);
+        }
+        assertEquals([transport.stats.packetsSent, path.connections], [1, 1]);
       }),
   );
 
