@@ -42,8 +42,8 @@ export interface Engine extends
     /** Whether a partition that this member leads refuses more data of objects. */
     isFull(partition: number): boolean;
   };
-  /** Aborts the application side's copy of a lease, before the engine is told to release it. */
-  revoke(held: Held): void;
+  /** Aborts this side's copy of a signal from the engine, before the engine is told to release its work. */
+  revoke(held: Pick<Held, "signal">, reason?: Error): void;
   /** Whether a lease ended on its way from the engine. */
   isRevoked(held: Held): boolean;
   /** A name that nothing else in the cluster has. */

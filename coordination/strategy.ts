@@ -109,6 +109,8 @@ export interface Strategy {
   readonly holdsLease: boolean;
   /** Whether every commit still waits for the replicas that a version of the state lists as in sync here. */
   holdsReadLease?(version: number, now: Instant): boolean;
+  /** Until when {@link holdsReadLease} holds, on the monotonic clock. */
+  readLeaseExpiresMs?(version: number): number;
   /** When the lease expires unless renewed, on the monotonic clock. */
   readonly leaseExpiresMs: number;
   /** Whether this member is in contact with a quorum. */

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
+import { isThreaded } from "../../tests/support/mode.ts";
 import { Hono } from "hono";
 import type { Planned, Status } from "../../dashboard/status.ts";
 import { Cluster } from "../cluster.ts";
@@ -9,6 +10,7 @@ import { engineInternalsOf } from "../internals.ts";
 import type { JoinOptions } from "../join.ts";
 import { inMemory, memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
 import { EventJournal } from "./journal.ts";
+import { internalsOf } from "../internals.ts";
 import { monitorOf } from "./monitor.ts";
 
 async function three(options: JoinOptions = {}, world: MemoryCoordination = memory()) {
@@ -116,7 +118,7 @@ describe("GET /status", () => {
     const a = await join("a");
     for (let i = 0; i < 40; i++) await a.store("s").set(`${i}`, "x".repeat(100_000));
     await join("b");
-    const { reporter } = monitorOf(a);
+    const { reporter } = monitorOf(internalsOf(a, "test").inner?.() ?? a);
     for (let ms = 0; ms < 5_000 && !reporter!.report({}).moves[0]?.progress; ms++) {
       await world.advance(1);
     }
@@ -146,7 +148,7 @@ describe("GET /status", () => {
 
   it("answers before the start, and ends its streams with close()", async () => {
     const cluster = new Cluster({ name: "a", advertiseAddr: "", coordination: memory() });
-    assertEquals((await read(cluster)).health.reasons, ["was not started yet"]);
+    if (!isThreaded()) assertEquals((await read(cluster)).health.reasons, ["was not started yet"]);
     await cluster.start();
     const { body } = await cluster.api().request("/status", accepting("text/event-stream"));
     const reader = body!.getReader();

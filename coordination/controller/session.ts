@@ -95,6 +95,10 @@ export class MemberSession {
     return this.#lease.permitsReads(version, now);
   }
 
+  readLeaseExpiresMs(version: number): number {
+    return this.#lease.readsUntilMs(version);
+  }
+
   /** When the lease expires, on the monotonic clock. */
   get untilMs(): number {
     return this.#lease.untilMs;

@@ -103,6 +103,10 @@ export class ExternalStrategy implements Strategy {
     return this.#session.holdsReadLease(version, now);
   }
 
+  readLeaseExpiresMs(version: number): number {
+    return this.#session.readLeaseExpiresMs(version);
+  }
+
   get leaseExpiresMs(): number {
     return this.#session.untilMs;
   }

@@ -157,6 +157,10 @@ export class RaftStrategy implements Strategy {
     return this.#session.holdsReadLease(version, now);
   }
 
+  readLeaseExpiresMs(version: number): number {
+    return this.#session.readLeaseExpiresMs(version);
+  }
+
   get leaseExpiresMs(): number {
     return this.#session.untilMs;
   }

@@ -8,9 +8,11 @@ import { detached } from "../../kit/context.ts";
 import { assertWorkerLimit, awaitClosed, settingsOf, WORK } from "./handle.ts";
 import type { Queue, QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
 import type { WorkerSettings } from "./worker.ts";
-import { WORKERS, type Workers } from "./workers.ts";
+import { WORKERS } from "./workers.ts";
 import { QUEUES } from "../../jobs/queue/endpoint.ts";
 import { runnerOf } from "./task_runner.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import type { Held } from "../../coordination/leaderships.ts";
 
 /** The state that all queues on a member share. */
 interface QueuesPart {
@@ -90,20 +92,28 @@ function startWorker(
   part.openWorkers++;
   let isClosed = false;
   const id = ++part.lastId;
-  let started: { readonly workers: Workers; readonly ended: Promise<void> } | undefined;
+  const relayed = new Set<Pick<Held, "signal">>();
+  let started: { readonly context: Engine; readonly ended: Promise<void> } | undefined;
   internals.onStart((context) => {
     if (isClosed) return;
     const workers = context.connect(WORKERS);
-    const ended = detached(() => workers.run(id, limits, runnerOf(handler, context.wallMs)));
-    started = { workers, ended: ended.catch(() => {}) }; // the engine has ended
+    const ended = detached(() =>
+      workers.run(id, limits, runnerOf(handler, context.wallMs, relayed))
+    );
+    started = { context, ended: ended.catch(() => {}) }; // the engine has ended
   });
   const close = async ({ signal }: CallOptions = {}) => {
     if (!isClosed) part.openWorkers--;
     isClosed = true;
     if (started === undefined) return;
-    const { workers, ended } = started;
+    const { context, ended } = started;
+    const workers = context.connect(WORKERS);
+    const release = (reason: Error): void => {
+      workers.release(id, reason);
+      for (const task of relayed) context.revoke(task, reason);
+    };
     workers.close(id);
-    const closed = awaitClosed({ release: (reason) => workers.release(id, reason) }, ended, signal);
+    const closed = awaitClosed({ release }, ended, signal);
     if (!signal?.aborted) await internals.waiting(closed).catch(() => {});
   };
   return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });

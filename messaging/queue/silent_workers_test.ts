@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { isThreaded } from "../../tests/support/mode.ts";
 import { announceExit } from "../../coordination/exits.ts";
 import { clusterOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
@@ -110,6 +111,7 @@ describe("a member's worker that falls silent", () => {
     world.pause("b", 1_000);
     await world.advance(1_500);
     announceExit(runtimeOf(b));
+    if (isThreaded()) await world.advance(0); // a real exit begins on the application side
     assertEquals(aborted(), [true, true]);
     await world.advance(1_000);
     assertEquals(repeated(), [2, 2]);

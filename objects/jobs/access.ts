@@ -17,6 +17,7 @@ import {
 import { keyOf, type Work } from "../../jobs/runner.ts";
 import { JOB_CALLS } from "../../jobs/endpoint.ts";
 import { untilAborted } from "../../kit/pause.ts";
+import type { Engine } from "../../coordination/engine.ts";
 
 const MAX_NAME_LENGTH = 512;
 
@@ -39,6 +40,26 @@ export function assertName(action: string, name: string): void {
 
 const declaredNames = (): Set<string> => new Set();
 
+/** On another thread than the engine's, a grant can end on its way here, or before the engine knows. */
+function runOf(engine: Engine, { run }: Work, disposed: AbortSignal): Work["run"] {
+  return async (held, grant) => {
+    const { signal } = held;
+    if (disposed.aborted || signal.aborted) return "declined";
+    const isSingleton = grant.kind !== "job";
+    const revoke = (): void => engine.revoke(held);
+    if (isSingleton) disposed.addEventListener("abort", revoke);
+    try {
+      await run(held, grant);
+      if (isSingleton) await untilAborted(signal);
+      signal.throwIfAborted();
+    } catch (error) {
+      if (!(isSingleton && disposed.aborted && error === signal.reason)) throw error;
+    } finally {
+      disposed.removeEventListener("abort", revoke);
+    }
+  };
+}
+
 /** Declares a job or singleton task, now or as soon as the member has started. */
 export function declare(
   cluster: Cluster,
@@ -58,15 +79,10 @@ export function declare(
   names.add(keyOf(declaration));
   const disposed = new AbortController();
   const { signal } = disposed;
-  // On another thread than the engine's, a grant can end on its way here, or before the engine knows.
-  const run: Work["run"] = async (held, grant) => {
-    if (signal.aborted || held.signal.aborted) return "declined";
-    await work.run(held, grant);
-    if (declaration.kind !== "job") await untilAborted(held.signal);
-    held.signal.throwIfAborted();
-  };
+
   onStart((context) => {
     const jobs = context.connect(JOB_CALLS);
+    const run = runOf(context, work, signal);
     context.until(({ partitions }) => partitions.length > 0, action).then(() =>
       jobs.declare(cluster.partition(name), declaration, run, { signal, timeoutMs: work.timeoutMs })
     ).catch(() => {}); // the member closed first

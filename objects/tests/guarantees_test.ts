@@ -9,6 +9,7 @@ import { assertFails, never, TestCluster } from "./_harness.ts";
 /** The lease is over by the clock, and no timer has noticed yet: as right after a pause. */
 function expireLease({ owner }: Pick<TestCluster<object>, "owner">): void {
   owner.runtime.leaderships.epochOf = () => undefined;
+  owner.runtime.application?.publish();
 }
 
 function dataOf({ owner }: Pick<TestCluster<object>, "owner">) {

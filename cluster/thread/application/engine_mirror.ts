@@ -167,8 +167,8 @@ export class EngineMirror implements MemberEngine {
     return `${this.#id} ${++this.#names}`;
   }
 
-  revoke(held: Held): void {
-    this.#options.bridge.signalOf(held).abort(this.leaseFailure() ?? this.#ended);
+  revoke(held: Pick<Held, "signal">, reason?: Error): void {
+    this.#options.bridge.signalOf(held).abort(reason ?? this.leaseFailure() ?? this.#ended);
   }
 
   isRevoked(held: Held): boolean {

@@ -62,7 +62,7 @@ export class Bridge {
     this.#send(ABORT, id, this.#errors.encode(reason))
   );
   readonly #signals: ReceivedSignals;
-  readonly #leases = new WeakMap<Held, ReceivedSignal>();
+  readonly #owners = new WeakMap<object, ReceivedSignal>();
   readonly #pending = new Map<number, PendingCall>();
   readonly #methods: Callable[] = [];
   #batch: unknown[] = [];
@@ -141,9 +141,9 @@ export class Bridge {
     }
   }
 
-  /** The signal behind a lease that this side has received. */
-  signalOf(lease: Held): ReceivedSignal {
-    return this.#leases.get(lease)!;
+  /** The signal behind a lease or record that this side has received. */
+  signalOf(owner: object): ReceivedSignal {
+    return this.#owners.get(owner)!;
   }
 
   abortLeases(reason: Error): void {
@@ -217,7 +217,7 @@ export class Bridge {
     const lease = new LazyHeld(token, copy);
     copy.isLease = true;
     if (failure !== undefined) this.#signals.abort(copy.id, failure);
-    this.#leases.set(lease, copy);
+    this.#owners.set(lease, copy);
     return lease;
   }
 
@@ -282,7 +282,10 @@ export class Bridge {
         args[index] = (...inner: unknown[]) => this.request([id, index], inner);
       } else if (kind === "error") args[index] = this.#errors.decode(value as Thrown);
       else if (kind === "lease") args[index] = this.#importLease(value as number, signal!);
-      else (value as { signal: AbortSignal }).signal = (copy = this.#importSignal(signal!)).signal;
+      else {
+        this.#owners.set(value as object, copy = this.#importSignal(signal!));
+        Object.assign(value as object, { signal: copy.signal });
+      }
     }
     return copy;
   }

@@ -10,8 +10,6 @@ const MIN_BLOCKED_MS = 3 * HEARTBEAT_MS;
 const BLOCKED_MS = 500;
 /** Health names the member from then on. */
 const REPORTED_MS = 1_000;
-/** The read lease is shown for this far ahead. */
-const READ_AHEAD_FRACTION = 0.2;
 
 /** Options of {@link ApplicationMonitor}. */
 export interface ApplicationMonitorOptions {
@@ -83,7 +81,7 @@ export class ApplicationMonitor implements ApplicationThread {
     this.#cancelTick?.();
   }
 
-  #publishLeases({ local, clock, wallMs, state, data }: MemberRuntime): void {
+  #publishLeases({ local, strategy, clock, wallMs, state, data }: MemberRuntime): void {
     const { shared } = this.#options;
     const now = { wallMs: wallMs(), monotonicMs: clock.now() };
     const session = !this.#isClosed && local.holdsLease ? local.session : undefined;
@@ -92,14 +90,14 @@ export class ApplicationMonitor implements ApplicationThread {
       shared.invalidateAll();
     }
     this.#session = session;
-    const show = (time: number, forMs: number): void =>
-      session === undefined || forMs === 0
-        ? shared.setDeadline(time, 0, 0)
-        : shared.setDeadline(time, now.monotonicMs + this.#offsetMs + forMs, now.wallMs + forMs);
-    const aheadMs = READ_AHEAD_FRACTION * local.leaseMs;
-    const later = { monotonicMs: now.monotonicMs + aheadMs, wallMs: now.wallMs + aheadMs };
-    show(TIME.lease, local.leaseExpiresMs - now.monotonicMs);
-    show(TIME.readLease, local.holdsReadLease?.(state.version, later) ? aheadMs : 0);
+    const show = (time: number, untilMs = -Infinity): void => {
+      if (session === undefined || untilMs <= now.monotonicMs) {
+        return shared.setDeadline(time, 0, 0);
+      }
+      shared.setDeadline(time, untilMs + this.#offsetMs, now.wallMs + untilMs - now.monotonicMs);
+    };
+    show(TIME.lease, local.leaseExpiresMs);
+    show(TIME.readLease, strategy.readLeaseExpiresMs?.(state.version));
     Atomics.store(shared.counters, COUNTER.clockAgrees, Number(data.expiryClock.agrees(now)));
   }
 

@@ -99,6 +99,12 @@ export class SessionLease {
     return false;
   }
 
+  /** Until when {@link permitsReads} holds for a version, on the monotonic clock. */
+  readsUntilMs(version: number): number {
+    const usable = this.#readLeases.filter(({ fromVersion }) => fromVersion <= version);
+    return Math.max(...usable.map(({ deadlineMs }) => deadlineMs)) - this.#time.forwardStepsMs;
+  }
+
   /** Whether the lease is valid. */
   holds(now: Instant): boolean {
     return this.timeOf(now) < this.#deadlineMs;
