@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
+import { isThreaded } from "../tests/support/mode.ts";
 import { clusterOf, range, usageOf } from "./_harness.ts";
 import { StoreClient } from "./client/client.ts";
 import { operation } from "./core/operation.ts";
@@ -59,6 +60,7 @@ describe("expiry", () => {
     assertEquals([await store.get("k"), leader.health.status], [1, "degraded"]);
     assertMatch(leader.health.reasons.join(), /3600 s ahead/);
     runtime.wallMs = wallMs;
+    if (isThreaded()) await world.advance(50); // until health is mirrored
     assertEquals([await store.get("k"), leader.health.status], [undefined, "healthy"]);
   });
 

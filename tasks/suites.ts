@@ -10,7 +10,7 @@
  */
 import { packages, rootFolder, runtime, type RuntimeName, RUNTIMES } from "./runtimes.ts";
 import { type Counts, TEST_ENV, TEST_RUNNERS, testTask, together } from "./test_runners.ts";
-import { batchesOf, isQuick, needsQuietMachine, testFiles } from "./test_tiers.ts";
+import { batchesOf, isQuick, needsQuietMachine, testFiles, THREADED } from "./test_tiers.ts";
 import { help } from "./usage.ts";
 
 /** Streams a command's output to the terminal and returns it with its exit code. */
@@ -76,7 +76,9 @@ const FLAGS: readonly string[] = ["--all", "--slow", "--busy", "--together"];
 help(import.meta.url);
 const quick = Deno.args.length === 0;
 for (const arg of Deno.args) {
-  if (arg in TEST_RUNNERS || FLAGS.includes(arg) || arg.endsWith("_test.ts")) continue;
+  if (arg in TEST_RUNNERS || FLAGS.includes(arg) || arg.endsWith("_test.ts") || arg === THREADED) {
+    continue;
+  }
   // A misspelt name must not run everything instead.
   console.error(
     `Cannot test as each argument must be ${RUNTIMES.join(", ")}, ${

@@ -126,3 +126,19 @@ export function batchesOf(files: readonly string[]): string[][] {
 function readSource(path: string): string {
   return existsSync(rootFolder + path) ? readFileSync(rootFolder + path, "utf8") : "";
 }
+
+/** Loaded first in a batch, it gives a thread to each member in virtual time. */
+export const THREADED = "tests/support/threaded.ts";
+
+/** The acceptance tests, which run with and without `thread: true`. */
+export function isAcceptance(file: string): boolean {
+  return [
+    /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
+    /^cluster\/acceptance\/(bad_input|callbacks|events|exits|gossip|hooks|messages|moves|protocol)_test/,
+    /^cluster\/(cluster|backup\/backup|handoff\/(durable|provide|successors)|start\/early_calls)_test/,
+    /^cluster\/(http\/(api|\w+_metrics|streams)|inventory\/inventory|status\/status)_test/,
+    /^(messaging\/(channel\/(channel|faults)|queue\/(?!postgres)\w+)|migrate\/migrate)_test/,
+    /^objects\/(jobs|tests)\/(?!cron|servers)/,
+    /^store\/((?!processes|values)\w+|memory\/budget)_test/,
+  ].some((pattern) => pattern.test(file));
+}

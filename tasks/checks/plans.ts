@@ -13,10 +13,12 @@ import { testTask } from "../test_runners.ts";
 import {
   batchesOf,
   canDifferByRuntime,
+  isAcceptance,
   isQuick,
   kindOf,
   needsQuietMachine,
   testFiles,
+  THREADED,
 } from "../test_tiers.ts";
 import type { Job, Lane } from "./job.ts";
 
@@ -50,6 +52,14 @@ function tests(runtime: RuntimeName, all: readonly string[], { each }: { each: b
   });
 }
 
+/** The same tests with `thread: true`, in virtual time. */
+function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
+  return batchesOf(files.filter(isAcceptance)).map((batch) => {
+    const files = [THREADED, ...batch];
+    return task("compute", testTask(runtime, files), { test: { runtime, files } });
+  });
+}
+
 /** The checks of every commit. `quick` holds the files that `deno task test` runs. */
 export function ciPlan(options: { each: boolean } = { each: false }): Plan {
   const files = testFiles();
@@ -75,6 +85,7 @@ export function ciPlan(options: { each: boolean } = { each: false }): Plan {
     node: tests("node", files.filter(canDifferByRuntime), options),
     bun: tests("bun", files.filter(canDifferByRuntime), options),
     deno: tests("deno", files.filter((file) => !isQuick(file)), options),
+    threaded: threaded("deno", files.filter(isQuick)),
     quick: tests("deno", files.filter(isQuick), options),
   };
 }
@@ -101,6 +112,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
       ...Array.from({ length: RELEASE_NETWORK_SEEDS }, (_, i) => `--random 1 --seed ${seed + i}`),
     ].map((args) => task("exclusive", `network ${args}`, ONLINE)),
     ...Object.fromEntries(RUNTIMES.map((name) => [name, tests(name, testFiles(), { each: true })])),
+    threaded: RUNTIMES.flatMap((name) => threaded(name, testFiles())),
     ...await simulationParts(seed),
   };
   return Object.fromEntries(

@@ -8,7 +8,7 @@ import { rootFolder, RUNTIMES } from "../runtimes.ts";
 import { kindOf, testFiles } from "../test_tiers.ts";
 import { ciPlan, type Plan, releasePlan } from "./plans.ts";
 
-const filesOn = (plan: Plan, runtime: string) =>
+const filesOn = ({ threaded: _, ...plan }: Plan, runtime: string) =>
   Object.values(plan).flat().flatMap(({ test }) => test?.runtime === runtime ? test.files : [])
     .sort();
 
