@@ -46,18 +46,40 @@ const STRATEGIES: Readonly<Record<string, (options: never) => Coordination>> = {
   gossip,
 };
 
-const { release, buffer, strategy, strategyOptions, argv } = workerData as EngineData;
-if (release !== RELEASE) {
-  throw new Error(`its file is of release ${RELEASE}, and the application's of ${release}`);
-}
-process.argv = [...argv];
+/**
+ * Runs a member's engine on this worker thread. Only a bundled application calls it, from the file that
+ * it passes to `Cluster.join()` as `engineFile`.
+ *
+ * @throws {Error} On a thread that `Cluster.join()` did not start, or one of another release did.
+ * @example
+ * ```ts
+ * import { isMainThread } from "node:worker_threads";
+ * import { runEngine } from "@ck/cluster/engine";
+ *
+ * if (!isMainThread) runEngine();
+ * ```
+ */
+export function runEngine(): void {
+  if (workerData?.ckEngine === undefined) {
+    throw new Error(
+      "Cannot run the engine as Cluster.join() did not start this thread: pass this file as 'engineFile'",
+    );
+  }
+  const { release, buffer, strategy, strategyOptions, argv } = workerData.ckEngine as EngineData;
+  if (release !== RELEASE) {
+    throw new Error(`its file is of release ${RELEASE}, and the application's of ${release}`);
+  }
+  process.argv = [...argv];
 
-const { bridge } = new EngineHost({
-  shared: new SharedMemory(buffer),
-  send: (message) => parentPort!.postMessage(message),
-  defer: nextTurn,
-  endpointOf: (name) => ENDPOINTS.find((endpoint) => endpoint.name === name)!,
-  join: (options) =>
-    Cluster.join({ ...options, coordination: STRATEGIES[strategy]!(strategyOptions as never) }),
-});
-parentPort!.on("message", (batch) => bridge.receive(batch));
+  const { bridge } = new EngineHost({
+    shared: new SharedMemory(buffer),
+    send: (message) => parentPort!.postMessage(message),
+    defer: nextTurn,
+    endpointOf: (name) => ENDPOINTS.find((endpoint) => endpoint.name === name)!,
+    join: (options) =>
+      Cluster.join({ ...options, coordination: STRATEGIES[strategy]!(strategyOptions as never) }),
+  });
+  parentPort!.on("message", (batch) => bridge.receive(batch));
+}
+
+if (workerData?.ckEngine?.isDefaultFile) runEngine();

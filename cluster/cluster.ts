@@ -81,7 +81,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {Error} When the port is in use, and as `start()` does. Nothing is left open.
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
-    if (options?.thread || options?.maxBlockMs !== undefined) {
+    if (options?.thread) {
       const loading = import("./thread/join.ts");
       backendOf(options.coordination!)?.holdForImport?.(loading);
       return loading.then(({ joinWithThread }) => joinWithThread(Cluster, options));

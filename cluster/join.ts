@@ -61,6 +61,12 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
    * @default {30_000}
    */
   readonly maxBlockMs?: number;
+  /**
+   * With `thread`, in a bundled application: the path or URL of a file that calls `runEngine()` of `@ck/cluster/engine`.
+   *
+   * @default {undefined} the package's own
+   */
+  readonly engineFile?: string | URL;
   /** Cancels the join and releases all resources. */
   readonly signal?: AbortSignal;
 }
@@ -79,8 +85,16 @@ export async function listenAndJoin(
   options: JoinOptions,
   make: (options: ClusterOptions, resources: JoinResources) => Cluster,
 ): Promise<Cluster> {
-  const { seeds: _, listen: __, thread: ___, closeOnSignals: closes = true, signal, ...own } =
-    options;
+  const {
+    seeds: _,
+    listen: __,
+    thread: _thread,
+    maxBlockMs: _maxBlockMs,
+    engineFile: _engineFile,
+    closeOnSignals: closes = true,
+    signal,
+    ...own
+  } = options;
   const callOptions = signal === undefined ? {} : { signal };
   signal?.throwIfAborted();
   if (own.coordination !== undefined && backendOf(own.coordination)?.simulatedHost !== undefined) {

@@ -7,8 +7,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { memberVariable } from "../../kit/environment.ts";
 import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
-import { assertRange } from "../../kit/pure/arguments.ts";
-import { misuse } from "../../kit/pure/options.ts";
+import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 import type { Closable } from "../facade.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
@@ -39,6 +38,7 @@ export function withThread(
 ): { readonly advertiseAddr: string; readonly [CREATE_LIFECYCLE]: CreateLifecycle } {
   const {
     thread,
+    engineFile,
     maxBlockMs = DEFAULT_MAX_BLOCK_MS,
     listen,
     seeds: _,
@@ -46,21 +46,13 @@ export function withThread(
     closeOnSignals: ___,
     ...own
   } = options;
-  if (thread !== true) {
-    throw new TypeError(
-      misuse(
-        "join",
-        "'thread' must be true, or else 'maxBlockMs' unset and 'thread' false",
-        thread,
-      ),
-    );
-  }
+  assertBoolean("join", "thread", thread);
   assertRange("join", "maxBlockMs", maxBlockMs, { type: "integer", min: 200, max: 2 ** 31 });
   const create: CreateLifecycle = (cluster, resolved) =>
     new ThreadLifecycle(cluster, resolved, {
       config: configOf({ ...own, ...(listen !== undefined && { listen }) }, resolved, maxBlockMs),
       startThread: backendOf(resolved.coordination)!.simulatedHost === undefined
-        ? startWorker
+        ? (options) => startWorker(options, engineFile)
         : (options) => simulateThread(options, facade.join),
       onClosed,
     });

@@ -59,6 +59,7 @@ export interface EngineMessage {
 /** `JoinOptions`, typed without a dependency on the `Cluster` class. The options that are not named here are only passed on. */
 export interface JoinSettings extends CallOptions {
   readonly thread?: boolean;
+  readonly engineFile?: string | URL;
   readonly maxBlockMs?: number;
   readonly listen?: string;
   readonly advertiseAddr?: string;

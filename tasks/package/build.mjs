@@ -34,6 +34,17 @@ function bundler(format) {
       ),
     },
     platform: "node",
+    // The module that finds the engine's file ends up in `chunks/`.
+    plugins: [{
+      name: "package root",
+      transform: {
+        filter: { code: "const PACKAGE_ROOT" },
+        handler: (code) => ({
+          code: code.replace('PACKAGE_ROOT = "../../../"', 'PACKAGE_ROOT = "../"'),
+          map: null,
+        }),
+      },
+    }],
     ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
     external: (id) => externals.some((name) => id === name || id.startsWith(`${name}/`)),
   });

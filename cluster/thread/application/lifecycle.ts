@@ -34,7 +34,7 @@ import { COUNTER, SharedMemory, TIME } from "../shared_memory.ts";
 import { USER_CODE, userCodeOf } from "../user_code.ts";
 import { EngineMirror } from "./engine_mirror.ts";
 import { Observer } from "./observer.ts";
-import type { EngineThread, ThreadOptions } from "./thread.ts";
+import { type EngineThread, startFailure, type ThreadOptions } from "./thread.ts";
 
 /** How long an exiting process waits for its engine to tell the peers. */
 const EXIT_WAIT_MS = 250;
@@ -286,16 +286,7 @@ export class ThreadLifecycle implements MemberLifecycle {
 
   #died(cause: unknown): void {
     if (this.#terminated !== undefined) return;
-    if (this.runtime === undefined) {
-      const remedy =
-        "keep @ck/cluster out of your bundle, or ship its engine file as the manual's page on threads shows";
-      return void this.#terminate(
-        new Error(
-          `Cannot join as the member's thread did not start (${wordOf(cause)}): ${remedy}`,
-          { cause },
-        ),
-      );
-    }
+    if (this.runtime === undefined) return void this.#terminate(startFailure(cause));
     const error = new ClusterError(
       "gone",
       `The member's thread has ended (${wordOf(cause)}): restart the process`,

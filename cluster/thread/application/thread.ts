@@ -17,6 +17,10 @@ import type { Environment } from "../../../coordination/strategy.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";
 import type { EngineMessage } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";
+import { wordOf } from "../../../kit/pure/words.ts";
+
+/** The npm build replaces it. */
+const PACKAGE_ROOT = "../../../";
 
 /** The application's end of the engine's thread, real or simulated. */
 export interface EngineThread {
@@ -40,8 +44,9 @@ export interface ThreadOptions {
   readonly died: (cause: unknown) => void;
 }
 
-/** The `workerData` of the engine. */
+/** The engine's `workerData.ckEngine`. */
 export interface EngineData {
+  readonly isDefaultFile: boolean;
   readonly release: string;
   readonly buffer: SharedArrayBuffer;
   readonly strategy: string;
@@ -53,15 +58,22 @@ export interface EngineData {
 /** @throws {TypeError} When an option of the coordination cannot cross threads. */
 export function startWorker(
   { coordination, shared, keepAlive, receive, died }: ThreadOptions,
+  file: string | URL | undefined,
 ): EngineThread {
-  const workerData: EngineData = {
+  const ckEngine: EngineData = {
+    isDefaultFile: file === undefined,
     release: RELEASE,
     buffer: shared.buffer,
     strategy: coordination.name,
     strategyOptions: backendOf(coordination)!.plainOptions?.() ?? {},
     argv: [...process.argv],
   };
-  const worker = new Worker(new URL("../../../engine.ts", import.meta.url), { workerData });
+  let worker: Worker;
+  try {
+    worker = new Worker(file ?? defaultFile(), { workerData: { ckEngine } });
+  } catch (cause) {
+    throw startFailure(cause);
+  }
   worker.on("message", receive).on("error", died).on("messageerror", died).on(
     "exit",
     (code) => died(new Error(`it exited with code ${code}`)),
@@ -72,4 +84,23 @@ export function startWorker(
     send: (batch) => worker.postMessage(batch),
     terminate: () => worker.terminate(),
   };
+}
+
+export function startFailure(cause: unknown): Error {
+  return new Error(
+    `Cannot join as the member's thread did not start (${
+      wordOf(cause)
+    }): keep @ck/cluster out of your bundle, or pass an 'engineFile' that calls runEngine() of @ck/cluster/engine`,
+    { cause },
+  );
+}
+
+/** Computed, or bundlers would add the engine to every application, or fail to. */
+function defaultFile(): URL {
+  const url = new URL(import.meta.url);
+  url.pathname = url.pathname.replace(/[^/]*(\.\w+)$/, `${PACKAGE_ROOT}engine$1`);
+  // A worker accepts no remote module, such as one of JSR.
+  return url.protocol === "file:"
+    ? url
+    : new URL(`data:text/javascript,${encodeURIComponent(`import ${JSON.stringify(url.href)};`)}`);
 }
