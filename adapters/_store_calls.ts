@@ -16,6 +16,9 @@ import { Deadlines } from "./_deadlines.ts";
 import { type ClusterOrPromise, whenJoined } from "./_join.ts";
 import type { AdapterOptions } from "./_options.ts";
 import type { Engine } from "../coordination/engine.ts";
+import type { ServiceKey } from "../coordination/services.ts";
+
+const CUT_OFF_TIME: ServiceKey<() => number> = { name: "cut-off time" };
 
 const DEFAULT_JOIN_TIMEOUT_MS = 30_000;
 const MAX_WAITING_CALLS = 10_000;
@@ -124,7 +127,7 @@ export class StoreCalls<V> {
 
   #attach(context: Engine): void {
     this.#context = context;
-    const cutOffMs = context.service("cut-off time", () => trackCutOff(context));
+    const cutOffMs = context.services.get(CUT_OFF_TIME, () => trackCutOff(context));
     const deadlines = (timeoutMs: number): Deadlines =>
       new Deadlines(context.clock, timeoutMs, (waitedMs) => {
         const isCutOff = cutOffMs() > failoverMs(context);

@@ -51,6 +51,7 @@ import { upgradePending } from "../coordination/protocol.ts";
 import type { Endpoint } from "../coordination/engine.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import type { MemberEngine } from "./runtime_context.ts";
+import { Services } from "../coordination/services.ts";
 
 /** Options of {@link MemberRuntime}. */
 export interface MemberRuntimeOptions extends Environment {
@@ -79,8 +80,8 @@ export interface MemberRuntimeOptions extends Environment {
 /** A running member. */
 export class MemberRuntime implements DataContext, MemberEngine {
   readonly application: ApplicationThread | undefined;
-  readonly #services = new Map<string, unknown>();
-  readonly #endpoints = new Map<string, unknown>();
+  readonly services: Services = new Services();
+  readonly #endpoints = new Services();
   readonly #options: MemberRuntimeOptions;
   readonly #views: Views;
   readonly #events = new EventFeed();
@@ -234,14 +235,8 @@ export class MemberRuntime implements DataContext, MemberEngine {
     return this.strategy.protocols;
   }
 
-  service<T>(name: string, create: () => T): T {
-    if (!this.#services.has(name)) this.#services.set(name, create());
-    return this.#services.get(name) as T;
-  }
-
-  connect<T>({ name, create }: Endpoint<T>): T {
-    return this.#endpoints.get(name) as T ??
-      this.#endpoints.set(name, create(this as never)).get(name) as T;
+  connect<T>(endpoint: Endpoint<T>): T {
+    return this.#endpoints.get(endpoint, () => endpoint.create(this as never));
   }
 
   uniqueName(): string {
@@ -253,11 +248,6 @@ export class MemberRuntime implements DataContext, MemberEngine {
 
   isRevoked(): boolean {
     return false;
-  }
-
-  /** A service that was created already. */
-  findService<T>(name: string): T | undefined {
-    return this.#services.get(name) as T | undefined;
   }
 
   /** Opens persistent storage and joins the cluster. Resolves once this member has a session. */

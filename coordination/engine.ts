@@ -28,7 +28,7 @@ export interface Engine extends
     | "drains"
     | "propose"
     | "until"
-    | "service"
+    | "services"
   > {
   readonly local: Omit<LocalMember, "holdsReadLease">;
   readonly leaderships: {

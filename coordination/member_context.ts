@@ -15,6 +15,7 @@ import type { PeerMonitor } from "./peer_monitor.ts";
 import type { ShutdownWork } from "./shutdown_work.ts";
 import type { Environment, Strategy } from "./strategy.ts";
 import type { ClusterView } from "./view.ts";
+import type { Services } from "./services.ts";
 
 /** This member's identity, session and lease. Each read gives the current value. */
 export type LocalMember = Pick<
@@ -63,6 +64,7 @@ export interface MemberContext extends Environment {
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise" | "exits">;
   /** Named requests between members. */
   readonly rpc: MemberRpc;
+  readonly services: Services;
   /** Authenticated streams between members, by protocol name. */
   readonly protocols: Strategy["protocols"];
   /** Calls that are aborted when the member closes. */
@@ -79,6 +81,4 @@ export interface MemberContext extends Environment {
   propose(command: Command, signal?: AbortSignal): Promise<Outcome>;
   /** Resolves once the state satisfies a condition. Rejects on abort or shutdown. */
   until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void>;
-  /** Returns the member's one instance of a service, shared by all loaded copies of the package. */
-  service<T>(name: string, create: () => T): T;
 }

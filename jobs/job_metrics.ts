@@ -8,12 +8,15 @@ import type { MemberContext } from "../coordination/member_context.ts";
 import type { Clock } from "../kit/clock.ts";
 import { Durations } from "../kit/pure/durations.ts";
 import type { JobProgress } from "./core/runs.ts";
+import type { ServiceKey } from "../coordination/services.ts";
+
+const JOB_METRICS: ServiceKey<JobMetrics> = { name: "job metrics" };
 
 const WAIT_BOUNDS_MS = [1, 5, 25, 100, 500, 1_000, 5_000, 30_000, 60_000, 300_000];
 
 /** The member's one instance. */
 export function jobMetricsOf(context: MemberContext): JobMetrics {
-  return context.service("job metrics", () => new JobMetrics(context.clock));
+  return context.services.get(JOB_METRICS, () => new JobMetrics(context.clock));
 }
 
 /** The jobs that a member schedules, and its calls that wait for locks. */

@@ -1,5 +1,8 @@
 import type { MemberContext } from "../coordination/member_context.ts";
 import { Queue } from "../kit/pure/queue.ts";
+import type { ServiceKey } from "../coordination/services.ts";
+
+const LOADS: ServiceKey<Loads> = { name: "loads" };
 
 /** Entries that a member reads or indexes in one turn of the event loop, over all its partitions. */
 const ENTRIES_PER_TURN = 4_096;
@@ -12,8 +15,8 @@ interface Load {
 }
 
 /** The member's one instance, which tasks and alarms share. */
-export function loadsOf(context: Pick<MemberContext, "service" | "defer">): Loads {
-  return context.service("loads", () => new Loads(context.defer));
+export function loadsOf(context: Pick<MemberContext, "services" | "defer">): Loads {
+  return context.services.get(LOADS, () => new Loads(context.defer));
 }
 
 /**

@@ -1,12 +1,13 @@
 import type { JobStatus } from "../kit/pure/job_status.ts";
 import type { AnyGrant } from "./core/grant.ts";
 import { jsonMethod, type Method } from "../transport/rpc/method.ts";
+import type { ServiceKey } from "../coordination/services.ts";
 
 /** Every member serves it, and loads the rest of this module with the first request. */
 export const JOBS: Method<unknown, unknown> = jsonMethod("jobs", "control");
 
-/** The name of the member's `JobService`. */
-export const JOB_SERVICE = "jobs";
+/** The member's `JobService`. */
+export const JOB_SERVICE: ServiceKey<{ readonly inventory: JobsInventory }> = { name: "jobs" };
 
 /** One member's part in jobs, locks and singleton tasks, for operators. */
 export interface JobsInventory {

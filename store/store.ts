@@ -109,7 +109,13 @@ export function storeOf<V>(
         signal: options.signal,
       });
       for await (const [key, text] of calls.scan(entries)) {
-        yield [key.slice(namespace.length), decode<V>(text)!];
+        const name = key.slice(namespace.length);
+        // The leadership may have moved while the entry waited for this thread.
+        if (
+          options.led &&
+          host.running("read").leaderships.epochOf(host.partition(name)) === undefined
+        ) continue;
+        yield [name, decode<V>(text)!];
       }
     },
   });

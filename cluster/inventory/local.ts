@@ -38,17 +38,12 @@ export const OBJECTS: Method<ObjectsQuery, readonly ObjectStatus[]> = jsonMethod
 const NO_JOBS: JobsInventory = { jobs: [], held: [], wanted: [] };
 const OBJECT_DATA = namespaceOf(groupOf("object"));
 
-/** A member, with the services that were loaded so far. */
-export interface InventoryContext extends StoreContext {
-  findService<T>(name: string): T | undefined;
-}
-
 /** Serves {@link INVENTORY} and {@link OBJECTS}. */
 export class LocalInventory {
   readonly traffic: Traffic;
-  readonly #context: InventoryContext;
+  readonly #context: StoreContext;
 
-  constructor(context: InventoryContext) {
+  constructor(context: StoreContext) {
     this.#context = context;
     this.traffic = new Traffic(context, context.data.stats);
     context.rpc.respond(INVENTORY, (query) => this.#report(query));
@@ -66,12 +61,12 @@ export class LocalInventory {
     // A report does not wait for a blocked application.
     return this.#context.application?.blockedMs
       ? undefined
-      : this.#context.findService(OBJECTS_SERVICE);
+      : this.#context.services.find(OBJECTS_SERVICE);
   }
 
   async #report({ details, prefix, limit }: InventoryQuery): Promise<Inventory> {
     const kinds = await this.#objects?.kinds() ?? [];
-    const service = this.#context.findService<{ readonly inventory: JobsInventory }>(JOB_SERVICE);
+    const service = this.#context.services.find(JOB_SERVICE);
     const work = service?.inventory ?? NO_JOBS;
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
       rows.filter(({ name }) => name.startsWith(prefix));

@@ -8,9 +8,10 @@ import { compareNames } from "../../kit/pure/names.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { groupOf } from "../../store/core/keys.ts";
 import type { Returned } from "../../coordination/engine.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
 
-/** The name of the member's {@link LiveObjects}. */
-export const OBJECTS_SERVICE = "live objects";
+/** The member's {@link LiveObjects}. */
+export const OBJECTS_SERVICE: ServiceKey<LiveObjects> = { name: "live objects" };
 
 /** What `objects/` tells of its activations. */
 export interface LiveObjects {

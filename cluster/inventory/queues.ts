@@ -3,19 +3,14 @@
  *
  * @module
  */
-import type { State } from "../../coordination/core/state.ts";
 import type { QueueStatus } from "../../dashboard/core/inventory.ts";
 import type { QueueCounters } from "../../jobs/queue/counters.ts";
-import { COUNTERS_SERVICE, QUEUE_SERVICE, type QueueLeader } from "../../jobs/queue/method.ts";
-import type { NamedCounters } from "../../kit/pure/named_counters.ts";
+import { COUNTERS_SERVICE, QUEUE_SERVICE } from "../../jobs/queue/method.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { failuresOf } from "./traffic.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
 
-interface Services {
-  findService<T>(name: string): T | undefined;
-  readonly state: State;
-  readonly wallMs: () => number;
-}
+type Services = Pick<MemberContext, "services" | "state" | "wallMs">;
 
 /** The dashboard asks every second, so stack traces are bounded in number and length. */
 const MAX_TRACES = 20;
@@ -24,12 +19,12 @@ const NO_TASKS = { waiting: 0, delayed: 0, active: 0, failed: 0, bytes: 0 };
 
 /** The counters of the queues that this member has added to or worked on. */
 export function usedQueues(context: Services): ReadonlyMap<string, QueueCounters> {
-  return context.findService<NamedCounters<QueueCounters>>(COUNTERS_SERVICE)?.all ?? new Map();
+  return context.services.find(COUNTERS_SERVICE)?.all ?? new Map();
 }
 
 /** Tasks are those of the partitions that this member leads, so that each counts once. */
 export function localQueues(context: Services): readonly QueueStatus[] {
-  const queues = context.findService<QueueLeader>(QUEUE_SERVICE)?.queues;
+  const queues = context.services.find(QUEUE_SERVICE)?.queues;
   const led = new Map(queues?.map((queue) => [queue.name, queue]));
   const used = usedQueues(context);
   const paused = new Set(context.state.queues?.flatMap(({ name, paused }) => paused ? name : []));
@@ -56,7 +51,7 @@ export function withLastFailures(
   context: Services,
   queues: readonly QueueStatus[],
 ): readonly QueueStatus[] {
-  const leader = context.findService<QueueLeader>(QUEUE_SERVICE);
+  const leader = context.services.find(QUEUE_SERVICE);
   let left = MAX_TRACES;
   return queues.toSorted((a, b) => compareNames(a.name, b.name)).map((queue) => {
     const failure = queue.failed > 0 && left-- > 0 && leader?.lastFailureOf(queue.name);

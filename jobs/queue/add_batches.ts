@@ -9,6 +9,9 @@ import type { StoreContext } from "../../store/client/member.ts";
 import type { CallStats } from "../../store/stats.ts";
 import type { Add, AddRefusal } from "./core/commands.ts";
 import { sendCommand } from "./send.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const ADD_BATCHES: ServiceKey<AddBatches> = { name: "add batches" };
 
 /** The budget is checked once for a batch, so it must be small. */
 const MAX_BATCH_LENGTH = 16 * 1024;
@@ -28,7 +31,7 @@ interface Batch {
 
 /** The member's one instance. */
 export function addBatchesOf(context: StoreContext): AddBatches {
-  return context.service("add batches", () => new AddBatches(context));
+  return context.services.get(ADD_BATCHES, () => new AddBatches(context));
 }
 
 /** See the module. */

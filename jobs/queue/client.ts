@@ -19,6 +19,9 @@ import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import { type QueueEndpoint, QUEUES } from "./endpoint.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const TASK_IDS: ServiceKey<TaskIds> = { name: "task ids" };
 
 const ADD = "add a task";
 const CALL_OPTIONS = ["signal"];
@@ -111,7 +114,7 @@ export function queueClientOf<T, R = unknown>(
       if (options !== NO_OPTIONS) assertOptions(ADD, options, ADD_OPTIONS);
       const context = servingContext(host, ADD);
       const {
-        id = context.service("task ids", () => new TaskIds(context)).next(),
+        id = context.services.get(TASK_IDS, () => new TaskIds(context)).next(),
         key,
         signal,
       } = options;

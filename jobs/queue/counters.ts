@@ -28,5 +28,5 @@ export class QueueCounters {
 
 /** The member's one instance. */
 export function queueCountersOf(context: MemberContext): NamedCounters<QueueCounters> {
-  return context.service(COUNTERS_SERVICE, () => new NamedCounters(() => new QueueCounters()));
+  return context.services.get(COUNTERS_SERVICE, () => new NamedCounters(() => new QueueCounters()));
 }

@@ -7,11 +7,16 @@ import { TASKS } from "../../store/core/keys.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { Backlog, TaskCounts } from "./core/commands.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+import type { NamedCounters } from "../../kit/pure/named_counters.ts";
+import type { QueueCounters } from "./counters.ts";
 
-/** The name of the member's {@link QueueLeader}. */
-export const QUEUE_SERVICE = "queues";
-/** The name of the member's `queueCountersOf`, for readers that must not load it. */
-export const COUNTERS_SERVICE = "queue counters";
+/** The member's {@link QueueLeader}. */
+export const QUEUE_SERVICE: ServiceKey<QueueLeader> = { name: "queues" };
+/** The member's `queueCountersOf`, for readers that must not load it. */
+export const COUNTERS_SERVICE: ServiceKey<NamedCounters<QueueCounters>> = {
+  name: "queue counters",
+};
 
 /** Asks which partitions have had tasks to claim since the response with this `version`. */
 export interface Watch {
@@ -57,18 +62,18 @@ let loaded: Factory | undefined;
 /** Returns the member's queue leader, created on first use. */
 export function queueLeaderOf(context: StoreContext, create: Factory): QueueLeader {
   loaded = create;
-  return context.service(QUEUE_SERVICE, () => create(context));
+  return context.services.get(QUEUE_SERVICE, () => create(context));
 }
 
 /** Lets a member lead tasks, even if its program uses no queue. */
 export function serveQueues(
-  context: StoreContext & { findService<T>(name: string): T | undefined },
+  context: StoreContext,
 ): void {
   const load = async () =>
     queueLeaderOf(context, loaded ?? (await import("./leader.ts")).createQueueLeader);
   context.rpc.respond(WATCH, async (request) => await (await load()).watch(request));
   context.data.onLeader = (partition, isCalled) => {
-    const leader = context.findService<QueueLeader>(QUEUE_SERVICE);
+    const leader = context.services.find(QUEUE_SERVICE);
     if (leader !== undefined) return leader.update(partition);
     if (!isCalled && !context.data.replica(partition)?.entries.tableOf(TASKS)?.size) return;
     load().catch((error) => context.logger.error("queues could not be loaded", { error }));

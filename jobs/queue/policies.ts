@@ -22,6 +22,9 @@ import { pause, within } from "../../kit/pause.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { warnOnce } from "../../store/client/arguments.ts";
 import type { CallSettings } from "../../store/client/call.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const QUEUE_POLICIES: ServiceKey<Policies> = { name: "queue policies" };
 
 const CONFIGURE = "set the policy of a queue";
 const TIMEOUT_MS = 30_000;
@@ -34,7 +37,7 @@ type Held = (error?: unknown) => void;
 
 /** The member's one instance. */
 export function policiesOf(context: MemberContext): Policies {
-  return context.service("queue policies", () => new Policies(context));
+  return context.services.get(QUEUE_POLICIES, () => new Policies(context));
 }
 
 /** See the module. */

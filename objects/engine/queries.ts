@@ -41,7 +41,7 @@ export class ObjectQueries {
     const { rpc, clients, watchers } = this.#context;
     rpc.respond(SOCKET_QUERY, (partitions) => withSockets(partitions));
     clients.callObject = callObject;
-    this.#context.service(OBJECTS_SERVICE, () => ({ kinds, of }));
+    this.#context.services.get(OBJECTS_SERVICE, () => ({ kinds, of }));
     return new Promise((resolve) => watchers.subscribe(() => {}, resolve));
   }
 

@@ -14,7 +14,7 @@ const BLOCKED_MS = 1_000;
 
 type Context = Pick<
   Engine,
-  "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor" | "service"
+  "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor" | "services"
 >;
 
 /** Time, logging and counters, shared by all objects on a member. */

@@ -10,6 +10,7 @@ import type { Prng } from "../../kit/pure/prng.ts";
 import { PersistentStorage } from "./persistent_storage.ts";
 import { PARTITIONS, type Process, TIMES } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
+import { withThread } from "../../cluster/thread/join.ts";
 
 preloadRuntime(runtimeModule);
 
@@ -37,6 +38,7 @@ export function memberIn(
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
     openDisk: diskOf(world, addr)?.data.opener(random),
+    thread: world.workloads.find((one) => one.thread)?.thread!(sim, random),
     during: (promise) => promise, // the simulation advances time itself
   };
   const simulated = coordination("simulated", {
@@ -52,7 +54,7 @@ export function memberIn(
     const error = (fields as { error?: Error } | undefined)?.error;
     world.log(`  ${name} ${level}: ${message} ${error?.stack ?? ""}`);
   };
-  return new Cluster({
+  const options = {
     name,
     weight,
     advertiseAddr: addr,
@@ -67,7 +69,11 @@ export function memberIn(
       warn: write("warn"),
       error: write("error"),
     },
-  });
+  };
+  const { maxBlockMs } = TIMES;
+  return new Cluster(
+    place.thread ? withThread(Cluster, { ...options, thread: true, maxBlockMs }) : options,
+  );
 }
 
 function strategyOf(world: ClusterWorld, process: Process, baseOptions: StrategyOptions): Strategy {

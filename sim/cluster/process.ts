@@ -1,6 +1,6 @@
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../../cluster/member_runtime.ts";
-import { engineInternalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
 import type { LocalReplica } from "../../store/server/replicas.ts";
 import type { Strategy } from "../../coordination/strategy.ts";
@@ -41,7 +41,12 @@ export interface PartitionData {
 }
 
 /** The timeouts of simulated clusters, in virtual milliseconds. */
-export const TIMES = Object.freeze({ leaseMs: 1_000, evictAfterMs: 4_000, drainTimeoutMs: 5_000 });
+export const TIMES = Object.freeze({
+  leaseMs: 1_000,
+  evictAfterMs: 4_000,
+  drainTimeoutMs: 5_000,
+  maxBlockMs: 8_000,
+});
 
 /** Number of partitions in a simulated cluster. */
 export const PARTITIONS = 8;
@@ -63,10 +68,17 @@ export function sleep({ sim }: Process, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.clock.setTimer(ms, resolve));
 }
 
+/** Calls back once a member has its engine, which with a thread is not there before the start. */
+export function onEngineStart(cluster: Cluster, attach: (runtime: MemberRuntime) => void): void {
+  internalsOf(cluster, "inspect").onStart(() =>
+    engineInternalsOf(cluster, "inspect").onStart(attach)
+  );
+}
+
 /** Returns the member's runtime, or `undefined` before it starts. */
 export function runtimeOf({ cluster }: Process): MemberRuntime | undefined {
   let found: MemberRuntime | undefined;
-  engineInternalsOf(cluster, "inspect").onStart((runtime) => found = runtime);
+  onEngineStart(cluster, (runtime) => found = runtime);
   return found;
 }
 

@@ -10,11 +10,15 @@ import type { Prng } from "../../kit/pure/prng.ts";
 import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";
 import type { ClusterWorld } from "./world.ts";
+import type { SimulatedHost } from "../../coordination/coordination.ts";
+import type { SimProcess } from "../../coordination/memory/process.ts";
 
 /** An application on all members of one world, with its checks. A returned string is a violation. */
 export interface Workload {
   /** Returns extra options for a member. Call `process()` only after the member is created. */
   options?(process: () => Process, random: Prng): Partial<ClusterOptions>;
+  /** Gives a member `thread: true`. `sim` is then its engine. */
+  thread?(sim: SimProcess, random: Prng): SimulatedHost["thread"];
   /** Called before a member starts. */
   attach?(process: Process, random: Prng): void;
   /** A member has started. A rejection is a violation. */

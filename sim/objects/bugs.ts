@@ -9,18 +9,18 @@ export const objectBugs: readonly ClusterBug[] = [
   ]),
   bug("lease-unchecked", "An owner runs events without checking its lease.", [
     "objects/owner/owned_partition.ts",
-    "this.#options.leaderships.epochOf(this.partition) === this.token",
+    "this.#options.engine.leaderships.epochOf(this.partition) === this.token",
     "true",
   ]),
   bug("unknown-counts-as-saved", "A change whose leader epoch ended counts as committed.", [
     "objects/owner/write_barrier.ts",
-    'if (!isCommitted) this.#failed("elsewhere");',
-    "if (!isCommitted && !this.#activation.isGone) this.#committed();",
+    'if (!outcome) this.#failed("elsewhere");',
+    "if (!outcome && !this.#activation.isGone) this.#committed();",
   ]),
   bug("turn-not-atomic", "Each write of a turn is a change of its own.", [
     "objects/owner/write_barrier.ts",
-    "this.#partition.data!.append([...change.sets])",
-    "[...change.sets].map((one) => this.#partition.data!.append([one])).pop()!",
+    "this.#partition.data!.append(this.#writer, [...change.sets])",
+    "[...change.sets].map((one) => this.#partition.data!.append(this.#writer, [one])).pop()!",
   ]),
   bug(
     "restart-before-commit",
@@ -59,7 +59,7 @@ export const objectBugs: readonly ClusterBug[] = [
   ]),
   bug("alarms-not-loaded", "A new owner does not read the alarms.", [
     "objects/owner/owned_partition.ts",
-    "this.alarms.load(data)",
+    "this.alarms.load(alarms)",
     "[].values()",
   ]),
 ];

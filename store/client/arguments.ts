@@ -5,6 +5,9 @@
  */
 import { misuse } from "../../kit/pure/options.ts";
 import type { Engine } from "../../coordination/engine.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const STORE_WARNINGS: ServiceKey<Set<string>> = { name: "store warnings" };
 
 const MAX_WARNINGS = 256;
 /** A hundred years. Expiry times must be valid dates. */
@@ -41,8 +44,8 @@ export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster await
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
 
 /** Logs a message once for each member. */
-export function warnOnce(context: Pick<Engine, "service" | "logger">, message: string): void {
-  const logged = context.service("store warnings", () => new Set<string>());
+export function warnOnce(context: Pick<Engine, "services" | "logger">, message: string): void {
+  const logged = context.services.get(STORE_WARNINGS, () => new Set<string>());
   if (logged.has(message) || logged.size >= MAX_WARNINGS) return;
   logged.add(message);
   context.logger.warn(message);
@@ -50,7 +53,7 @@ export function warnOnce(context: Pick<Engine, "service" | "logger">, message: s
 
 /** Unknown options are accepted, as earlier releases did. */
 export function warnOfUnknown(
-  context: Pick<Engine, "service" | "logger">,
+  context: Pick<Engine, "services" | "logger">,
   options: unknown,
   known: readonly string[],
 ): void {

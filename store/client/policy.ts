@@ -8,6 +8,11 @@ import { operation, type Page } from "../core/operation.ts";
 import { warnOnce } from "./arguments.ts";
 import type { StoreContext } from "./member.ts";
 import { pages } from "./scans.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const STORE_POLICIES: ServiceKey<Map<string, { text: string; done: Promise<void> }>> = {
+  name: "store policies",
+};
 
 /** How a store limits its memory and whether it is persisted, in the whole cluster. */
 export type Policy = Omit<ConfigureStore, "type" | "hasEntries">;
@@ -20,8 +25,8 @@ const RETRY_MS = 250;
  */
 export function declarePolicy(context: StoreContext, policy: Policy): void {
   const { name } = policy;
-  const declared = context.service(
-    "store policies",
+  const declared = context.services.get(
+    STORE_POLICIES,
     () => new Map<string, { text: string; done: Promise<void> }>(),
   );
   const text = JSON.stringify(policy);

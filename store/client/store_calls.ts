@@ -26,6 +26,9 @@ import {
   type WriteSettings,
   type WriteType,
 } from "./endpoint.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const STORE_FLIGHTS: ServiceKey<SingleFlight> = { name: "store flights" };
 
 export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
 export const READ_OPTIONS: readonly string[] = ["from", "signal"];
@@ -195,8 +198,8 @@ export class StoreCalls {
     const ttlMs = this.#ttlOf(context, options.ttlMs);
     const { text } = await this.read(key, options);
     if (text !== null) return decode<V>(text)!;
-    const loading = context.service(
-      "store flights",
+    const loading = context.services.get(
+      STORE_FLIGHTS,
       () => new SingleFlight(context, this.#host.waiting),
     ).load({
       partition: this.#host.partition(key),

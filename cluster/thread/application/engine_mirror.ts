@@ -24,6 +24,7 @@ import { ReadCache } from "../read_cache.ts";
 import { COUNTER, type SharedMemory, TIME } from "../shared_memory.ts";
 import { patched } from "../state_patch.ts";
 import { MirroredLeaderships } from "./leaderships.ts";
+import { Services } from "../../../coordination/services.ts";
 
 /** Pending calls may always take this much heap. */
 const MIN_PENDING_BYTES = 64 * 1024 * 1024;
@@ -64,6 +65,7 @@ export class EngineMirror implements MemberEngine {
   readonly calls: Calls = new Calls();
   readonly shutdown: ShutdownWork = new ShutdownWork();
   readonly drains: Engine["drains"] = new Set();
+  readonly services: Services = new Services();
   readonly cache: ReadCache;
   isShutdownPending: boolean = false;
   /** As of the last check. */
@@ -73,7 +75,7 @@ export class EngineMirror implements MemberEngine {
   status: EngineStatus;
   readonly #options: EngineMirrorOptions;
   readonly #views: Views;
-  readonly #services = new Map<string, unknown>();
+
   readonly #endpoints = new Map<string, unknown>();
   readonly #id: string;
   readonly #ended = new ClusterError("gone", "The work has ended");
@@ -148,11 +150,6 @@ export class EngineMirror implements MemberEngine {
 
   until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
     return until(this.watchers, () => condition(this.state), action, signal);
-  }
-
-  service<T>(name: string, create: () => T): T {
-    if (!this.#services.has(name)) this.#services.set(name, create());
-    return this.#services.get(name) as T;
   }
 
   connect<T>(endpoint: Endpoint<T>): T {

@@ -39,6 +39,8 @@ import { CREATE_LIFECYCLE, type CreateLifecycle } from "../../member_lifecycle.t
 /** The messages that may wait for a blocked application. Later ones are merged, and so are their states. */
 const MAX_UNHANDLED_BATCHES = 256;
 const MAX_WAITING_LOGS = 1_000;
+/** The events that are still kept after `maxBlockMs`. */
+const MAX_LATE_EVENTS = 10_000;
 /** A scrape shows the application's last values if it takes longer to respond. */
 const METRICS_TIMEOUT_MS = 500;
 
@@ -70,6 +72,7 @@ export class EngineHost implements Control {
   #isFlushDue = false;
   #sentBatches = 0;
   #waitingLogs = 0;
+  #lateEvents = 0;
 
   constructor(options: EngineHostOptions) {
     this.#options = options;
@@ -204,7 +207,8 @@ export class EngineHost implements Control {
     lifecycle.options = options; // with untimed hooks, as the application side times them
     for (const type of EVENT_TYPES) {
       cluster.addEventListener(type, (event) => {
-        if (monitor.fault === undefined) {
+        this.#lateEvents = monitor.fault === undefined ? 0 : this.#lateEvents + 1;
+        if (this.#lateEvents <= MAX_LATE_EVENTS) {
           this.#application.emit({ type, detail: (event as CustomEvent).detail });
         }
       });

@@ -8,6 +8,7 @@ import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import { Trial } from "./trial.ts";
 import { TRIALS } from "./trials.ts";
+import { QUEUE_SERVICE } from "../../../jobs/queue/method.ts";
 
 /** Runs the trials of the queue controls at random under faults, and all of them afterwards. */
 export class ControlsWorkload implements Workload {
@@ -46,7 +47,7 @@ export class ControlsWorkload implements Workload {
   /** Members that have never called `queue` are left so. */
   async run(process: Process, random: Prng): Promise<void> {
     const names = Object.keys(TRIALS);
-    if (runtimeOf(process)!.findService("queues") === undefined) return;
+    if (runtimeOf(process)!.services.find(QUEUE_SERVICE) === undefined) return;
     while (!process.closing && !this.#faultsEnded) {
       const name = names[Math.floor(random() * names.length)]!;
       this.#world.call(process, `the trial of ${name}`, () => this.#try(name, process, random));

@@ -46,7 +46,7 @@ export const scenario: Scenario = {
     bug(
       "adds-overtake",
       "The adds of one key are sent concurrently, so retries can reorder them.",
-      ["jobs/queue/client.ts", "{ signal, stats, isOrdered }", "{ signal, stats }"],
+      ["jobs/queue/endpoint.ts", "{ signal, stats, isOrdered }", "{ signal, stats }"],
     ),
     bug(
       "tokens-forgotten",
@@ -90,7 +90,11 @@ export const scenario: Scenario = {
     bug(
       "aborted-task-completes",
       "A handler that returns after its signal aborted has succeeded.",
-      [WORKER, "if (attempt.abortReason !== undefined) throw attempt.abortReason;", ""],
+      [
+        "messaging/queue/attempt.ts",
+        "if (this.abortReason !== undefined) throw this.abortReason;",
+        "",
+      ],
     ),
     bug(
       "failure-not-counted",

@@ -101,7 +101,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "read-overtakes-write",
     "A read does not wait for its member's unawaited write.",
-    "client/store_calls",
+    "client/endpoint",
     "isOrdered: true, readLocally",
     "readLocally",
   ),
@@ -303,9 +303,9 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "nearest-overtakes-write",
     "A local read does not wait for its member's unawaited write.",
-    "client/store_calls",
-    " && !requests.hasPendingWrites(partition, fullKey)",
-    "",
+    "client/endpoint",
+    "requests.hasPendingWrites(partition, key)",
+    "false",
   ),
   bug(
     "own-write-unseen",

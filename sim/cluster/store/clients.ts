@@ -80,6 +80,10 @@ export class StoreClients implements Workload {
     const draw = random();
     const text = `<${++this.#texts}>`;
     if (draw < 0.02) return this.#getAfterPause(process, key);
+    // The checks of the other reads take a result to arrive at once, which a thread may delay.
+    if (runtimeOf(process)?.application !== undefined && draw < 0.35) {
+      return this.#get(process, key);
+    }
     if (draw < 0.07) return this.#getBehindWrite(process, key, text);
     if (draw < 0.10) return this.#get(process, key, "leader");
     if (draw < 0.22) return this.#get(process, key);

@@ -1,10 +1,9 @@
 import { NO_STATE, type State } from "../../../coordination/core/state.ts";
-import { engineInternalsOf } from "../../../cluster/internals.ts";
 import type { Replicas } from "../../../store/server/replicas.ts";
 import type { Mark } from "../../../store/core/change.ts";
 import type { Replica } from "../../../store/core/replica.ts";
 import { replicaId } from "../../../store/server/assignments.ts";
-import type { Process } from "../process.ts";
+import { onEngineStart, type Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
@@ -21,8 +20,10 @@ export class CommittedChanges implements Workload {
   }
 
   attach(process: Process): void {
-    engineInternalsOf(process.cluster, "inspect")
-      .onStart(({ persistence }) => this.#replicas.set(process, persistence.replicas));
+    onEngineStart(
+      process.cluster,
+      ({ persistence }) => this.#replicas.set(process, persistence.replicas),
+    );
   }
 
   committed(state: State): void {
