@@ -42,7 +42,7 @@ export type {
 } from "./cluster/mod.ts";
 export type { ClusterView, Member, Partition, PartitionId } from "./cluster/mod.ts";
 export type { ApiOptions, Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
-export type { BackupOptions, BackupProgress } from "./cluster/mod.ts";
+export type { BackupOptions, BackupProgress, CloseOptions, DrainContext } from "./cluster/mod.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./cluster/mod.ts";
 export type {
   EntriesOptions,

@@ -16,6 +16,7 @@ import {
 import type { Hono } from "../transport/http2.ts";
 import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
 import type { BackupOptions } from "./backup/types.ts";
+import type { CloseOptions } from "./handoff/request_drain.ts";
 import type { ApiOptions } from "./http/limits.ts";
 import { assertConsensus, backendOf } from "../coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
@@ -314,15 +315,17 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /**
    * Shuts down gracefully within `drainTimeoutMs`: hands off leaderships and any data that would be lost with this
-   * process, and waits for running tasks, jobs, hooks, locks and objects. Calls work until those have ended, and
+   * process, and waits for running tasks, jobs, hooks, `drain`, locks and objects. Calls work until those have ended, and
    * then throw `StoppedError`. Call it on SIGTERM. Idempotent.
+   *
+   * @throws {TypeError} When `drain` is not a function. The member keeps running.
    */
-  close(options: CallOptions = {}): Promise<void> {
+  close(options: CloseOptions = {}): Promise<void> {
     return this.#lifecycle.end(!backendOf(this.#lifecycle.options.coordination)!.durable, options);
   }
 
   /** Moves all replicas to other members, leaves the cluster permanently, and closes. */
-  leave(options: CallOptions = {}): Promise<void> {
+  leave(options: CloseOptions = {}): Promise<void> {
     return this.#lifecycle.end(true, options);
   }
 

@@ -7,7 +7,9 @@ import { StoppedError } from "../kit/stopped_error.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { withLongLivedStreams } from "../transport/conn/long_lived.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
-import { KEEP_ALIVE } from "../transport/http2/options.ts";
+import { KEEP_ALIVE, SERVER_CLOSED } from "../transport/http2/options.ts";
+import { assertFunction } from "../kit/pure/arguments.ts";
+import { type CloseOptions, RequestDrain } from "./handoff/request_drain.ts";
 import { Shutdown } from "./handoff/shutdown.ts";
 import type { ShutdownCause } from "./handoff/successors.ts";
 import { reachableAt } from "../coordination/environment.ts";
@@ -54,6 +56,9 @@ export class Lifecycle implements MemberLifecycle {
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #shutdown: Shutdown | undefined;
+  readonly #requests: RequestDrain;
+  readonly #serverClosed = new AbortController();
+  #serverWatch: Promise<() => void> | undefined;
   #cause: ShutdownCause = "call";
   /** Set by {@link standBy}; closing aborts it. */
   #standby: AbortController | undefined;
@@ -68,6 +73,7 @@ export class Lifecycle implements MemberLifecycle {
     this.options = options;
     const { coordination, tls, name } = this.options;
     addListeners(cluster, options);
+    this.#requests = new RequestDrain(options.logger);
 
     this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
     this.transport = this.simulatedHost === undefined
@@ -75,7 +81,7 @@ export class Lifecycle implements MemberLifecycle {
         ...(tls !== undefined && { tls }),
         maxConnections: MAX_STREAMS,
         onConnectionLimit: () => this.#reportStreamLimit(),
-        ...{ [KEEP_ALIVE]: this.keepAlive },
+        ...{ [KEEP_ALIVE]: this.keepAlive, [SERVER_CLOSED]: this.#serverClosed.signal },
       })
       : undefined;
     this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
@@ -142,7 +148,7 @@ export class Lifecycle implements MemberLifecycle {
     runtime.isShutdownPending = true;
     runtime.watchers.changedSoon();
     const permanent = !backendOf(options.coordination)!.durable;
-    this.#shutdown ??= new Shutdown(runtime, this.#cause);
+    this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
     await this.waiting(this.#shutdown.standBy(permanent, signal));
     if (!signal.aborted) this.keepAlive.unref();
   }
@@ -208,12 +214,30 @@ export class Lifecycle implements MemberLifecycle {
     }
   }
 
-  end(permanent: boolean, { signal }: CallOptions): Promise<void> {
+  end(permanent: boolean, { signal, drain }: CloseOptions): Promise<void> {
+    if (drain !== undefined) {
+      assertFunction("close", "drain", drain);
+      this.#requests.add(drain);
+      this.#watchServer();
+    }
     this.#standby?.abort();
     this.early.fail(new StoppedError("complete a call"));
     this.#closing ??= this.waiting(this.#shutDown(permanent, signal))
       .finally(() => this.waiting(this.#closed()));
     return this.#closing;
+  }
+
+  /** Ends a mounted member's responses once `drain` has stopped the server, which waits for them. */
+  #watchServer(): void {
+    const { runtime, transport, direct } = this;
+    if (!runtime || !transport || direct || !this.servesCalls) return;
+    this.#serverWatch ??= import("./handoff/server_watch.ts").then(({ watchServer }) =>
+      watchServer(this.addr, () => {
+        this.#serverClosed.abort();
+        runtime.shutdown.stop("responses");
+        monitorOf(this.#cluster).close();
+      })
+    );
   }
 
   #reportStreamLimit(): void {
@@ -223,9 +247,11 @@ export class Lifecycle implements MemberLifecycle {
     );
   }
 
-  #closed(): Promise<void> {
+  async #closed(): Promise<void> {
+    this.#requests.begin({ needsServer: false });
+    if (this.#serverWatch !== undefined) (await this.#serverWatch)();
     monitorOf(this.#cluster).close();
-    return this.onClosed();
+    await this.onClosed();
   }
 
   async #shutDown(permanent: boolean, signal: AbortSignal | undefined): Promise<void> {
@@ -236,7 +262,7 @@ export class Lifecycle implements MemberLifecycle {
       await this.simulatedHost?.transport.close();
       return;
     }
-    this.#shutdown ??= new Shutdown(runtime, this.#cause);
+    this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
     await this.#shutdown.drain(permanent, signal);
     if (this.application !== undefined) await this.application.caughtUp();
     await runtime.close(!permanent);

@@ -1,3 +1,4 @@
+import type { CloseOptions } from "./handoff/request_drain.ts";
 import type { SimulatedHost } from "../coordination/coordination.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { guardListeners } from "../kit/guard.ts";
@@ -25,7 +26,7 @@ export interface MemberLifecycle {
   readonly waiting: Internals["waiting"];
   setMember(member: MemberOptions): void;
   start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void>;
-  end(permanent: boolean, options: CallOptions): Promise<void>;
+  end(permanent: boolean, options: CloseOptions): Promise<void>;
 }
 
 export type CreateLifecycle = (

@@ -6,6 +6,7 @@
 export { Cluster } from "./cluster.ts";
 export type { ClusterOptions } from "./options.ts";
 export type { MemberOptions } from "./resolved_options.ts";
+export type { CloseOptions, DrainContext } from "./handoff/request_drain.ts";
 export type { JoinOptions } from "./join.ts";
 export type { Coordination } from "../coordination/coordination.ts";
 export { gossip, raft, type RaftCoordinationOptions } from "../coordination/embedded.ts";

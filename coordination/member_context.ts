@@ -69,7 +69,7 @@ export interface MemberContext extends Environment {
   readonly protocols: Strategy["protocols"];
   /** Calls that are aborted when the member closes. */
   readonly calls: Calls;
-  /** Whether the application is draining after a signal: the member takes no new work, but still serves its calls. */
+  /** Whether the application is draining, after a signal or in `close({ drain })`: the member takes no new work, but still serves its calls. */
   readonly isShutdownPending: boolean;
   /** Called before handoff, on `close()` and after a signal, with the time that is left for draining. */
   readonly shutdownListeners: Set<(drainTimeoutMs: number) => void>;

@@ -7,9 +7,16 @@
 
 /**
  * In order: tasks, jobs and hooks; the locks that are held when those have ended; the running
- * handlers of objects; their `stop()`; the locks that were taken meanwhile.
+ * handlers of objects; their `stop()`; the locks that were taken meanwhile. Streamed HTTP responses
+ * are outside this order: they stop when the application's server does.
  */
-export type ShutdownStage = "callbacks" | "locks" | "handlers" | "objects" | "lastLocks";
+export type ShutdownStage =
+  | "callbacks"
+  | "locks"
+  | "handlers"
+  | "objects"
+  | "lastLocks"
+  | "responses";
 
 /** One module's work in one stage. */
 export interface StageWork {

@@ -10,7 +10,7 @@ import { rootFolder } from "./runtimes.ts";
 
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
-  /^examples\//,
+  /^(examples|tests\/embedding)\//,
   /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,

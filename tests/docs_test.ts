@@ -38,6 +38,13 @@ const WITH_SERVER = {
   "docs/operating/postgres.md": "coordination/postgres/postgres_test.ts",
 };
 
+/** Blocks that another file runs, which finds each by the same string. */
+const ELSEWHERE = [{
+  page: "docs/guides/embedding.md",
+  blocks: ["Bun.serve(", "server.prependListener("],
+  file: "tests/embedding/shutdown_test.ts",
+}];
+
 /** `blocks` has a string from each block that `test` receives. `on` limits it to one runtime. */
 const PROGRAMS = [
   {
@@ -272,7 +279,10 @@ function blocksOf({ page, blocks }) {
 describe("programs in the manual", needs("net", "read", "write", "run", "env", "sys"), () => {
   it("all run in a test", () => {
     const all = skippedBlocks();
-    const tested = PROGRAMS.flatMap(blocksOf);
+    const tested = [...PROGRAMS, ...ELSEWHERE].flatMap(blocksOf);
+    for (const { blocks, file } of ELSEWHERE) {
+      assert(blocks.every((part) => readFileSync(root + file, "utf8").includes(part)), file);
+    }
     for (const [page, test] of Object.entries(WITH_SERVER)) {
       assert(readFileSync(root + test, "utf8").includes(`"${page}"`), test);
       tested.push(all.find((one) => one.page === page).code);

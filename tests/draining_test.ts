@@ -117,3 +117,69 @@ describe("a member that is closing", () => {
     assertEquals([runs, machines.time.nowMs - sinceMs < 4_000], [0, true]);
   });
 });
+
+describe("close({ drain })", () => {
+  async function close(machines, names, drain, withinMs = 10_000) {
+    let open = names.length;
+    for (const name of names) {
+      const member = machines.of(name);
+      member.cluster.close({ drain: (context) => drain(member, context) }).then(() => open--);
+    }
+    await machines.within(withinMs, () => open === 0);
+  }
+
+  for (
+    const [names, closing, expected] of [
+      ["abc", "a", { leads: false, needsServer: false }],
+      ["a", "a", { leads: true, needsServer: false }],
+      ["abc", "abc", { needsServer: true }],
+    ]
+  ) {
+    it(`serves stores, locks and objects while ${closing} of ${names} drains`, async () => {
+      const machines = await Machines.with(names, { partitions: 3 });
+      const [things] = machines.all.map(({ cluster }) =>
+        objects(cluster, "thing", () => ({ ping: () => 1 }))
+      );
+      let seen;
+      await close(machines, closing, async ({ cluster, sim }, { needsServer }) => {
+        if (cluster.self.name !== "a") return;
+        const leads = KEYS.some((key) => cluster.leader(key)?.self);
+        await pause(sim.clock, 4_000);
+        for (const key of KEYS) {
+          await exclusive(cluster, key, () => cluster.store("s").set(key, 1));
+          await things.get(key).ping();
+        }
+        seen = { needsServer, ...(closing === "a" && { leads }) };
+      });
+      assertEquals(seen, expected);
+      await assertRejects(
+        async () => await machines.of("a").cluster.store("s").get("a"),
+        StoppedError,
+      );
+    });
+  }
+
+  for (
+    const [fault, drain, line] of [
+      ["throws", () => assert(false), "'drain' callback of close() failed"],
+      ["hangs", () => new Promise(() => {}), "before the 'drain' callback has ended"],
+    ]
+  ) {
+    it(`logs a callback that ${fault}, and closes`, async () => {
+      const machines = await Machines.with("a", { drainTimeoutMs: 3_000 });
+      await close(machines, "a", drain, 3_100);
+      assert(machines.of("a").log.join().includes(line));
+    });
+  }
+
+  it("calls the callback of a member that never joined, or has closed", async () => {
+    const machines = new Machines();
+    machines.start("a");
+    await machines.advance(100);
+    let calls = 0;
+    for (const expected of [1, 2]) {
+      await close(machines, "a", () => calls++);
+      assertEquals(calls, expected);
+    }
+  });
+});

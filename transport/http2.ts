@@ -16,6 +16,7 @@ import {
   KEEP_ALIVE,
   type ResolvedHttp2Options,
   resolveHttp2Options,
+  SERVER_CLOSED,
   TLS_CLIENT,
 } from "./http2/options.ts";
 import { PacketSender } from "./http2/packet_sender.ts";
@@ -86,6 +87,7 @@ export function http2(options: Http2Options = {}): Http2Transport {
   return new Http2({
     ...resolveHttp2Options(options),
     keepAlive: Reflect.get(options, KEEP_ALIVE),
+    serverClosed: Reflect.get(options, SERVER_CLOSED),
     usesTlsClient: Reflect.get(options, TLS_CLIENT),
   });
 }
@@ -127,6 +129,7 @@ class Http2 implements Http2Transport {
     this.#acceptor = new Acceptor({ counters, options, guard });
     const app = this.#acceptor.routes();
     this.fetch = async (request, env) => await app.fetch(request, env as object);
+    options.serverClosed?.addEventListener("abort", () => this.#acceptor.close());
     // Streams of `fetch`, `Deno.serve` and `Bun.serve` have no unref(). Their users dial again.
     options.keepAlive?.add({
       unref: () => {

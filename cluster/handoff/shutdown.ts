@@ -6,6 +6,7 @@ import { pause } from "../../kit/pause.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { handOffPartitions, type Wait } from "./partitions.ts";
 import { PeerProgress, type PeerStatus, type Progress } from "./peer_progress.ts";
+import type { RequestDrain } from "./request_drain.ts";
 import {
   expectedSuccessors,
   hasData,
@@ -26,6 +27,7 @@ export class Shutdown {
   servesCalls: boolean = true;
   readonly #runtime: MemberRuntime;
   readonly #cause: ShutdownCause;
+  readonly #requests: RequestDrain;
   readonly #peers: PeerProgress;
   /** Counted from the signal, like the platform's grace period. It leaves time to stop the work. */
   readonly #successorDeadlineMs: number;
@@ -35,9 +37,10 @@ export class Shutdown {
   /** `undefined` in standby. */
   #progress: Progress | undefined;
 
-  constructor(runtime: MemberRuntime, cause: ShutdownCause) {
+  constructor(runtime: MemberRuntime, cause: ShutdownCause, requests: RequestDrain) {
     const { clock, shutdown, strategy, options: { drainTimeoutMs } } = this.#runtime = runtime;
     this.#cause = cause;
+    this.#requests = requests;
     this.#peers = new PeerProgress(
       runtime,
       () => this.#progress ?? (shutdown.isRunning("callbacks") ? "working" : "done"),
@@ -78,7 +81,7 @@ export class Shutdown {
         if (durability !== undefined) {
           await this.#finishWriteBack(durability, workDeadlineMs, limit);
         }
-      }
+      } else await this.#drainRequests(wait, workDeadlineMs);
       this.servesCalls = false;
       if (strategy.session !== 0 && strategy.hasQuorum) {
         const untilMs = clock.now() + strategy.leaseMs;
@@ -174,6 +177,10 @@ export class Shutdown {
       shutdown.isRunning("callbacks") || leaderships.isRunning("application");
     shutdown.stop("callbacks");
     leaderships.stop("application");
+    // Callbacks go first, as `drain` may stop the server that they need. One that hangs gets half the time.
+    const halfwayMs = (clock.now() + deadlineMs) / 2;
+    await waitWhileServing(() => hasCallbacks() && clock.now() < halfwayMs);
+    await this.#drainRequests(wait, deadlineMs);
     await waitInTime(hasCallbacks);
     shutdown.stop("locks");
     await waitInTime(() => shutdown.isRunning("locks"));
@@ -192,6 +199,23 @@ export class Shutdown {
     await waitInTime(() => this.#servesPeer(["working", "handlers", "objects"]));
   }
 
+  async #drainRequests(wait: Wait, deadlineMs: number): Promise<void> {
+    const runtime = this.#runtime;
+    this.#requests.begin({
+      get needsServer() {
+        return isNeededByPeers(runtime);
+      },
+    });
+    if (!this.#requests.isPending) return;
+    runtime.isShutdownPending = true;
+    runtime.watchers.changedSoon();
+    await wait(() => this.#requests.isPending && runtime.clock.now() < deadlineMs);
+    if (!this.#requests.isPending || runtime.clock.now() < deadlineMs) return;
+    runtime.logger.warn(
+      "closing before the 'drain' callback has ended: end long requests and streams in it, or raise 'drainTimeoutMs'",
+    );
+  }
+
   /** When all members stop together, the work of each needs the partitions and votes of the others. */
   #servesPeer(statuses: readonly PeerStatus[]): boolean {
     const { state, local, coordination } = this.#runtime;
@@ -203,6 +227,13 @@ export class Shutdown {
       .map(({ addr }) => this.#peers.statusOf(addr))
       .some((status) => status === undefined || statuses.includes(status));
   }
+}
+
+function isNeededByPeers(runtime: MemberRuntime): boolean {
+  const { state: { members, partitions }, strategy: { member, hasVote } } = runtime;
+  return members.some(({ id, session }) => id !== member && session !== undefined) &&
+    (hasVote || stayingMembers(runtime).length === 0 ||
+      partitions.some(({ leader }) => leader?.member === member));
 }
 
 /** Releases the leaderships that no member took over, so that their services can save their state. */

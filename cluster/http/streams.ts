@@ -43,6 +43,7 @@ export class WatchStreams {
     this.#runtime.watchers.subscribe(() => {
       for (const sink of this.#watching.keys()) this.#catchUp(sink);
     }, () => this.#end());
+    this.#runtime.shutdown.add("responses", { stop: () => this.#end() });
   }
 
   /** The view, once. */

@@ -181,10 +181,16 @@ export interface Http2Options {
 export type ResolvedHttp2Options =
   & Required<Omit<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">>
   & Pick<Http2Options, "tls" | "httpVersion" | "onConnectionLimit">
-  & { readonly keepAlive?: KeepAlive; readonly usesTlsClient?: boolean };
+  & {
+    readonly keepAlive?: KeepAlive;
+    readonly usesTlsClient?: boolean;
+    readonly serverClosed?: AbortSignal;
+  };
 
 /** The key of an internal option of `http2()`: the {@link KeepAlive} of the member that owns the transport. */
 export const KEEP_ALIVE: unique symbol = Symbol("keepAlive");
+/** The key of an internal option of `http2()`: a signal that ends accepted connections, and refuses new ones. */
+export const SERVER_CLOSED: unique symbol = Symbol("serverClosed");
 
 /** The key of an internal option of `http2()`: uses the client for TLS in cleartext, where tests can see its frames. */
 export const TLS_CLIENT: unique symbol = Symbol("tlsClient");

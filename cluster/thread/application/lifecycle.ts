@@ -1,4 +1,6 @@
 import { assertConsensus, type SimulatedHost } from "../../../coordination/coordination.ts";
+import { assertFunction } from "../../../kit/pure/arguments.ts";
+import type { CloseOptions } from "../../handoff/request_drain.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { captureContext, detached } from "../../../kit/context.ts";
@@ -152,15 +154,16 @@ export class ThreadLifecycle implements MemberLifecycle {
 
   end(
     permanent: boolean,
-    { signal, drain }: CallOptions & { readonly drain?: () => unknown },
+    { signal, drain }: CloseOptions,
   ): Promise<void> {
+    if (drain !== undefined) assertFunction("close", "drain", drain);
     const end = async (): Promise<void> => {
       if (this.runtime === undefined || this.#terminated !== undefined) return;
       const inCallerContext = captureContext();
       this.runtime.shutdown.hasBegun = true;
       await this.#control.end(
         permanent,
-        drain && (async () => void await inCallerContext(drain)),
+        drain && (async () => void await inCallerContext(() => drain({ needsServer: false }))),
         signal ? { signal } : {},
       );
     };
