@@ -11,6 +11,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   members: [1276, 2611],
   postgres: [424416, 424621],
   rollback: [413767],
+  threads: [41],
 };
 
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */

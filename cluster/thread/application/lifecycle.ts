@@ -158,9 +158,9 @@ export class ThreadLifecycle implements MemberLifecycle {
   ): Promise<void> {
     if (drain !== undefined) assertFunction("close", "drain", drain);
     const end = async (): Promise<void> => {
-      if (this.runtime === undefined || this.#terminated !== undefined) return;
+      if (this.#started === undefined || this.#terminated !== undefined) return;
       const inCallerContext = captureContext();
-      this.runtime.shutdown.hasBegun = true;
+      if (this.runtime !== undefined) this.runtime.shutdown.hasBegun = true;
       await this.#control.end(
         permanent,
         drain && (async () => void await inCallerContext(() => drain({ needsServer: false }))),

@@ -119,6 +119,7 @@ export class EngineHost implements Control {
     drain: (() => Promise<void>) | undefined,
     options: CallOptions,
   ): Promise<void> {
+    if (this.cluster === undefined) return Promise.resolve(); // it has at most a port
     return this.#lifecycle.end(permanent, { ...options, ...(drain && { drain }) });
   }
 
