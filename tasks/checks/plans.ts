@@ -106,6 +106,9 @@ export async function releasePlan(seed: number): Promise<Plan> {
     ),
     failures: ["etcd:failures", "postgres:failures", "soak:data", "trials:objects --short"]
       .map((args) => task("exclusive", args, ONLINE)),
+    security: ["noise", "memory", "exit", "proxy Node", "proxy RaftNode", "proxy Cluster"].map((
+      args,
+    ) => task("exclusive", `security ${args}`, ONLINE)),
     // `--all` and `--random N`, one schedule at a time so that a run can resume.
     network: [
       ...Object.keys(NAMED),

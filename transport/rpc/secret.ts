@@ -126,6 +126,7 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
         refused(conn.remoteAddr, refusalMessage(outcome.status));
         await conn.write(Uint8Array.of(outcome.status));
         // The peer ends the stream once it has the status. After close(), it could send on and on.
+        // Its nonce may still be unread.
         await stream.take(NONCE_BYTES + 1).catch(() => {});
         return conn.abort();
       }

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { memoryNetwork } from "../memory/memory.ts";
 import { SecretError, secured, type SecuredOptions } from "../rpc/secret.ts";
 import { type Conn, ConnResetError, UnreachableError } from "../transport.ts";
@@ -12,10 +13,15 @@ import {
   NEEDS_ENCRYPTION,
   newNonce,
   SECRET,
+  UNEXPECTED_SECRET,
   WRONG_SECRET,
 } from "./handshake_stream.ts";
 import { acceptHmac, dialHmac } from "./hmac_handshake.ts";
 import { ROUTE_GUARD, RouteGuard } from "./route_guard.ts";
+import { CIPHERS } from "./_harness_fuzz.ts";
+import { deriveKey } from "./keys.ts";
+import { NoiseHandshake } from "./noise.ts";
+import { newOffer } from "./noise_handshake.ts";
 
 type End = Partial<SecuredOptions> & { readonly tls?: { readonly rejectUnauthorized?: boolean } };
 
@@ -78,6 +84,32 @@ describe("the Noise handshake", () => {
       }
     });
   }
+
+  it("uses ChaChaPoly only if both ends have it and one prefers it", async () => {
+    await using peers = pair();
+    const best = CIPHERS.at(-1)!;
+    for (
+      const [flags, cipher] of [[0, "AESGCM"], [1, "Deno" in globalThis ? best : "AESGCM"], [
+        3,
+        best,
+      ]] as const
+    ) {
+      const stream = new HandshakeStream(await peers.raw.dial("b:1")), offer = newOffer();
+      await stream.conn.write(Uint8Array.of(SECRET, ...offer));
+      const prologue = Uint8Array.of(...offer, ...(await stream.take(18)).slice(1), flags);
+      const noise = new NoiseHandshake(cipher, deriveKey(OLD, "cluster"), prologue);
+      await stream.conn.write(Uint8Array.of(flags, ...noise.write(new Uint8Array())));
+      assertEquals((await stream.take(1))[0], ACCEPTED);
+    }
+  });
+
+  it("keeps a refusal for a dialler that reads it late", async () => {
+    await using peers = pair({}, { secret: undefined });
+    const conn = await peers.raw.dial("b:1");
+    await conn.write(Uint8Array.of(SECRET, ...newOffer()));
+    for (let turns = 0; turns < 3; turns++) await nextTurn();
+    assertEquals(await conn.read(), Uint8Array.of(UNEXPECTED_SECRET));
+  });
 
   it("serves a client with any accepted secret", async () => {
     for (const secret of [OLD, NEW]) {
@@ -190,7 +222,9 @@ describe("an encrypted stream", () => {
     await writing;
     assert(Buffer.concat(received).equals(Buffer.concat(sent)));
     assertEquals(await reader.read(), undefined);
-    await reader.close();
+    const { length } = peers.wire.writes;
+    for (const conn of [reader, writer]) await conn.close();
+    assertEquals(peers.wire.writes.length, length, "a closed stream gets no further record");
     await assertRejects(() => reader.read(), ConnResetError);
   });
 
