@@ -12,6 +12,10 @@ import { EtcdGateway } from "../etcd/mod.ts";
 import { needsPostgres, startPostgres } from "../postgres/_harness.ts";
 import { decides, Members, settled } from "./_harness.ts";
 import { Relay } from "./_harness_relay.ts";
+import { deriveKey } from "../../transport/secure/keys.ts";
+
+// Stretching blocks the event loop, which would cost the members of concurrent tests their leases.
+for (const secret of ["old", "new"]) deriveKey(secret, "cluster");
 
 /** A place is a table or a key prefix, and stands for a database. */
 const SERVICES = [{
