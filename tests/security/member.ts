@@ -103,9 +103,9 @@ const KINDS: Record<
       work: () => cluster.store("cards").set(crypto.randomUUID(), value),
       close: (idle, stopServer) =>
         cluster.close({
-          async drain({ needsServer }) {
+          async drain(state) {
             await idle();
-            if (!needsServer) await stopServer();
+            if (!state.needsServer) await stopServer();
           },
         }),
     };
