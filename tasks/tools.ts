@@ -1,6 +1,7 @@
 /**
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
+ * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`,
  * `nitro`, `adapters`, `keyv` and `fastify`; the default is all.
  * It downloads about 500 packages and takes minutes, so CI does not run it.
  *
@@ -19,9 +20,19 @@ import {
 } from "./tools/libraries.ts";
 import { Project } from "./tools/project.ts";
 import { next, nitro, pm2, tutorial } from "./tools/servers.ts";
+import { threadBundles, threadPrograms, threadSources } from "./tools/thread.ts";
 import { help, usage } from "./usage.ts";
 
 help(import.meta.url);
+
+const NEXT = [
+  "next@16",
+  "react@19",
+  "react-dom@19",
+  "typescript@5",
+  "@types/node@24",
+  "@types/react@19",
+];
 
 /** Each check has a project of its own, so that no tool's dependency hides a missing one. */
 const CHECKS: Readonly<
@@ -39,15 +50,11 @@ const CHECKS: Readonly<
   signals: [signals, "signal-exit@4", "signal-exit-3@npm:signal-exit@3"],
   tutorial: [tutorial],
   pm2: [pm2, "pm2@7"],
-  next: [
-    next,
-    "next@16",
-    "react@19",
-    "react-dom@19",
-    "typescript@5",
-    "@types/node@24",
-    "@types/react@19",
-  ],
+  next: [next, ...NEXT],
+  "thread-next": [(project) => next(project, true), ...NEXT],
+  "thread-programs": [threadPrograms],
+  "thread-bundles": [threadBundles, "esbuild@0.28"],
+  "thread-sources": [threadSources],
   nitro: [nitro, "nitropack@2"],
   adapters: [
     adapters,

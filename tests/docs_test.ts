@@ -40,6 +40,14 @@ const WITH_SERVER = {
 
 /** Blocks that another file runs, which finds each by the same string. */
 const ELSEWHERE = [{
+  page: "docs/operating/thread.md",
+  blocks: ["runEngine", "app.js"],
+  file: "tasks/tools/thread.ts",
+}, {
+  page: "docs/operating/thread.md",
+  blocks: ["next.config.mjs"],
+  file: "tasks/tools/servers.ts",
+}, {
   page: "docs/guides/embedding.md",
   blocks: ["Bun.serve(", "server.prependListener("],
   file: "tests/embedding/shutdown_test.ts",

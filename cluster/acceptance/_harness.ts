@@ -17,6 +17,7 @@ import { EVENT_TYPES } from "../observe/event_map.ts";
 import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { withThread } from "../thread/join.ts";
 
 preloadRuntime(runtimeModule);
 
@@ -27,6 +28,7 @@ export interface StartOptions extends Partial<ClusterOptions> {
   /** Another machine than that of its name. */
   readonly on?: string;
   readonly disk?: boolean;
+  readonly thread?: boolean;
   readonly raft?: Partial<RaftStrategyOptions>;
 }
 
@@ -34,6 +36,8 @@ export interface StartOptions extends Partial<ClusterOptions> {
 export interface Running {
   readonly cluster: Cluster;
   readonly sim: SimProcess;
+  /** With `thread`, the application's. */
+  readonly application: SimProcess;
   readonly started: Promise<void>;
   /** Warnings and errors. */
   readonly log: string[];
@@ -133,13 +137,21 @@ export class Machines {
   }
 
   start(name: string, options: StartOptions = {}): Running {
-    const { seeds = [..."abc"].map(addrOf), on = name, disk = false, raft, ...own } = {
+    const {
+      seeds = [..."abc"].map(addrOf),
+      on = name,
+      disk = false,
+      thread = false,
+      raft,
+      ...own
+    } = {
       ...this.#options,
       ...options,
     };
     const { time } = this;
     const addr = addrOf(on);
     const sim = new SimProcess(time);
+    const application = new SimProcess(time);
     if (disk && !this.#disks.has(name)) this.#disks.set(name, new PersistentStorage());
     const kept = disk
       ? { stores: this.#disks.get(name)!, dir: "./data" }
@@ -149,7 +161,7 @@ export class Machines {
     const write = (message: string, fields?: object) =>
       void log.push(fields ? `${message} ${JSON.stringify(fields)}` : message);
     let strategy: RaftStrategy;
-    const cluster = new Cluster({
+    const settings: ClusterOptions = {
       name,
       advertiseAddr: addr,
       partitions: 12,
@@ -173,10 +185,20 @@ export class Machines {
             ? this.#disks.get(name)!.data.opener(this.#streams.named(`disk ${this.#starts}`))
             : undefined,
           during: (promise) => promise,
+          thread: !thread ? undefined : {
+            application: {
+              clock: application.clock,
+              wallMs: () => sim.wallMs(),
+              random: this.#streams.named(`thread ${this.#starts}`),
+              defer: (act) => time.defer(() => application.run(act)),
+            },
+            deliver: (to, act) => time.defer(() => (to === "engine" ? sim : application).run(act)),
+          },
         }),
       }),
       ...own,
-    });
+    };
+    const cluster = new Cluster(thread ? withThread(Cluster, { ...settings, thread }) : settings);
     for (const type of EVENT_TYPES) {
       cluster.addEventListener(type, ({ detail }) => {
         const about = "member" in detail
@@ -192,6 +214,7 @@ export class Machines {
     const running = {
       cluster,
       sim,
+      application,
       started,
       log,
       events,

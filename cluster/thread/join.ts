@@ -65,8 +65,9 @@ export async function joinWithThread<C extends Startable>(
 ): Promise<C> {
   const { coordination, listen = memberVariable("CK_LISTEN") ?? DEFAULT_LISTEN, signal } = options;
   const undo: (() => void)[] = [];
+  const onClosed = (): void => undo.splice(0).forEach((act) => act());
   signal?.throwIfAborted();
-  const cluster = new facade(withThread(facade, options, () => undo.forEach((act) => act())));
+  const cluster = new facade(withThread(facade, options, onClosed));
   if (backendOf(coordination!)?.simulatedHost === undefined) {
     const logger = options.logger === false
       ? SILENT
@@ -74,7 +75,10 @@ export async function joinWithThread<C extends Startable>(
     undo.push(await replaceMemberAt(listen, () => cluster.close({}), logger));
     if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster));
   }
-  await cluster.start(options.seeds, signal ? { signal } : {});
+  await cluster.start(options.seeds, signal ? { signal } : {}).catch((error) => {
+    onClosed(); // the thread may have failed before all of it was registered
+    throw error;
+  });
   return cluster;
 }
 

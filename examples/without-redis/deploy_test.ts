@@ -55,7 +55,8 @@ describe(
       /** Resolves when the copy listens, which is before it has its share of the data. */
       const start = async () => {
         const [port] = await freePorts(1);
-        const env = { TMPDIR, PORT: `${port}`, SESSION_SECRET: "test" };
+        const THREAD = all.length % 2 === 1 ? "1" : "";
+        const env = { THREAD, TMPDIR, PORT: `${port}`, SESSION_SECRET: "test" };
         const copy = {
           port,
           served: 0,

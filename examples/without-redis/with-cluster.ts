@@ -10,11 +10,11 @@ import { serve } from "./app.ts";
 
 // With a database, sessions and tasks also survive the loss of all copies.
 const connectionString = process.env.DATABASE_URL;
-const cluster = await Cluster.join(
-  connectionString
-    ? { clusterName: "without-redis", coordination: postgres({ connectionString, persist: true }) }
-    : {},
-);
+const cluster = await Cluster.join({
+  thread: Boolean(process.env.THREAD), // keeps slow handlers from delaying the other copies
+  ...(connectionString &&
+    { clusterName: "without-redis", coordination: postgres({ connectionString, persist: true }) }),
+});
 // As on a Redis with asynchronous replicas, a crash may forget the last few requests.
 const confirm = process.env.EXACT_LIMITS ? "all" : "leader";
 

@@ -70,12 +70,14 @@ async function coordination() {
   const options = { ...setup.dir && { dir }, ...setup.lease && { leaseMs: Number(setup.lease) } };
   if (setup.coordination === "raft") return raft(options);
   if (setup.coordination === "etcd") return etcd({ ...options, endpoints: [config.databaseUrl] });
+  const { persist = false, thread } = setup;
+  if (thread) return postgres({ ...options, persist, connectionString: config.databaseUrl });
   const { default: pg } = await import("pg");
   const pool = new pg.Pool({
     connectionString: config.databaseUrl,
     connectionTimeoutMillis: 5_000,
   });
-  return postgres({ ...options, pool, persist: setup.persist ?? false });
+  return postgres({ ...options, pool, persist });
 }
 
 async function startCluster(): Promise<Subject> {
@@ -91,9 +93,13 @@ async function startCluster(): Promise<Subject> {
     coordination: await coordination(),
   };
   const discovery = setup.coordination === "raft" ? { seeds } : {};
-  const cluster = isMounted
-    ? new Cluster(options)
-    : await Cluster.join({ ...options, ...discovery, ...tls && { tls }, listen: addr });
+  const cluster = isMounted ? new Cluster(options) : await Cluster.join({
+    ...options,
+    ...discovery,
+    ...tls && { tls },
+    listen: addr,
+    thread: setup.thread ?? false,
+  });
   if (isMounted) {
     const { Hono } = await import("hono");
     await serve(new Hono().route("/", cluster.routes()).route("/cluster", cluster.api()));

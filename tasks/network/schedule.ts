@@ -19,6 +19,7 @@ export const SCHEDULE_FLAGS = {
   dir: { type: "boolean" },
   persist: { type: "boolean" },
   tls: { type: "boolean" },
+  thread: { type: "boolean" },
   "stale-reads": { type: "boolean" },
   lease: { type: "string" },
   preset: { type: "string" },

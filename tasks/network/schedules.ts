@@ -8,6 +8,9 @@ const SLOW_JOIN = "--delay 40 --rate 10 tcp a b 20; fill a 4000 16000 64";
 export const NAMED: Readonly<Record<string, string>> = {
   "silent": "forget *; settle 10 20",
   "silent-leader": "forget L; settle 10 20",
+  "silent-thread": "--thread forget *; settle 10 20",
+  "faults-thread":
+    "--thread --dir stop L; wait 6; cont L; settle 15 40; cut L; wait 8; heal; term F; start; settle 15 40",
   "silent-mounted": `${MOUNTED} forget *; settle 10 20`,
   "silent-tls": "--tls forget *; settle 10 20",
   "silent-idle": "quiet 15; forget * 10; settle 10 15",
@@ -109,5 +112,7 @@ export function randomSchedule(seed: number): string {
     );
     return `${faults}; settle ${kind === "node" ? 80 : "25 60"}`;
   };
-  return `${flags.join(" ")} ${round()}; ${round()}`;
+  const steps = `${round()}; ${round()}`;
+  if (kind === "cluster" && random() < 0.4) flags.push("--thread");
+  return `${flags.join(" ")} ${steps}`;
 }

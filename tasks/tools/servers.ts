@@ -9,6 +9,7 @@ import process from "node:process";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { runtime } from "../runtimes.ts";
 import { codeBlock, type Project, until } from "./project.ts";
+import { withThread } from "./thread.ts";
 import type { Program } from "../../tests/support/program.ts";
 
 async function get(port: number, path = "/"): Promise<string> {
@@ -96,9 +97,16 @@ export async function pm2(project: Project): Promise<void> {
 }
 
 /** The recipe survives an edit in `next dev`, builds without `ws`, and hands off in `next start`. */
-export async function next(project: Project): Promise<void> {
+export async function next(project: Project, hasThread = false): Promise<void> {
   const route = "app/visits/route.ts";
   project.copy("guides/nextjs.md", "lib/cluster.ts", "lib/startup.ts", "instrumentation.ts", route);
+  if (hasThread) {
+    project.copy("operating/thread.md", "next.config.mjs");
+    project.write(
+      "lib/cluster.ts",
+      withThread(readFileSync(`${project.folder}/lib/cluster.ts`, "utf8")),
+    );
+  }
   const [first, second] = await freePorts(2) as [number, number];
   const visit = async (port: number) => JSON.parse(await get(port, "/visits"));
   const start = async (command: string, port: number, env = {}) => {

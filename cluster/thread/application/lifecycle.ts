@@ -39,7 +39,7 @@ import { Observer } from "./observer.ts";
 import { type EngineThread, startFailure, type ThreadOptions } from "./thread.ts";
 
 /** How long an exiting process waits for its engine to tell the peers. */
-const EXIT_WAIT_MS = 250;
+const EXIT_WAIT_MS = 1_000;
 const STAGE_POLL_MS = 10;
 
 /** Options of {@link ThreadLifecycle}. */
@@ -157,25 +157,30 @@ export class ThreadLifecycle implements MemberLifecycle {
     { signal, drain }: CloseOptions,
   ): Promise<void> {
     if (drain !== undefined) assertFunction("close", "drain", drain);
-    const end = async (): Promise<void> => {
-      if (this.#started === undefined || this.#terminated !== undefined) return;
-      const inCallerContext = captureContext();
-      if (this.runtime !== undefined) this.runtime.shutdown.hasBegun = true;
-      await this.#control.end(
-        permanent,
-        drain && (async () => void await inCallerContext(() => drain({ needsServer: false }))),
-        signal ? { signal } : {},
-      );
-    };
+    const inCallerContext = captureContext();
+    const run = drain &&
+      (async (): Promise<void> => void await inCallerContext(() => drain({ needsServer: false })));
+    const isRunning = this.#started !== undefined && this.#terminated === undefined;
+    if (this.runtime !== undefined) this.runtime.shutdown.hasBegun = true;
     this.early.fail(new StoppedError("complete a call"));
-    return this.#closing ??= this.waiting(end().finally(() => this.#terminate()));
+    if (run && !isRunning) {
+      callGuarded(run, (error) => this.options.logger.error("drain() failed", { error }));
+    }
+    // A later call joins the first, but still adds its `drain`.
+    const ended = isRunning
+      ? this.#control.end(permanent, run, signal ? { signal } : {})
+      : Promise.resolve();
+    ended.catch(() => {});
+    return this.#closing ??= this.waiting(ended.finally(() => this.#terminate()));
   }
 
   async #start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void> {
     const config = this.#config;
     this.early.begin();
     try {
-      detached(() => this.#beat());
+      if (this.#terminated === undefined) {
+        detached(() => this.#beat());
+      }
       await this.#control.start({
         ...config,
         plain: { ...config.plain, ...(seeds !== undefined && { seeds }) },
@@ -306,10 +311,11 @@ export class ThreadLifecycle implements MemberLifecycle {
   /** @param failure For the calls that are pending. */
   #terminate(failure: Error = new StoppedError("finish the call")): Promise<unknown> {
     if (this.#terminated !== undefined) return this.#terminated;
-    this.#terminated = this.#thread.terminate();
+    // Deno reports the exit from within terminate(), which must not count as a death.
+    this.#terminated = Promise.resolve().then(this.#thread.terminate);
     this.#cancelBeat?.();
     this.runtime?.forfeit();
-    this.#bridge.close(failure, new StoppedError("continue"));
+    this.#bridge.close(failure, this.runtime ? new StoppedError("continue") : failure);
     this.runtime?.calls.stop();
     this.runtime?.watchers.end();
     for (const undo of this.#undo) undo();
