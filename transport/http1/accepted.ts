@@ -5,20 +5,19 @@ import { remoteAddrOf } from "../http2/http_version.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { DelayedAck } from "../liveness/delayed_ack.ts";
 import {
+  BODY_CONSUMED,
   GONE,
   HEARTBEAT_MS,
   ID_HEADER,
+  MAX_QUEUED_BYTES,
   MAX_UPLOAD_BYTES,
   OFFSET_HEADER,
   PROBE_HEADER,
-  WINDOW_BYTES,
+  SEQUENCE_HEADER,
 } from "./protocol.ts";
 import { RecordConn } from "./record_conn.ts";
 import { encodeRecord, PADDING, PROGRESS } from "./records.ts";
-import { readBody } from "./request_body.ts";
-
-/** Credit keeps less than this in the response's queue, even in records of one byte. */
-const MAX_QUEUED_BYTES = 8 * WINDOW_BYTES;
+import { readBody, wasBodyRead } from "./request_body.ts";
 
 /** The acceptor's end of one connection over HTTP/1.1. */
 export class Accepted {
@@ -26,6 +25,8 @@ export class Accepted {
   readonly conn: RecordConn;
   readonly response: Response;
   #body: ReadableStreamDefaultController<Uint8Array> | undefined;
+  #previousBody: ReadableStreamDefaultController<Uint8Array> | undefined;
+  #sequence = 0;
   #receivedBytes = 0;
   /** Responds to the current upload. */
   #respond: ((status: number) => void) | undefined;
@@ -46,22 +47,47 @@ export class Accepted {
         onRelease();
       },
     }, counters);
+    this.response = this.#openResponse();
+  }
+
+  /** Ends the current response, and returns the next. */
+  rollOver(c: Context): Response {
+    // The size is 0 once a closed stream is empty, so at most two responses hold records.
+    if (
+      Number(c.req.header(SEQUENCE_HEADER)) !== this.#sequence + 1 ||
+      this.#previousBody?.desiredSize
+    ) {
+      return new Response(null, { status: 409 });
+    }
+    this.#sequence++;
+    this.#previousBody = this.#body;
+    this.#body?.close();
+    return this.#openResponse();
+  }
+
+  #openResponse(): Response {
+    const sequence = this.#sequence;
     const body = new ReadableStream<Uint8Array>({
       start: (controller) => void (this.#body = controller),
       cancel: (reason) => {
-        this.#body = undefined;
+        if (sequence === this.#sequence) this.#body = undefined;
         this.conn.disconnect(reason);
       },
     }, { highWaterMark: MAX_QUEUED_BYTES, size: (chunk) => chunk.length });
-    beat(); // Bun sends the headers with the first byte
+    this.#send(Uint8Array.of(PADDING)); // Bun sends the headers with the first byte
     // These keep `etag()`, `compress()` and nginx from waiting for the end of the body.
     const headers = {
       etag: '"stream"',
       "cache-control": "no-transform",
       "x-accel-buffering": "no",
     };
-    this.response = new Response(body, {
-      headers: { ...headers, "content-type": CONTENT_TYPE, [ID_HEADER]: this.id },
+    return new Response(body, {
+      headers: {
+        ...headers,
+        "content-type": CONTENT_TYPE,
+        [ID_HEADER]: this.id,
+        [SEQUENCE_HEADER]: String(sequence),
+      },
     });
   }
 
@@ -90,7 +116,8 @@ export class Accepted {
       this.conn.receive(repeatedBytes > 0 ? chunk.subarray(repeatedBytes) : chunk);
       return true;
     };
-    const end = () => resolve(offset === endOffset ? 200 : 400);
+    const failure = wasBodyRead(c) ? BODY_CONSUMED : 400;
+    const end = () => resolve(offset === endOffset ? 200 : failure);
     readBody(c, length, consume).then(end, end);
     return promise;
   }

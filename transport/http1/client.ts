@@ -6,16 +6,34 @@ import { statusFailure, timeoutError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import { type LivenessMonitor, StalledError } from "../liveness/monitor.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
-import { HEARTBEAT_MS, ID_HEADER, OPEN_PATH, PACKETS_PATH } from "./protocol.ts";
+import {
+  BODY_CONSUMED,
+  BODY_TYPE,
+  HEARTBEAT_MS,
+  ID_HEADER,
+  OPEN_PATH,
+  PACKETS_PATH,
+  SEQUENCE_HEADER,
+} from "./protocol.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
+import { CONTENT_TYPE } from "../http2/protocol.ts";
+import { Downloader } from "./downloader.ts";
 import { RecordConn } from "./record_conn.ts";
 import { SocketPool } from "./socket_pool.ts";
 import { Uploader } from "./uploader.ts";
+
+const MAX_PEERS = 4_096;
+/** After a peer has consumed a body, dials fail for this long, so that logs and health name the cause. */
+const CONSUMED_MS = 10_000;
 
 /** Sends packets and opens connections over HTTP/1.1. */
 export class Http1Client {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters;
   readonly #pool: SocketPool;
+  /** The peers that accept packets only with ckit's type, as release 0.3.0 does. */
+  readonly #packetTypes = new Map<string, string>();
+  readonly #consumedUntilMs = new Map<string, number>();
 
   static async create(
     options: ResolvedHttp2Options,
@@ -33,10 +51,20 @@ export class Http1Client {
   }
 
   /** Posts framed packets. Resolves to the status, or to 0 if there is none. */
-  send(to: string, body: Uint8Array): Promise<number> {
+  async send(to: string, body: Uint8Array): Promise<number> {
+    const type = this.#packetTypes.get(to) ?? BODY_TYPE;
+    const status = await this.#sendAs(type, to, body);
+    if (status !== 200) this.#packetTypes.delete(to);
+    if (status !== 400 || type !== BODY_TYPE) return status;
+    trimOldest(this.#packetTypes.set(to, CONTENT_TYPE), MAX_PEERS);
+    return await this.#sendAs(CONTENT_TYPE, to, body);
+  }
+
+  #sendAs(contentType: string, to: string, body: Uint8Array): Promise<number> {
     return new Promise<number>((resolve) =>
       this.#pool.post(to, {
         path: PACKETS_PATH,
+        contentType,
         isBrief: true,
         chunks: [body],
         length: body.length,
@@ -50,9 +78,13 @@ export class Http1Client {
   dial(to: string, { signal, release }: DialScope): Promise<Conn> {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
+      if (performance.now() < (this.#consumedUntilMs.get(to) ?? 0)) {
+        throw statusFailure(to, BODY_CONSUMED);
+      }
       const { pingAfterMs, pingTimeoutMs, settingsTimeoutMs } = this.#options;
       const silenceMs = Math.max(pingAfterMs, HEARTBEAT_MS) + pingTimeoutMs;
       let conn: RecordConn | undefined;
+      let downloader: Downloader | undefined;
       let timer: ReturnType<typeof setTimeout> | undefined;
       let hasReceived = true;
       const checkSilence = () => {
@@ -65,6 +97,7 @@ export class Http1Client {
         signal.removeEventListener("abort", abort);
         clearTimeout(timer);
         response.cancel();
+        downloader?.close();
       };
       const fail = (error: unknown) => (stop(), reject(error));
       const abort = () => conn === undefined ? fail(signal.reason) : conn.abort(signal.reason);
@@ -77,15 +110,23 @@ export class Http1Client {
           const id = headers.get(ID_HEADER);
           if (id === undefined) return fail(statusFailure(to, 200));
           resolve(conn = this.#conn(to, id, () => (stop(), release())));
+          downloader = new Downloader(response, {
+            id,
+            rollsOver: headers.has(SEQUENCE_HEADER),
+            timeoutMs: silenceMs,
+            post: (request) => this.#pool.post(to, request),
+            onData: (bytes) => {
+              hasReceived = true;
+              conn!.receive(bytes);
+            },
+            onEnd: (cause) => conn!.disconnect(cause),
+          });
           checkSilence();
         },
-        body: (bytes) => {
-          hasReceived = true;
-          conn!.receive(bytes);
-        },
+        body: (bytes) => downloader!.receive(bytes),
         end: (outcome) => {
           const cause = typeof outcome === "number" ? undefined : outcome;
-          if (conn !== undefined) conn.disconnect(cause);
+          if (downloader !== undefined) downloader.end(outcome);
           // A stall says nothing about the peer's HTTP version.
           else if (cause instanceof StalledError) {
             fail(new UnreachableError(to, cause.message, { cause }));
@@ -104,7 +145,16 @@ export class Http1Client {
     const uploader = new Uploader({
       id,
       timeoutMs: this.#options.pingAfterMs + this.#options.pingTimeoutMs,
-      post: (request) => this.#pool.post(to, request),
+      post: (request) =>
+        this.#pool.post(to, {
+          ...request,
+          contentType: BODY_TYPE,
+          end: (outcome) => {
+            if (outcome !== BODY_CONSUMED) return request.end(outcome);
+            trimOldest(this.#consumedUntilMs.set(to, performance.now() + CONSUMED_MS), MAX_PEERS);
+            conn.disconnect(statusFailure(to, outcome));
+          },
+        }),
       onFailure: (cause) => conn.disconnect(cause),
     });
     const conn: RecordConn = new RecordConn(to, {

@@ -11,10 +11,12 @@ import { listen } from "../server/listen.ts";
 import { ConnResetError, UnreachableError } from "../transport.ts";
 import { defaultServer } from "./_harness.ts";
 import {
+  DOWNLOAD_PATH,
   ID_HEADER,
   OFFSET_HEADER,
   OPEN_PATH,
   PACKETS_PATH,
+  SEQUENCE_HEADER,
   UPLOAD_PATH,
   WINDOW_BYTES,
 } from "./protocol.ts";
@@ -194,4 +196,66 @@ describe("RecordConn", () => {
       await assertRejects(() => conn.read(), ConnResetError);
     });
   }
+});
+
+describe("the transport in a framework", needs("net"), () => {
+  it("rolls responses over within one connection, also after a refusal", () => {
+    const numbers = [];
+    const limiter = (c, next) =>
+      c.req.path === DOWNLOAD_PATH && numbers.push(c.req.header(SEQUENCE_HEADER)) === 2
+        ? c.text("", 429)
+        : next();
+    return behind(limiter, async ({ connect }) => {
+      const [dialled, accepted] = await connect();
+      for (let i = 0; numbers.length < 4 && i < 50_000; i++) {
+        await exchange([accepted, dialled], [1 + i % 97]);
+      }
+      await accepted.write(pattern(9));
+      await accepted.close();
+      assertEquals([await readExactly(dialled, 9), await dialled.read()], [pattern(9), undefined]);
+      assertEquals(numbers, ["1", "2", "2", "3"]);
+    });
+  });
+
+  it("resets a connection whose next response is lost", () => {
+    const lose = async (c, next) => {
+      await next();
+      if (c.req.path === DOWNLOAD_PATH) c.res = new Response(null, { status: 502 });
+    };
+    return behind(lose, async ({ connect }) => {
+      const ends = (await connect()).reverse();
+      await assertRejects(() => exchange(ends, Array(50_000).fill(5)), ConnResetError);
+    });
+  });
+
+  for (
+    const [name, middleware] of Object.entries({
+      "reads `application/x…` as a form": async (c, next) => {
+        if (c.req.header("content-type")?.[12] === "x") await c.req.raw.text();
+        await next();
+      },
+      "requires ckit's type as release 0.3.0 does": (c, next) =>
+        c.req.path === UPLOAD_PATH || c.req.header("content-type") === CKIT
+          ? next()
+          : c.text("", 400),
+    })
+  ) {
+    it(`reaches a server that ${name}`, () =>
+      behind(
+        (c, next) => c.req.path.includes("/h1/") ? middleware(c, next) : c.text("", 505),
+        async ({ a, addr, arrivals, connect }) => {
+          await exchange(await connect(false), [100, 100_000]);
+          a.send(addr, pattern(9));
+          await arrivals.packet();
+        },
+      ));
+  }
+
+  it("names a consumed body as the cause", () =>
+    behind(async (c, next) => (await c.req.raw.text(), await next()), async ({ connect }) => {
+      const [dialled] = await connect();
+      await dialled.write(pattern(9));
+      await assertRejects(() => dialled.read(), ConnResetError, "consumed the request body");
+      await assertRejects(connect, UnreachableError, "consumed the request body");
+    }));
 });

@@ -13,6 +13,7 @@ import type { ResolvedHttp2Options } from "../http2/options.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import type { Http1Client } from "./client.ts";
+import { BODY_CONSUMED } from "./protocol.ts";
 
 /** An HTTP/2 stream without a status after this long may be held by middleware that reads bodies whole. */
 const STALL_MS = 300;
@@ -84,7 +85,7 @@ export class Negotiator {
     } catch (error) {
       const status = statusOf(error);
       const isDown = error instanceof UnreachableError && status === undefined;
-      if (scope.signal.aborted || isDown || status === 503) throw error;
+      if (scope.signal.aborted || isDown || status === 503 || status === BODY_CONSUMED) throw error;
       const conn = await this.#http2.dial(to, scope, scope.signal).catch((second) => {
         throw status !== undefined && mayLackHttp2(second) ? error : second;
       });

@@ -1,7 +1,7 @@
 /**
  * The transport for servers with default options, which may lack HTTP/2 and limit request bodies.
  *
- * A connection is one streamed response, and a series of POSTs of bounded length and duration in
+ * A connection is one streamed response at a time, and a series of POSTs of bounded length and duration in
  * the other direction. Only the dialler makes requests.
  *
  * @module
@@ -13,7 +13,14 @@ export const PACKETS_PATH = "/api/v1/ckit/transport/h1/message";
 export const OPEN_PATH = "/api/v1/ckit/transport/h1/open";
 /** Receives the next bytes of the dialler's records. */
 export const UPLOAD_PATH = "/api/v1/ckit/transport/h1/upload";
+/** Ends a connection's response, and continues its records in a new one. */
+export const DOWNLOAD_PATH = "/api/v1/ckit/transport/h1/download";
 
+/** The type of request bodies. Elysia reads any `application/x…`, and so ckit's type, as a form. */
+export const BODY_TYPE = "application/vnd.ckit";
+
+/** The number of a connection's response, from 0. An acceptor that sends it offers rollover. */
+export const SEQUENCE_HEADER = "x-ck-response";
 /** The unguessable id of a connection, which the acceptor chooses. */
 export const ID_HEADER = "x-ck-connection";
 /** The position of an upload's first byte, so that a failed upload can be repeated. */
@@ -23,10 +30,14 @@ export const PROBE_HEADER = "x-ck-probe";
 
 /** The status of an upload whose connection has ended. */
 export const GONE = 410;
+/** The status of a request whose body the application has consumed. */
+export const BODY_CONSUMED = 422;
 
 /** The longest upload, within the common body limit of a megabyte. */
 export const MAX_UPLOAD_BYTES = 1_000_000;
 /** The unread data that each end accepts. Bun's server has no back-pressure of its own. */
 export const WINDOW_BYTES: number = 1024 * 1024;
+/** Credit keeps less than this in a response's queue, even in records of one byte. */
+export const MAX_QUEUED_BYTES: number = 8 * WINDOW_BYTES;
 /** The acceptor sends a byte this often, well within Bun's default idle timeout of 10 s. */
 export const HEARTBEAT_MS = 3_000;

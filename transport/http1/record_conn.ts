@@ -3,7 +3,7 @@ import { Queue } from "../../kit/pure/queue.ts";
 import type { Counters } from "../_counters.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
-import { type Conn, ConnResetError } from "../transport.ts";
+import { type Conn, ConnResetError, UnreachableError } from "../transport.ts";
 import { WINDOW_BYTES } from "./protocol.ts";
 import { CREDIT, DATA, encodeRecord, END, RecordReader } from "./records.ts";
 
@@ -61,7 +61,9 @@ export class RecordConn implements Conn {
     if (this.#isReleased) return;
     this.#isReleased = true;
     clearTimeout(this.#linger);
-    this.#inbox.fail(new ConnResetError("The peer reset the connection", { cause }));
+    const isRefusal = cause instanceof UnreachableError && cause.status !== undefined;
+    const message = isRefusal ? cause.message : "The peer reset the connection";
+    this.#inbox.fail(new ConnResetError(message, { cause }));
     this.#failWriters();
     this.#closing?.resolve();
     this.#counters.openConnections--;

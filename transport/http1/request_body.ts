@@ -7,6 +7,13 @@ const READ_BYTES = 64 * 1024;
 /** Consumes a chunk, which is valid only during the call. Returns whether to continue. */
 type Consumer = (chunk: Uint8Array) => boolean;
 
+/** Whether middleware has read the body. It may have kept a copy. */
+export function wasBodyRead(c: Context): boolean {
+  return isNodeEnv(c.env)
+    ? (c.env.incoming as IncomingMessage).readableDidRead
+    : c.req.raw.bodyUsed;
+}
+
 /** Reads a request's body as it arrives, in the way that is cheapest on its server. */
 export async function readBody(c: Context, length: number, consume: Consumer): Promise<void> {
   const incoming = isNodeEnv(c.env) ? c.env.incoming as IncomingMessage : undefined;

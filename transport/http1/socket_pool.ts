@@ -25,6 +25,8 @@ const BULK_BYTES = 16 * 1024;
 /** A request. No callback is called before `post` has returned, or after `cancel`. */
 export interface PostOptions extends Partial<ResponseHandlers> {
   readonly path: string;
+  /** @default {ckit's} */
+  readonly contentType?: string;
   /** Further header lines, each with its CRLF. */
   readonly headers?: string;
   /** Identifies a series of requests. After a large one, its socket is reserved for that series. */
@@ -76,7 +78,8 @@ export class SocketPool {
 
   /** @throws {UnreachableError} When the address is malformed, or the pool is closed. */
   post(to: string, request: PostOptions): Post {
-    const { path, headers = "", chunks, length, timeoutMs, owner } = request;
+    const { path, contentType = CONTENT_TYPE, headers = "", chunks, length, timeoutMs, owner } =
+      request;
     const pooled = this.#take(to, request);
     if (length > BULK_BYTES) pooled.owner = owner;
     const { socket } = pooled;
@@ -123,7 +126,7 @@ export class SocketPool {
       }
       if (parser.isDone) finish(200);
     };
-    const head = `POST ${path} HTTP/1.1\r\nhost: ${to}\r\ncontent-type: ${CONTENT_TYPE}\r\n` +
+    const head = `POST ${path} HTTP/1.1\r\nhost: ${to}\r\ncontent-type: ${contentType}\r\n` +
       `content-length: ${length}\r\n${headers}\r\n`;
     socket.write(Buffer.concat([Buffer.from(head), ...chunks]));
     return {

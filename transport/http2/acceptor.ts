@@ -9,7 +9,16 @@ import type { Counters } from "../_counters.ts";
 import { framed } from "../conn/framed.ts";
 import { handOver } from "../conn/hand_over.ts";
 import { Accepted } from "../http1/accepted.ts";
-import { GONE, ID_HEADER, OPEN_PATH, PACKETS_PATH, UPLOAD_PATH } from "../http1/protocol.ts";
+import {
+  BODY_CONSUMED,
+  BODY_TYPE,
+  DOWNLOAD_PATH,
+  GONE,
+  ID_HEADER,
+  OPEN_PATH,
+  PACKETS_PATH,
+  UPLOAD_PATH,
+} from "../http1/protocol.ts";
 import { DelayedAck } from "../liveness/delayed_ack.ts";
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
@@ -92,6 +101,10 @@ export class Acceptor {
       const accepted = this.#http1.get(c.req.header(ID_HEADER) ?? "");
       return new Response(null, { status: await accepted?.upload(c) ?? GONE });
     });
+    route("POST", DOWNLOAD_PATH, (c) => {
+      const accepted = this.#http1.get(c.req.header(ID_HEADER) ?? "");
+      return accepted?.rollOver(c) ?? new Response(null, { status: GONE });
+    });
     app.all(`${BASE_PATH}*`, notFound);
     return app;
   }
@@ -107,7 +120,8 @@ export class Acceptor {
   #http1Refusal(c: Context): number | undefined {
     if (isFromOutside(c.req.raw)) return 421;
     if (this.#handlers === undefined) return 503;
-    return c.req.header("content-type") === CONTENT_TYPE ? undefined : 400;
+    const type = c.req.header("content-type");
+    return type === CONTENT_TYPE || type === BODY_TYPE ? undefined : 400;
   }
 
   #limitRefusal(): number | undefined {
@@ -142,7 +156,9 @@ export class Acceptor {
         return alreadySent();
       }
       // Hono keeps a body that middleware has read.
-      const { body } = c.req.raw.bodyUsed ? new Response(await c.req.arrayBuffer()) : c.req.raw;
+      const kept = c.req.raw.bodyUsed ? await c.req.arrayBuffer().catch(() => null) : undefined;
+      if (kept === null) return this.#refuse(BODY_CONSUMED);
+      const { body } = kept === undefined ? c.req.raw : new Response(kept);
       const status = await receiveFromFetch(body, receiver);
       return status === 200 ? new Response(null, { status }) : this.#refuse(status);
     } finally {

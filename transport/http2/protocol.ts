@@ -64,6 +64,8 @@ export function hintOf(status: number): string {
       return `: no node's routes are mounted there. Mount routes() at "/" of an app without a basePath`;
     case 421:
       return ": the request passed a reverse proxy. Use the address of the node's own server";
+    case 422:
+      return ": its framework has already consumed the request body. Mount routes() before body parsers";
     case 503:
       return ": the node there is not started, or stopped, or overloaded";
     case 505:
