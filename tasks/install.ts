@@ -2,12 +2,14 @@
  * `deno task install:check` installs the npm package into empty folders outside the repository,
  * from the `npm pack` tarball and from a git URL. In each it runs the README's cron job, an import
  * of every export, the CLI and a strict type check. It also checks the JSR package, as `deno pack`
- * emulates it; `--jsr` checks only that.
+ * emulates it; `--jsr` checks only that. `--hosts` checks only a linked clone, the oldest
+ * runtimes, Elysia and `@hono/node-server` 1.x.
  *
  * @module
  */
 import { dirname } from "node:path";
 import { startCommand } from "../cli/_harness.ts";
+import { withLinkedClone, withOtherHosts } from "./install_hosts.ts";
 import { manifest, packAsJsr } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
@@ -324,9 +326,14 @@ async function check(): Promise<void> {
   await run("npm", ["pack", "--silent", `--pack-destination=${tempDir}`], rootFolder);
   const file = [...Deno.readDirSync(tempDir)].find(({ name }) => name.endsWith(".tgz"))!.name;
   const packages = { file: `../${file}`, ...await repository() };
-  const installs = [withNpm, withPnpm, withBun, withDeno, withJsr].map((install) =>
-    install(packages)
-  );
+  const installers = Deno.args.includes("--hosts")
+    ? []
+    : [withNpm, withPnpm, withBun, withDeno, withJsr];
+  const installs = [
+    ...installers.map((install) => install(packages)),
+    withLinkedClone({ step, project }, `${tempDir}/repository`),
+    withOtherHosts({ step, project }, packages.file),
+  ];
   for (const ended of await Promise.allSettled(installs)) {
     if (ended.status === "rejected") recordError(ended.reason);
   }

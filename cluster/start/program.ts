@@ -18,10 +18,15 @@ export interface Program {
   readonly directory: string;
 }
 
-const PERMISSIONS = [{ name: "read" }, { name: "write" }, { name: "env" }, {
-  name: "sys",
-  kind: "uid",
-}];
+const PERMISSIONS: readonly Readonly<Record<string, string>>[] = [
+  { name: "read" },
+  { name: "write" },
+  { name: "env" },
+  {
+    name: "sys",
+    kind: "uid",
+  },
+];
 
 /** @throws {Error} When copies cannot meet. The message completes "copies do not meet, as …". */
 export async function identifyProgram(clusterName: string): Promise<Program> {

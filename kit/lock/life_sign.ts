@@ -13,7 +13,8 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { chmod, rm, stat, statfs } from "node:fs/promises";
+// A named import of `statfs` would fail on Deno 2.5 before the check of its version.
+import fs, { chmod, rm, stat } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
@@ -101,7 +102,7 @@ export async function isAlive(kind: LifeSignKind, path: string): Promise<boolean
 async function listenOn(path: string): Promise<() => Promise<void>> {
   if (Buffer.byteLength(path) > MAX_SOCKET_PATH_BYTES) throw new Error("the path is too long");
   // A file system of unknown type is assumed to be local.
-  const type = await statfs(dirname(path)).then((found) => found.type >>> 0, () => 0);
+  const type = await fs.statfs(dirname(path)).then((found) => found.type >>> 0, () => 0);
   if (SHARED_FILE_SYSTEMS.has(type)) throw new Error("other machines could not see it");
   const server = await new Promise<Server>((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());

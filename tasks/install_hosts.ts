@@ -1,0 +1,77 @@
+/**
+ * The parts of `install:check` about the user's own runtime, server and compiler options.
+ *
+ * @module
+ */
+import { OLDEST_RUNTIMES } from "../kit/runtime_version.ts";
+import { rootFolder, runtime } from "./runtimes.ts";
+
+/** The functions of `install.ts`. */
+export interface Steps {
+  step(what: string, command: readonly string[], cwd: string, expected?: RegExp): Promise<boolean>;
+  project(name: string, files: Readonly<Record<string, string>>): Promise<string>;
+}
+
+const cpu = Deno.build.arch === "x86_64" ? "x64" : "arm64";
+/** The npm package of each runtime for Linux, its binary and flags, and a version that is too old. */
+const BINARIES = {
+  Deno: [`@deno/linux-${cpu}-glibc`, "deno run -A", "2.5.6"],
+  Bun: [`@oven/bun-linux-${cpu.replace("arm", "aarch")}`, "bin/bun", "1.2.0"],
+  Node: [`node-linux-${cpu}`, "bin/node", "22.2.0"],
+} as const;
+
+/** Runs the tarball on the oldest runtimes, and in servers that need special care. */
+export async function withOtherHosts({ step, project }: Steps, tarball: string): Promise<void> {
+  const folder = await project("hosts", {
+    "mounted.mjs": await Deno.readTextFile(`${rootFolder}tasks/testdata/mounted.mjs`),
+    "refused.mjs": `import { Cluster } from "@ck/cluster";
+      await Cluster.join({ listen: "127.0.0.1:0" }).then((one) => one.close(), console.log);`,
+  });
+  const install = ["npm", "install", "--ignore-scripts", "--no-bin-links"];
+  const servers = [tarball, "hono@4", "elysia@1", "@hono/node-server@1"];
+  if (!await step("other servers", [...install, ...servers], folder)) return;
+  await step("Elysia", [await runtime("bun"), "mounted.mjs", "Elysia"], folder, /it works/);
+  for (const name of ["Deno", "Bun", "Node"] as const) {
+    const [packageName, command, tooOld] = BINARIES[name];
+    const oldest = OLDEST_RUNTIMES[name];
+    for (
+      const [version, program, expected] of [
+        [`${oldest}.0`, "mounted.mjs", "it works"],
+        [tooOld, "refused.mjs", `needs ${name} ${oldest} or later`],
+      ] as const
+    ) {
+      const home = await project(`${name} ${version}`, {});
+      if (!await step(`${name} ${version}`, [...install, `${packageName}@${version}`], home)) {
+        continue;
+      }
+      const [binary, ...flags] = command.split(" ");
+      const runs = [`${home}/node_modules/${packageName}/${binary}`, ...flags, program, name];
+      await step(`${name} ${version}: ${expected}`, runs, folder, new RegExp(expected));
+    }
+  }
+  const measures = [await runtime("node"), "--expose-gc", "mounted.mjs", "Node", "--heap"];
+  await step("@hono/node-server 1: a flat heap", measures, folder, /it works/);
+}
+
+/** A project that links a clone checks its sources with the project's compiler options. */
+export async function withLinkedClone({ step, project }: Steps, clone: string): Promise<void> {
+  const readme = await Deno.readTextFile(`${rootFolder}README.md`);
+  const programs = [...readme.matchAll(/^```ts.*\n([^]*?)^```/gm)].map(([, code], i) =>
+    [`app${i}.mts`, code!] as const
+  );
+  // The stand-ins spare the check a connection to JSR.
+  const std = ["assert", "async", "encoding"].map((name) => `${clone}/tasks/links/${name}`);
+  const folder = await project("deno linked", {
+    ...Object.fromEntries(programs),
+    "deno.json": JSON.stringify({ links: [clone, ...std], imports: { hono: "npm:hono@4" } }),
+    "user_test.ts": `import { Cluster } from "@ck/cluster";
+      Deno.test("counts", { sanitizeOps: true, sanitizeResources: true }, async () => {
+        await using cluster = await Cluster.join({ listen: "127.0.0.1:0" });
+        await cluster.store<number>("visits").increment("all");
+      });`,
+  });
+  await Deno.remove(`${folder}/package.json`);
+  const check = [Deno.execPath(), "check", "all.ts", ...programs.map(([name]) => name)];
+  await step("Deno, linked: deno check", check, folder);
+  await step("Deno, linked: deno test", [Deno.execPath(), "test", "-A"], folder, /1 passed/);
+}
