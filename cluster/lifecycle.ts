@@ -20,6 +20,7 @@ import type { MemberRuntime } from "./member_runtime.ts";
 import { defineInternals } from "./internals.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { EarlyCalls } from "./start/early_calls.ts";
+import { replaceMemberAt } from "./start/hot_reload.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
@@ -29,6 +30,9 @@ import { addListeners, type MemberLifecycle } from "./member_lifecycle.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
 const MAX_STREAMS = 8_192;
+
+/** A member that a hot reload replaces has lost its routes, so its handoff may never end. */
+const REPLACED_DRAIN_MS = 1_000;
 
 /** Loaded by the first start, so that programs that use only `Node` save its memory. */
 let runtimeModule: typeof import("./create_runtime.ts") | undefined;
@@ -59,6 +63,7 @@ export class Lifecycle implements MemberLifecycle {
   readonly #requests: RequestDrain;
   readonly #serverClosed = new AbortController();
   #serverWatch: Promise<() => void> | undefined;
+  #unregister: (() => void) | undefined;
   #cause: ShutdownCause = "call";
   /** Set by {@link standBy}; closing aborts it. */
   #standby: AbortController | undefined;
@@ -170,6 +175,7 @@ export class Lifecycle implements MemberLifecycle {
   async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
     const { advertiseAddr, coordination } = this.options;
     const simulatedHost = this.simulatedHost;
+    if (simulatedHost === undefined && this.direct === undefined) await this.#replacePredecessor();
     const others = [...seeds, ...backendOf(coordination)!.servers ?? []];
     if (simulatedHost === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
     const backend = backendOf(coordination)!;
@@ -227,6 +233,18 @@ export class Lifecycle implements MemberLifecycle {
     return this.#closing;
   }
 
+  /** Closes the mounted member that an earlier load of the program has left at this address. */
+  async #replacePredecessor(): Promise<void> {
+    const { advertiseAddr, clusterName, coordination, logger } = this.options;
+    const close = async () => {
+      const limit = new AbortController();
+      const cancel = systemClock().setTimer(REPLACED_DRAIN_MS, () => limit.abort());
+      await this.end(!backendOf(coordination)!.durable, { signal: limit.signal }).finally(cancel);
+    };
+    this.#unregister = await replaceMemberAt(`${advertiseAddr} in "${clusterName}"`, close, logger);
+    if (this.#closing !== undefined) this.#unregister();
+  }
+
   /** Ends a mounted member's responses once `drain` has stopped the server, which waits for them. */
   #watchServer(): void {
     const { runtime, transport, direct } = this;
@@ -248,6 +266,7 @@ export class Lifecycle implements MemberLifecycle {
   }
 
   async #closed(): Promise<void> {
+    this.#unregister?.();
     this.#requests.begin({ needsServer: false });
     if (this.#serverWatch !== undefined) (await this.#serverWatch)();
     monitorOf(this.#cluster).close();

@@ -7,7 +7,7 @@ import { hasFeature } from "../coordination/core/features.ts";
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
-import { splitHostPort } from "../kit/pure/ip.ts";
+import { isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import { defaultLogger, harmless, type Logger, SILENT } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { Registry } from "../metrics/registry.ts";
@@ -170,9 +170,16 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     );
   }
   if (!isSimulated) {
-    const split = splitHostPort(String(options.advertiseAddr).replace(/^:/, "0.0.0.0:"));
+    const split = splitHostPort(String(options.advertiseAddr).replace(/^:/, "host:"));
     if (typeof options.advertiseAddr !== "string" || split?.port === undefined) {
       fail("advertiseAddr", "must be host:port or :port", options.advertiseAddr);
+    }
+    const ip = parseIp(split!.host);
+    if (ip !== undefined && isUnspecified(ip)) {
+      const rule = `must be an address that other members can dial, or ":${
+        split!.port
+      }" to detect one`;
+      fail("advertiseAddr", rule, options.advertiseAddr);
     }
   }
   const { discovery, minClusterSize, hash, tls, logger } = options;

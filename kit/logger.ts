@@ -53,8 +53,9 @@ export function logtape(): Logger {
  */
 export function lastResort(level: "warn" | "error", message: string, fields: LogFields): void {
   if ((globalThis as WithLogTape)[root] !== undefined) return;
+  const details = Object.keys(fields).length > 0 ? [fields] : [];
   // deno-lint-ignore purity/quiet -- without a configured logger, problems would go unreported
-  console[level](`@ck/cluster: ${message}`, fields);
+  console[level](`@ck/cluster: ${message}`, ...details);
 }
 
 /** Tests cause faults on purpose, so only their errors reach the console. */

@@ -38,3 +38,29 @@ export function untilAborted(signal: AbortSignal): Promise<void> {
     signal.aborted ? resolve() : signal.addEventListener("abort", () => resolve(), { once: true })
   );
 }
+
+/** The pauses of one component, whose timers must not outlive it. */
+export class Pauses {
+  readonly #pending = new Set<() => void>();
+  #hasEnded = false;
+
+  /** Waits for `ms`, or until {@link Pauses.end}. The caller must then check whether it has closed. */
+  pause(clock: Clock, ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#hasEnded) return resolve();
+      const end = () => {
+        cancel();
+        this.#pending.delete(end);
+        resolve();
+      };
+      const cancel = clock.setTimer(ms, end);
+      this.#pending.add(end);
+    });
+  }
+
+  /** Ends present and future pauses at once. */
+  end(): void {
+    this.#hasEnded = true;
+    for (const end of this.#pending) end();
+  }
+}

@@ -2,7 +2,7 @@ import type { Logger } from "../../kit/logger.ts";
 
 export const DEFAULT_LISTEN = ":7946";
 
-/** Key of this process's members by `listen` address. Global, because hot reload loads this module again. */
+/** Key of this process's members by address. Global, because hot reload loads this module again. */
 const OPENED = Symbol.for("@ck/cluster members");
 
 type Opened = Map<string, () => Promise<void>>;
@@ -23,7 +23,7 @@ export async function replaceMemberAt(
   if (!/(^|:)0$/.test(at)) opened.set(at, close);
   if (before !== undefined) {
     logger.warn(
-      `replacing this process's member on ${at}, as Cluster.join() was called again. Unless this is a hot reload, join once and share the member`,
+      `replacing this process's member on ${at}, as another was started there. Unless this is a hot reload, start once and share the member`,
     );
     await before();
   }

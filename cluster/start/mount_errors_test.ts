@@ -1,7 +1,8 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Node } from "../../membership/mod.ts";
 import { MemoryLogStore, MemorySnapshotStore, RaftNode } from "../../raft/mod.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { http2, listen } from "../../transport/mod.ts";
 import { Cluster, gossip, raft } from "../mod.ts";
@@ -72,5 +73,58 @@ describe("a peer whose routes are behind a login", needs("net"), () => {
     hasLogin = false;
     for await (const { leader } of a.watch()) if (leader !== undefined) break;
     assertEquals(a.status.unreachable, {});
+  });
+});
+
+describe("the start of a mounted member", needs("net"), () => {
+  it("refuses to advertise an unspecified address", async () => {
+    for (const advertiseAddr of ["0.0.0.0:3000", "[::]:3000"]) {
+      assertThrows(() => new Cluster({ advertiseAddr }), Error, '":3000" to detect');
+      await assertRejects(
+        () => Cluster.join({ advertiseAddr, listen: "127.0.0.1:0" }),
+        Error,
+        "can dial",
+      );
+    }
+  });
+
+  it("closes the members of earlier hot reloads", SLOW, async () => {
+    let routes;
+    await using server = await listen({ fetch: (request, env) => routes.fetch(request, env) });
+    const load = async () => {
+      const member = new Cluster({ advertiseAddr: server.addr, partitions: 3, logger: false });
+      routes = member.routes();
+      await member.start([server.addr]);
+      return member;
+    };
+    await using first = await load();
+    await using second = await load();
+    await using third = await load();
+    for (const old of [first, second]) {
+      await assertRejects(() => old.pauseRebalancing(0), Error, "stopped");
+    }
+    await third.store("s").set("k", 1);
+  });
+
+  it("logs one line and no warning for a seed that is not up yet", SLOW, async () => {
+    const seeds = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const lines = [];
+    const retried = Promise.withResolvers();
+    const logger = Object.fromEntries(
+      ["debug", "info", "warn", "error"].map((level) => [level, (line) => {
+        if (level !== "debug" && /seed|alone|joined/.test(line)) lines.push(`${level} ${line}`);
+        if (line.includes("could not be joined")) retried.resolve();
+      }]),
+    );
+    await using node = new Node({
+      name: "a",
+      clusterName: "c",
+      advertiseAddr: seeds[0],
+      logger,
+      rejoinIntervalMs: 100,
+    });
+    await node.start(seeds);
+    await retried.promise;
+    assertEquals(lines, [`info no other seed is up yet; this node will join ${seeds[1]} later`]);
   });
 });

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { pause } from "../../kit/pause.ts";
+import { Pauses } from "../../kit/pause.ts";
 import { type Command, type Outcome, outdated } from "../core/commands.ts";
 import { partitionsInRecovery } from "../core/replicas/rebalancer.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
@@ -74,6 +74,7 @@ export class Controller {
   #recovering = false;
   #reconciling = false;
   #dirty = false;
+  readonly #pauses = new Pauses();
   #closed = false;
   #malformed = 0;
   /** The last state in which no partition needed recovery. */
@@ -97,6 +98,7 @@ export class Controller {
   /** Stops permanently. */
   close(): void {
     this.#closed = true;
+    this.#pauses.end();
     this.end();
   }
 
@@ -317,7 +319,7 @@ export class Controller {
       // A member did not respond. The next attempt queries all of them again.
     }
     if (partitionsInRecovery(before).length > 0) {
-      await pause(clock, leaseMs / 10);
+      await this.#pauses.pause(clock, leaseMs / 10);
     } else this.#recoveredState = before;
     this.#recovering = false;
   }

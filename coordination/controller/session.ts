@@ -6,7 +6,7 @@
 import { Calls } from "../../kit/calls.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { pause } from "../../kit/pause.ts";
+import { Pauses } from "../../kit/pause.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, SessionLease } from "../core/sessions/lease.ts";
 import { hasSessionEnded, type MemberId, type State } from "../core/state.ts";
@@ -59,6 +59,7 @@ export class MemberSession {
   #lastContactMs = -Infinity;
   /** Whether a caller may have observed an expired lease since the last renewal. */
   #lapsed = true;
+  readonly #pauses = new Pauses();
   readonly #calls = new Calls();
   #watchdog: LogWatchdog | undefined;
   readonly #stateWatchdog: StateWatchdog;
@@ -183,6 +184,7 @@ export class MemberSession {
     this.abandon();
     this.#closed = true;
     this.#calls.stop();
+    this.#pauses.end();
     this.#started.reject(new StoppedError("start"));
   }
 
@@ -353,6 +355,6 @@ export class MemberSession {
   }
 
   #pause(ms: number): Promise<void> {
-    return pause(this.#options.clock, Math.min(ms, 250));
+    return this.#pauses.pause(this.#options.clock, Math.min(ms, 250));
   }
 }

@@ -57,6 +57,8 @@ export class Joining {
   readonly #options: ResolvedNodeOptions;
   readonly #host: JoiningHost;
   readonly #rejoin: Rejoin | undefined;
+  /** Whether this node started before the other seeds, and has met no peer since. */
+  #isFirst = false;
   #seeds: readonly string[] = [];
   #last:
     | (Omit<DiscoveryHealth, "ageMs"> & Pick<Search, "self"> & { readonly at: number })
@@ -75,6 +77,7 @@ export class Joining {
       known,
       join: async (addresses) => (await join(addresses)).count,
       discover: async (signal) => {
+        this.#isFirst &&= known().size === 1;
         const { addresses, failures } = await this.search(this.#seeds, signal);
         if (addresses.length === 0 && failures.length > 0) throw new Error(listed(failures, "; "));
         return addresses;
@@ -82,7 +85,7 @@ export class Joining {
       joined: (count) => this.#joined("missing peers were joined", { count }),
       failed: (error) => {
         // A stale DNS record does not merit a warning every round, but isolation does.
-        const level = known().size > 1 ? "debug" : "warn";
+        const level = known().size > 1 || (this.#isFirst && isNotUpYet(error)) ? "debug" : "warn";
         reports.error(level, "missing peers could not be joined", error);
       },
     });
@@ -195,7 +198,13 @@ export class Joining {
       const failed = [...unresolved, ...failuresOf(failure)];
       throw new JoinError(given, listed(reasons, "; "), { cause: failure, failures: failed });
     }
-    if (reasons.length > 0) {
+    if (self && failures.length === 0 && isNotUpYet(failure)) {
+      this.#isFirst = true;
+      reports.notice(
+        `no other seed is up yet; this node will join ${listed(addresses, ", ")} later`,
+        failure,
+      );
+    } else if (reasons.length > 0) {
       reports.error("warn", "the node starts alone", new Error(listed(reasons, "; ")));
     } else if (discovery !== undefined) {
       reports.log("warn", "the node starts alone", { error: "discovery found no peers" });
@@ -274,4 +283,11 @@ export class Joining {
 
 function failuresOf(error: unknown): readonly JoinFailure[] {
   return error instanceof OperationError ? error.failures ?? [] : [];
+}
+
+/** Whether all addresses refused the connection, or have a node that has not started. */
+function isNotUpYet(error: unknown): boolean {
+  // SWIM lists its failures only in the message.
+  return error instanceof OperationError &&
+    error.message.split("; ").every((one) => /connection refused|answered 503/.test(one));
 }

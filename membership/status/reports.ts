@@ -59,6 +59,13 @@ export class Reports {
     this.#logThrottled(message, level, message, { error: detail }, true);
   }
 
+  /** Logs an expected failure in one line. Only health shows its details. */
+  notice(message: string, error: unknown): void {
+    this.#last = { message: `${message}: ${wordOf(error)}`, at: this.#options.clock.now() };
+    this.log("info", message, {});
+    if (this.#options.usesConsole) lastResort("warn", message, {});
+  }
+
   /** Logs a refused input. */
   refusal(refusal: Refusal): void {
     this.#logThrottled(`refused ${refusal.reason}`, "warn", "incoming traffic was refused", {
