@@ -289,5 +289,7 @@ function failuresOf(error: unknown): readonly JoinFailure[] {
 function isNotUpYet(error: unknown): boolean {
   // SWIM lists its failures only in the message.
   return error instanceof OperationError &&
-    error.message.split("; ").every((one) => /connection refused|answered 503/.test(one));
+    error.message.split("; ").every((one) =>
+      /connection refused|answered 503|^and \d+ more$/.test(one)
+    );
 }

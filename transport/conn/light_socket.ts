@@ -108,7 +108,9 @@ class NativeSocket extends EventEmitter implements LightSocket {
   async #run(target: Target): Promise<void> {
     const { Deno } = globalThis as unknown as { Deno: DenoRuntime };
     this.#connecting = new AbortController();
-    const conn = await Deno.connect({ ...target, signal: this.#connecting.signal });
+    // Deno checks the signal again once connected, and would then throw without closing the socket.
+    const signal = Object.assign(this.#connecting.signal, { throwIfAborted() {} });
+    const conn = await Deno.connect({ ...target, signal });
     this.#connecting = undefined;
     this.#opened(conn);
     for (let buffer = new Uint8Array(IDLE_READ_BYTES); !this.#isDestroyed;) {
