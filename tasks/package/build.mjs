@@ -34,7 +34,7 @@ function bundler(format) {
       ),
     },
     platform: "node",
-    // The module that finds the engine's file ends up in `chunks/`.
+    // The module that finds the engine's file ends up in `_/`.
     plugins: [{
       name: "package root",
       transform: {
@@ -70,11 +70,10 @@ async function modules(format, folder, groups) {
     dynamicImportInCjs: false, // Jest has import() only behind a flag
     codeSplitting: { groups },
     entryFileNames: "[name].js",
-    // `browser` in package.json names the client's chunk.
+    // `browser` in package.json names the client's chunk. The other paths are short, as Node's
+    // loader scans them in JavaScript, and enough of that starts a compiler that takes 6 MB.
     chunkFileNames: ({ facadeModuleId }) =>
-      facadeModuleId === join(root, "client/data/open.ts")
-        ? "client/data.js"
-        : "chunks/[name]-[hash].js",
+      facadeModuleId === join(root, "client/data/open.ts") ? "client/data.js" : "_/[name].js",
     // Not minified: that saves no memory, and Node would print a whole file as an error's source
     // line.
     comments: false,

@@ -47,8 +47,6 @@ export function reduceImports(output) {
   }
 
   for (const chunk of chunks.values()) {
-    // A user's bundler skips an entry's unused chunks only if each name comes from its own.
-    if (chunk.isEntry) continue;
     chunk.code = chunk.code.replace(IMPORT, (_, names, path) => {
       const owner = chunks.get(posix.join(posix.dirname(chunk.fileName), path));
       return `import ${clause(chunk, owner, names.split(", ").map((one) => one.split(" as ")))};`;
