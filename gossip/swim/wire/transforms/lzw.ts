@@ -7,7 +7,6 @@ import { DecodeError } from "../decode_error.ts";
 
 const CLEAR = 256;
 const END = 257;
-const FIRST_FREE = 258;
 const FIRST_WIDTH = 9;
 const MAX_WIDTH = 12;
 const MAX_CODE = 4095;
