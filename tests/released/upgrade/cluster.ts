@@ -132,7 +132,8 @@ async function useCli(
   if (protocol < 2) return;
   assertStringIncludes(await cli("get", "entries", key), key);
   assertStringIncludes(await cli("queues"), "tasks");
-  assertStringIncludes(await cli("jobs"), "tick");
+  // Only its leader lists a job, and the rebalance after a restart may be moving that.
+  await eventually("the job is listed", async () => (await cli("jobs")).includes("tick"));
   const backup = `${dir}/${crypto.randomUUID()}.ck`;
   await cli("backup", backup);
   assert((await Deno.stat(backup)).size > 0);
