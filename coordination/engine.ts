@@ -66,8 +66,14 @@ export interface Endpoint<T> {
   readonly name: string;
   /** Runs in the engine. Each layer states the context that it needs, and `MemberRuntime` is all of them. */
   readonly create: (context: never) => T;
-  /** Notifications return nothing, and streams an async iterable. All others return a {@link Returned}. */
-  readonly methods: { readonly [Name in keyof T]: "request" | "notification" | "stream" };
+  /**
+   * Notifications return nothing, and streams an async iterable. All others return a {@link Returned}.
+   * Requests and streams may fail with `overloaded` before they reach the engine. An essential request
+   * never does, so its callers must bound their number.
+   */
+  readonly methods: {
+    readonly [Name in keyof T]: "request" | "essential" | "notification" | "stream";
+  };
 }
 
 /** A result from the other side, which is always a promise if that is another thread. */

@@ -19,7 +19,7 @@ export const JOB_CALLS: Endpoint<JobEndpoint> = {
   methods: {
     lock: "request",
     unlock: "notification",
-    declare: "request",
+    declare: "essential",
     requestLeader: "request",
   },
 };

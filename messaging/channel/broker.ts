@@ -27,10 +27,10 @@ export const CHANNELS: Endpoint<Channels> = {
   name: "channels",
   create: (context: RuntimeContext) => new Broker(context),
   methods: {
-    receive: "request",
+    receive: "essential",
     publish: "request",
     enqueue: "request",
-    subscribe: "request",
+    subscribe: "essential",
     unsubscribe: "notification",
     subscriberCount: "request",
   },

@@ -15,9 +15,9 @@ export const OBJECT_DATA: Endpoint<ObjectData> = {
   name: "object data",
   create: (context: DataContext) => new ObjectData(context),
   methods: {
-    open: "request",
-    entries: "request",
-    append: "request",
+    open: "essential",
+    entries: "essential",
+    append: "essential",
     forget: "notification",
     close: "notification",
   },

@@ -31,7 +31,7 @@ export const PIPES: Endpoint<Pipes> = {
   name: "object pipes",
   create: (context: MemberContext) => new Pipes(context),
   methods: {
-    listen: "request",
+    listen: "essential",
     open: "notification",
     write: "notification",
     close: "notification",

@@ -20,7 +20,7 @@ export const SOCKET_QUERY: Method<readonly number[], readonly number[]> = jsonMe
 export const OBJECT_QUERIES: Endpoint<ObjectQueries> = {
   name: "object queries",
   create: (runtime: MemberRuntime) => new ObjectQueries(runtime),
-  methods: { serve: "request", askForSockets: "request" },
+  methods: { serve: "essential", askForSockets: "essential" },
 };
 
 /** See the module. */

@@ -102,6 +102,7 @@ export async function exclusive<R>(
     );
     if (held === undefined) return undefined;
     try {
+      signal?.throwIfAborted(); // while the grant was on its way
       if (!engine.isRevoked(held)) return await work(held);
     } finally {
       engine.revoke(held);

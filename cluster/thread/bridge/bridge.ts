@@ -25,7 +25,7 @@ type Target = number | readonly [call: number, index: number];
 /** A signal's id, or its reason if it has aborted. */
 type SignalReference = number | Thrown;
 /** An argument that is more than plain data. */
-type Reference = readonly [
+type Reference = [
   index: number,
   kind: "function" | "error" | "signal" | "lease",
   signal?: SignalReference,
@@ -65,6 +65,8 @@ export class Bridge {
   readonly #owners = new WeakMap<object, ReceivedSignal>();
   readonly #pending = new Map<number, PendingCall>();
   readonly #methods: Callable[] = [];
+  /** The leases among the arguments in the batch. */
+  readonly #unsentLeases: (readonly [Reference, AbortSignal])[] = [];
   #batch: unknown[] = [];
   #lastId = 0;
   #defined = 0;
@@ -101,6 +103,10 @@ export class Bridge {
 
   /** Removes and returns the messages so far. */
   take(): unknown[] {
+    // A batch that was held back travels with a newer member lease, and its calls start before its aborts.
+    for (const [reference, signal] of this.#unsentLeases.splice(0)) {
+      if (signal.aborted) reference[2] = this.#reference(signal);
+    }
     const batch = this.#batch;
     this.#batch = [];
     return batch;
@@ -190,7 +196,16 @@ export class Bridge {
     if (value instanceof Error) return [this.#errors.encode(value), [index, "error"]];
     // A clone would take the whole buffer, and only when the batch leaves.
     if (value instanceof Uint8Array) return [new Uint8Array(value)];
-    if (isLease(value)) return [value.token, [index, "lease", this.#reference(value.signal)]];
+    if (isLease(value)) {
+      const reference: Reference = [index, "lease", this.#reference(value.signal)];
+      this.#unsentLeases.push([reference, value.signal]);
+      return [value.token, reference];
+    }
+    if (call !== undefined) {
+      for (const field of Object.values(value)) {
+        if (typeof field === "string") call.bytes += field.length;
+      }
+    }
     const { signal } = value as CallOptions;
     if (call === undefined || typeof signal?.addEventListener !== "function") return [value];
     return [{ ...value, signal: undefined }, [

@@ -35,6 +35,14 @@ const raise = (error) => {
 const thrownBy = (promise) => promise.then(() => assert(false), (error) => error);
 
 describe("Bridge", () => {
+  it("delivers a lease as ended if it ended before its batch left", async () => {
+    const { stub } = connect({ run: ({ signal }) => signal.reason });
+    const lease = new AbortController();
+    const reason = stub.run({ token: 1, signal: lease.signal });
+    lease.abort("lapsed");
+    assertEquals(await reason, "lapsed");
+  });
+
   it("keeps the order and arguments of any calls, and fails only those that cannot be cloned", async () => {
     const values = [
       undefined,

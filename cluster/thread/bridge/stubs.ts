@@ -24,6 +24,7 @@ export function stubOf<T>(
         return error === undefined ? bridge.request(target, args) : Promise.reject(error);
       };
       if (kind === "request") return [method, request];
+      if (kind === "essential") return [method, (...args) => bridge.request(target, args)];
       if (kind === "stream") {
         return [method, (...args) => emitted((emit) => request(emit, ...args))];
       }
