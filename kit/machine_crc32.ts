@@ -8,7 +8,9 @@ export function scriptedCrc32(bytes: Uint8Array, before: number = 0): number {
 
 /**
  * CRC-32/IEEE of `bytes`, continuing from `before`. It detects corruption, not tampering. With zlib
- * it runs at several GB/s.
+ * it runs at several GB/s. Bun 1.4's rejects an undefined `before`.
  */
 export const crc32: (bytes: Uint8Array, before?: number) => number =
-  typeof zlib.crc32 === "function" ? (bytes, before) => zlib.crc32(bytes, before) : scriptedCrc32;
+  typeof zlib.crc32 === "function"
+    ? (bytes, before = 0) => zlib.crc32(bytes, before)
+    : scriptedCrc32;

@@ -9,6 +9,8 @@
  * @module
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { systemClock } from "../../kit/clock.ts";
+import { within } from "../../kit/pause.ts";
 import { hostPort } from "../../kit/pure/ip.ts";
 import { reportHandshake } from "./guard.ts";
 import { pipeDelayingFin } from "./half_close.ts";
@@ -21,6 +23,8 @@ import { remoteAddrOf } from "../http2/http_version.ts";
 import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
+/** Deno 2.6 may never report that a server has closed, although its port is free. */
+const CLOSE_TIMEOUT_MS = 1_000;
 
 async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void): Promise<Server> {
   const certificates = new ServerCertificates(tls);
@@ -123,7 +127,7 @@ export async function listenRelayed(
       options.signal?.removeEventListener("abort", close);
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       for (const socket of sockets) socket.destroy();
-      await Promise.all([closed, inner.close()]);
+      await Promise.all([within(systemClock(), CLOSE_TIMEOUT_MS, closed), inner.close()]);
     })();
     return closing;
   };
