@@ -16,10 +16,8 @@ export function wasBodyRead(c: Context): boolean {
 
 /** Reads a request's body as it arrives, in the way that is cheapest on its server. */
 export async function readBody(c: Context, length: number, consume: Consumer): Promise<void> {
-  const incoming = isNodeEnv(c.env) ? c.env.incoming as IncomingMessage : undefined;
-  if (incoming?.readableDidRead === false && !incoming.destroyed) {
-    return await readIncoming(incoming, consume);
-  }
+  const incoming = unreadIncoming(c);
+  if (incoming !== undefined) return await readIncoming(incoming, consume);
   // Hono keeps a body that middleware has read.
   if (c.req.raw.bodyUsed) return void consume(new Uint8Array(await c.req.arrayBuffer()));
   const { body } = c.req.raw;
@@ -32,7 +30,14 @@ export async function readBody(c: Context, length: number, consume: Consumer): P
   }
 }
 
-function readIncoming(incoming: IncomingMessage, consume: Consumer): Promise<void> {
+/** The request of a Node server, unless middleware has read from it. */
+export function unreadIncoming(c: Context): IncomingMessage | undefined {
+  const incoming = isNodeEnv(c.env) ? c.env.incoming as IncomingMessage : undefined;
+  return incoming?.readableDidRead === false && !incoming.destroyed ? incoming : undefined;
+}
+
+/** Reads the request of a Node server, until it ends or closes. */
+export function readIncoming(incoming: IncomingMessage, consume: Consumer): Promise<void> {
   return new Promise((resolve, reject) => {
     // Middleware that looked at the body has made a web stream, which pauses the request when it is full.
     const resume = () => incoming.resume();

@@ -23,6 +23,7 @@ import { DelayedAck } from "../liveness/delayed_ack.ts";
 import type { Conn, TransportHandlers } from "../transport.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import { httpVersionMajor, isNodeEnv, rawPathOf, remoteAddrOf } from "./http_version.ts";
+import { RECEIVE_TIMEOUT_MS, receivePackets } from "./packet_body.ts";
 import { PacketReceiver } from "./packet_receiver.ts";
 import { NodeStreamConn } from "./node_stream_conn.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
@@ -38,9 +39,6 @@ import {
 } from "./protocol.ts";
 import { isFromOutside, type RouteGuard } from "../secure/route_guard.ts";
 import { UntrustedBodies } from "./untrusted_bodies.ts";
-
-/** Timeout for receiving a packet request. ckit's clients give up after 5 s. */
-const RECEIVE_TIMEOUT_MS = 10_000;
 
 /** Options of {@link Acceptor}. */
 export interface AcceptorOptions {
@@ -155,11 +153,8 @@ export class Acceptor {
         if (await receiveFromNode(stream, receiver) !== 200) this.#counters.requestsRefused++;
         return alreadySent();
       }
-      // Hono keeps a body that middleware has read.
-      const kept = c.req.raw.bodyUsed ? await c.req.arrayBuffer().catch(() => null) : undefined;
-      if (kept === null) return this.#refuse(BODY_CONSUMED);
-      const { body } = kept === undefined ? c.req.raw : new Response(kept);
-      const status = await receiveFromFetch(body, receiver);
+      const isConsumed = c.req.raw.bodyUsed && await c.req.arrayBuffer().catch(() => null) === null;
+      const status = isConsumed ? BODY_CONSUMED : await receivePackets(c, receiver);
       return status === 200 ? new Response(null, { status }) : this.#refuse(status);
     } finally {
       receiver.release();
@@ -288,35 +283,4 @@ function receiveFromNode(stream: ServerHttp2Stream, receiver: PacketReceiver): P
     if (stream.destroyed) finish(400);
     else stream.resume();
   });
-}
-
-/** Reads the body and returns the response status. */
-async function receiveFromFetch(
-  body: ReadableStream<Uint8Array> | null,
-  receiver: PacketReceiver,
-): Promise<number> {
-  if (body === null) return receiver.end();
-  const reader = body.getReader();
-  let failure: number | undefined;
-  const fail = (status: number) => {
-    failure = status;
-    reader.cancel().catch(() => {});
-  };
-  const timer = setTimeout(() => fail(400), RECEIVE_TIMEOUT_MS);
-  receiver.onEvicted = () => fail(503);
-  try {
-    for (;;) {
-      const { done, value } = await reader.read();
-      if (done) return failure ?? receiver.end();
-      const refused = receiver.push(value);
-      if (refused !== undefined) {
-        reader.cancel().catch(() => {});
-        return refused;
-      }
-    }
-  } catch {
-    return 400;
-  } finally {
-    clearTimeout(timer);
-  }
 }
