@@ -131,9 +131,12 @@ export interface NodeOptions extends SecretOptions {
 }
 
 /** {@link NodeOptions}, checked and complete. */
-export interface ResolvedNodeOptions
-  extends
-    Omit<Required<NodeOptions>, "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry"> {
+export interface ResolvedNodeOptions extends
+  Omit<
+    Required<NodeOptions>,
+    "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry" | "secret"
+  > {
+  readonly secret: string | undefined;
   readonly limits: Required<NodeLimits>;
   readonly logger: Logger;
   readonly discovery: Discovery | undefined;
