@@ -47,7 +47,13 @@ export class Attempt {
     );
     // A handler that stops early for its signal may well return normally.
     if (this.abortReason !== undefined) throw this.abortReason;
-    return result === undefined ? [name, token, "done"] : [name, token, "done", result];
+    return this.done(result);
+  }
+
+  /** The report of a success, with the encoded result if that is kept. */
+  done(result: string | undefined): Report {
+    const { name, token } = this;
+    return this.#keepsResult ? [name, token, "done", result!] : [name, token, "done"];
   }
 
   /** The report of a failure. Never throws. */

@@ -38,7 +38,7 @@ export function memberIn(
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
     openDisk: diskOf(world, addr)?.data.opener(random),
-    thread: world.workloads.find((one) => one.thread)?.thread!(sim, random),
+    thread: world.workloads.find((one) => one.thread)?.thread?.(sim, random),
     during: (promise) => promise, // the simulation advances time itself
   };
   const simulated = coordination("simulated", {

@@ -38,7 +38,9 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     const add = (data: string) => trial.queue.add(data, { key: trial.key() });
     await trial.configure({ perKey: perKey(LONG_MS) });
     for (const data of "12") await add(data);
-    await trial.report((await trial.claim()).attempts.map((attempt) => attempt.done(null)));
+    await trial.report(
+      (await trial.claim()).attempts.map((attempt) => attempt.done(JSON.stringify(null))),
+    );
     await add("3");
     await trial.gap();
     const { data } = await trial.claim();
@@ -126,7 +128,7 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     trial.expect(data === "new", `a replaced task ran with ${data}`);
     await add("again", "replace");
     await trial.gap();
-    await trial.report(attempts.map((attempt) => attempt.done(null)));
+    await trial.report(attempts.map((attempt) => attempt.done(JSON.stringify(null))));
     const { waiting, delayed } = await trial.queue.stats();
     trial.expect(waiting + delayed === 1, "the replacement of an active task was lost");
   },
@@ -145,7 +147,9 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
   async result(trial) {
     await trial.configure({ keepResultMs: LONG_MS });
     const id = await trial.queue.add("task", { id: trial.key() });
-    await trial.report((await trial.claim()).attempts.map((attempt) => attempt.done("receipt")));
+    await trial.report(
+      (await trial.claim()).attempts.map((attempt) => attempt.done(JSON.stringify("receipt"))),
+    );
     await trial.gap();
     const query = { type: "result", queue: trial.name, name: id } as const;
     const outcome = await sendQuery<TaskOutcome>(trial.context, trial.partition, query, undefined);
