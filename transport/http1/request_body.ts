@@ -67,7 +67,9 @@ async function readReusing(
 ): Promise<void> {
   for (let buffer = new ArrayBuffer(Math.min(length, READ_BYTES));;) {
     const { done, value } = await reader.read(new Uint8Array(buffer));
-    if (done || !consume(value)) return;
+    if (done) return;
+    // Deno keeps the resource of a body that is neither read to its end nor cancelled.
+    if (!consume(value)) return await reader.cancel();
     buffer = value.buffer;
   }
 }
