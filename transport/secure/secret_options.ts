@@ -23,7 +23,7 @@ export interface SecretOptions {
 export function checkSecretOptions(
   action: string,
   options: SecretOptions,
-): Required<SecretOptions> {
+): { readonly secret: string | undefined; readonly acceptedSecrets: readonly string[] } {
   const secret = checkSecret(action, options.secret);
   return { secret, acceptedSecrets: checkAcceptedSecrets(action, options.acceptedSecrets, secret) };
 }
