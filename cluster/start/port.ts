@@ -16,6 +16,7 @@ import {
   type ServerTlsOptions,
 } from "../../transport/server/listen.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
+import { isClusterWorker } from "./cluster_worker.ts";
 import { listenHost } from "./listen_host.ts";
 
 /** Options of {@link openPort}. */
@@ -124,10 +125,7 @@ async function bindFixed(bind: Bind, port: number, options: PortOptions): Promis
     } catch (error) {
       if (!isInUse(error)) throw error;
       const { message, cause } = error as Error;
-      const { isWorker } = globalThis.process.getBuiltinModule("node:cluster") as {
-        readonly isWorker?: boolean;
-      };
-      if (!isWorker || performance.now() >= untilMs) {
+      if (!isClusterWorker() || performance.now() >= untilMs) {
         throw new Error(`${message.replace(/\.$/, "")}. ${remedy}`, { cause });
       }
     }

@@ -205,6 +205,15 @@ describe("workers of node:cluster", ALL, () => {
     process.kill(first.pid, "SIGINT");
     assertEquals((await eventually(() => serversOf(first.process)[1])).addr, first.addr);
   });
+
+  it("wait for their port with a thread too", SLOW, async () => {
+    await using machine = new Machine();
+    await using holder = await listen({ fetch: () => new Response() });
+    const primary = machine.spawn({ WORKERS: "1", THREAD: "1", CK_LISTEN: holder.addr });
+    await primary.writes("out", "is in use: waiting");
+    await holder[Symbol.asyncDispose]();
+    assertEquals((await eventually(() => serversOf(primary)[0])).addr, holder.addr);
+  });
 });
 
 describe("a program that drains on SIGTERM", ALL, () => {
@@ -230,10 +239,10 @@ describe("a program that drains on SIGTERM", ALL, () => {
     });
   }
 
-  for (const mode of ["1", "close"]) {
-    it(`keeps its calls as the only member (DRAIN=${mode})`, SLOW, async () => {
+  for (const env of [{ DRAIN: "1" }, { DRAIN: "close" }, { DRAIN: "1", THREAD: "1" }]) {
+    it(`keeps its calls as the only member (${new URLSearchParams(env)})`, SLOW, async () => {
       await using machine = new Machine();
-      const only = await machine.start({ DRAIN: mode });
+      const only = await machine.start(env);
       assertEquals(await kill(only, "SIGTERM"), 0);
       assertMatch(only.process.out, /"last":1/);
       assert(!only.process.out.includes("still runs"));

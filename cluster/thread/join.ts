@@ -8,6 +8,7 @@ import type { CallOptions } from "../../kit/calls.ts";
 import { memberVariable } from "../../kit/environment.ts";
 import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
+import { checkClientTls } from "../../transport/tls/credentials.ts";
 import type { Closable } from "../facade.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
@@ -97,6 +98,7 @@ function configOf(
     "registry",
     "logger",
   ];
+  if (tls !== undefined) checkClientTls(tls, "join"); // the engine never sees a failure of `certificates`
   const { certificates: _, ...plainTls } = tls ?? {};
   return {
     plain: {

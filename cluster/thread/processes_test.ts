@@ -92,6 +92,8 @@ describe("a member with a real thread", needs("net", "read", "write", "run", "en
       TypeError,
       "'connectionString'",
     );
+    const certificates = () => assert(false, "no vault");
+    await assertRejects(join({ tls: { certificates } }), TypeError, "no vault");
     await assertRejects(join({ thread: "yes" }), TypeError, "'thread'");
     await assertRejects(join({ maxBlockMs: 1 }), RangeError, "'maxBlockMs'");
     assertThrows(

@@ -6,7 +6,7 @@ import { Cluster, gossip } from "../../../mod.ts";
 import { exclusive, objects } from "../../../objects/mod.ts";
 import { testTls } from "../../http/_harness.ts";
 
-const { DRAIN, GOSSIP, TLS, WORKERS } = process.env;
+const { DRAIN, GOSSIP, THREAD, TLS, WORKERS } = process.env;
 const say = (line: object) => console.log(JSON.stringify(line));
 
 if (WORKERS && workers.isPrimary) {
@@ -19,6 +19,7 @@ if (WORKERS && workers.isPrimary) {
     drainTimeoutMs: 100_000,
     logger: { debug() {}, info() {}, warn, error: warn },
     ...(GOSSIP && { coordination: gossip() }),
+    ...(THREAD && { thread: true }),
     ...(TLS && { tls: testTls() }),
   });
   const echoes = GOSSIP ? undefined : objects(cluster, "echo", () => ({ echo: (n: number) => n }));
@@ -45,6 +46,7 @@ if (WORKERS && workers.isPrimary) {
   });
   const drain = () =>
     server.close(async () => {
+      if (THREAD) await cluster.api().request("/ready"); // no socket keeps the process alive meanwhile
       if (DRAIN !== "idle") say({ last: await count().catch(String) });
       if (DRAIN === "close") await cluster.close();
     });

@@ -275,7 +275,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     callGuarded(() => {
       const credentials = this.options.tls?.certificates?.();
       if (credentials !== undefined && !sameCredentials(this.#credentials, credentials)) {
-        this.#control.setCredentials(this.#credentials = credentials);
+        this.#control.setCredentials(this.#credentials = { ...credentials });
       }
     }, () => {}); // the engine keeps the last ones
   }

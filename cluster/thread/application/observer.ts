@@ -1,5 +1,6 @@
 import type { Hono } from "hono";
 import type { Engine } from "../../../coordination/engine.ts";
+import { keepAliveDuring } from "../../../kit/keep_alive.ts";
 import type { OwnRegistry } from "../../../metrics/_own_registry.ts";
 import type { ClusterAdmin } from "../../facade.ts";
 import { ClusterCounts } from "../../http/counts.ts";
@@ -48,7 +49,10 @@ export class Observer {
 
   /** Adds the engine's metrics to the user's registry. @throws {Error} When that has one of their names. */
   showMetrics(heads: readonly MetricHead[]): () => void {
-    return this.#register(relayedMetrics(heads, this.#control.readMetrics), "a cluster");
+    return this.#register(
+      relayedMetrics(heads, () => this.#waiting(this.#control.readMetrics())),
+      "a cluster",
+    );
   }
 
   /** See `Internals.addMetrics`. */
@@ -59,11 +63,11 @@ export class Observer {
 
   api(options: ApiOptions): Hono {
     limitsOf(options);
-    return addNotFound(relayedRoutes(this.#control.fetch, { ...options }), this.counts);
+    return addNotFound(relayedRoutes(this.#fetch, { ...options }), this.counts);
   }
 
   metricsRoutes(): Hono {
-    return relayedRoutes(this.#control.fetch, undefined);
+    return relayedRoutes(this.#fetch, undefined);
   }
 
   forward(of: Parameters<ClusterAdmin["leader"]>[0], request: Request): Promise<Response> {
@@ -81,6 +85,17 @@ export class Observer {
       of,
       request,
     );
+  }
+
+  readonly #fetch: Control["fetch"] = (...args) => {
+    const items = this.#control.fetch(...args);
+    const next = items.next.bind(items);
+    return Object.assign(items, { next: () => this.#waiting(next()) });
+  };
+
+  /** A member that stands by closes once nothing keeps its process alive. */
+  #waiting<T>(promise: Promise<T>): Promise<T> {
+    return this.#runtime()?.isShutdownPending ? keepAliveDuring(promise) : promise;
   }
 
   #register(metrics: OwnRegistry, owner: string): () => void {

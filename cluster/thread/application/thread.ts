@@ -15,6 +15,7 @@ import type { Endpoint } from "../../../coordination/engine.ts";
 import { systemEnvironment } from "../../../coordination/environment.ts";
 import type { Environment } from "../../../coordination/strategy.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";
+import { isClusterWorker } from "../../start/cluster_worker.ts";
 import type { EngineMessage } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
@@ -47,6 +48,7 @@ export interface ThreadOptions {
 /** The engine's `workerData.ckEngine`. */
 export interface EngineData {
   readonly isDefaultFile: boolean;
+  readonly isClusterWorker: boolean;
   readonly release: string;
   readonly buffer: SharedArrayBuffer;
   readonly strategy: string;
@@ -62,6 +64,7 @@ export function startWorker(
 ): EngineThread {
   const ckEngine: EngineData = {
     isDefaultFile: file === undefined,
+    isClusterWorker: isClusterWorker(),
     release: RELEASE,
     buffer: shared.buffer,
     strategy: coordination.name,
@@ -87,10 +90,11 @@ export function startWorker(
 }
 
 export function startFailure(cause: unknown): Error {
+  const remedy = wordOf(cause).includes("Requires read access")
+    ? "let Deno read the files of @ck/cluster, with --allow-read"
+    : "keep @ck/cluster out of your bundle, or pass an 'engineFile' that calls runEngine() of @ck/cluster/engine";
   return new Error(
-    `Cannot join as the member's thread did not start (${
-      wordOf(cause)
-    }): keep @ck/cluster out of your bundle, or pass an 'engineFile' that calls runEngine() of @ck/cluster/engine`,
+    `Cannot join as the member's thread did not start (${wordOf(cause)}): ${remedy}`,
     { cause },
   );
 }
