@@ -206,7 +206,8 @@ describe("workers of node:cluster", ALL, () => {
     assertEquals((await eventually(() => serversOf(first.process)[1])).addr, first.addr);
   });
 
-  it("wait for their port with a thread too", SLOW, async () => {
+  const skip = "Deno" in globalThis; // it starts no threads in these workers
+  it("wait for their port with a thread too", { ...SLOW, skip }, async () => {
     await using machine = new Machine();
     await using holder = await listen({ fetch: () => new Response() });
     const primary = machine.spawn({ WORKERS: "1", THREAD: "1", CK_LISTEN: holder.addr });

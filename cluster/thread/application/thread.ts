@@ -92,6 +92,8 @@ export function startWorker(
 export function startFailure(cause: unknown): Error {
   const remedy = wordOf(cause).includes("Requires read access")
     ? "let Deno read the files of @ck/cluster, with --allow-read"
+    : wordOf(cause).includes("process.connected")
+    ? "Deno starts no threads in workers of node:cluster, so start separate processes, or omit 'thread'"
     : "keep @ck/cluster out of your bundle, or pass an 'engineFile' that calls runEngine() of @ck/cluster/engine";
   return new Error(
     `Cannot join as the member's thread did not start (${wordOf(cause)}): ${remedy}`,
