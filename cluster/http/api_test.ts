@@ -134,6 +134,7 @@ describe("cluster.api()", () => {
     assertEquals([healthy, status], [false, "degraded"]);
     await a.close();
     assertEquals((await ask(a.api(), "/ready")).status, 503);
+    assertEquals((await a.api().get("/own", (c) => c.text("")).request("/own")).status, 200);
   });
 
   it("accepts admin requests only with the secret, and none without a configured secret", async () => {

@@ -108,7 +108,12 @@ export function relayedRoutes(
     };
     void untilAborted(c.req.raw.signal).then(cancel);
     const first = await items.next().catch(() => undefined);
-    if (first === undefined) return c.json({ error: "this member has stopped" }, 503);
+    if (first === undefined) {
+      await next();
+      if (c.res.status !== 404) return;
+      c.res = undefined;
+      return void (c.res = c.json({ error: "this member has stopped" }, 503));
+    }
     if (first.done) return await next();
     const { hasBody, ...init } = first.value as ResponseHead;
     if (!hasBody) cancel();

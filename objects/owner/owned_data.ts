@@ -1,5 +1,9 @@
 import type { Engine, Returned } from "../../coordination/engine.ts";
 import { OBJECT_DATA, type ObjectData, type StoredEntries } from "../engine/data.ts";
+import { bytesOfChange } from "../../store/core/change.ts";
+
+/** Above the engine's own limit, so only a stalled engine on another thread reaches it. */
+const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 
 /** The stored data of one partition in one leader epoch. See {@link ObjectData}. */
 export class OwnedData {
@@ -7,6 +11,7 @@ export class OwnedData {
   readonly #data: ObjectData;
   readonly #partition: number;
   readonly #epoch: number;
+  #pendingBytes = 0;
 
   constructor(engine: Engine, partition: number, epoch: number) {
     this.#engine = engine;
@@ -32,7 +37,14 @@ export class OwnedData {
     writer: number,
     writes: Parameters<ObjectData["append"]>[3],
   ): ReturnType<ObjectData["append"]> {
-    return this.#data.append(this.#partition, this.#epoch, writer, writes);
+    if (this.#pendingBytes > MAX_PENDING_BYTES) return "overloaded";
+    const appended = this.#data.append(this.#partition, this.#epoch, writer, writes);
+    if (typeof appended === "string") return appended;
+    const bytes = bytesOfChange({ writes, result: null });
+    const settled = (): number => this.#pendingBytes -= bytes;
+    this.#pendingBytes += bytes;
+    appended.then(settled, settled);
+    return appended;
   }
 
   forget(writer: number): void {
