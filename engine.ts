@@ -26,6 +26,7 @@ import { OBJECT_DATA } from "./objects/engine/data.ts";
 import { PIPES } from "./objects/engine/pipes.ts";
 import { OBJECT_QUERIES } from "./objects/engine/queries.ts";
 import { STORES } from "./store/client/endpoint.ts";
+import { unpackBatch } from "./cluster/thread/bridge/packing.ts";
 
 const ENDPOINTS: readonly Endpoint<unknown>[] = [
   ADMIN,
@@ -79,7 +80,7 @@ export function runEngine(): void {
     join: (options) =>
       Cluster.join({ ...options, coordination: STRATEGIES[strategy]!(strategyOptions as never) }),
   });
-  parentPort!.on("message", (batch) => bridge.receive(batch));
+  parentPort!.on("message", (batch) => bridge.receive(unpackBatch(batch)));
 }
 
 if (workerData?.ckEngine?.isDefaultFile) runEngine();

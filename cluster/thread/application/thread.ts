@@ -19,9 +19,14 @@ import { isClusterWorker } from "../../start/cluster_worker.ts";
 import type { EngineMessage } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
+import { packBatch } from "../bridge/packing.ts";
 
 /** The npm build replaces it. */
 const PACKAGE_ROOT = "../../../";
+/** Node would let a second young generation grow by about 100 MB under load. */
+const LIMITS = "Deno" in globalThis || "Bun" in globalThis
+  ? {}
+  : { resourceLimits: { maxYoungGenerationSizeMb: 24 } };
 
 /** The application's end of the engine's thread, real or simulated. */
 export interface EngineThread {
@@ -73,7 +78,7 @@ export function startWorker(
   };
   let worker: Worker;
   try {
-    worker = new Worker(file ?? defaultFile(), { workerData: { ckEngine } });
+    worker = new Worker(file ?? defaultFile(), { workerData: { ckEngine }, ...LIMITS });
   } catch (cause) {
     throw startFailure(cause);
   }
@@ -84,7 +89,7 @@ export function startWorker(
   keepAlive.add(worker);
   return {
     environment: systemEnvironment(keepAlive),
-    send: (batch) => worker.postMessage(batch),
+    send: (batch) => worker.postMessage(packBatch(batch)),
     terminate: () => worker.terminate(),
   };
 }

@@ -6,6 +6,7 @@ import { untilAborted } from "../../../kit/pause.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Bridge } from "./bridge.ts";
+import { packBatch, unpackBatch } from "./packing.ts";
 import { methodOf, post, stubOf } from "./stubs.ts";
 
 function connect(implementation, kinds = {}, options = {}) {
@@ -76,6 +77,13 @@ describe("Bridge", () => {
       await Promise.all([...results, stub.echo()]);
       assertEquals(seen, calls.filter((args) => !args.includes(values.at(-1))), `seed ${seed}`);
       assertEquals([errors.length + seen.length, bridge.pendingBytes], [12, 0], `seed ${seed}`);
+    }
+  });
+
+  it("packs a batch without changing any item", () => {
+    for (const item of [undefined, null, 0.1, NaN, Infinity, false, "", '"\ud800', [undefined]]) {
+      const batch = [item, ...Array(99).fill(undefined)];
+      assertEquals(unpackBatch(structuredClone(packBatch(batch))), batch);
     }
   });
 
