@@ -54,7 +54,8 @@ describe("bad input", () => {
       { type: "update", name: "b", profile: { weight: -1 } },
       { type: "set", name: "x", text: {} },
       { type: "pause", forMs: "long", atMs: 0 },
-      { type: "assign", changes: [{ partition: "length" }] },
+      { type: "assign", changes: [{ partition: "length" }], atMs: 0 },
+      { type: "assign", changes: [{ partition: 0, expectedVersion: 1, load: "a~1" }] },
     ];
     for (
       const question of [

@@ -77,6 +77,7 @@ const isCommand = byType({
       shape({ partition: isCount, expectedVersion: isCount, inSync: members, lagging: members }),
     ),
     pin: optional(pairOf(isCount, isMember)),
+    atMs: isCount,
     moves: absent,
     allowsLeaders: absent,
   }),
