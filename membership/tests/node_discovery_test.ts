@@ -255,7 +255,10 @@ describe("Node discovery", () => {
     const log = keptLog();
     const a = create("a", { logger: log });
     await during(a.start(allAddresses));
-    assertEquals(log.lines.filter((line) => line === "warn the node starts alone").length, 1);
+    assertEquals(
+      log.lines.filter((line) => line.startsWith("info no other seed is up yet")).length,
+      1,
+    );
     const b = create("b");
     await during(b.start(allAddresses));
     assert(await clock.until(() => names(a.peers) === "ab" && names(b.peers) === "ab", 5_000));

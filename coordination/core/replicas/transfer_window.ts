@@ -8,8 +8,7 @@ const PERIOD_MS = 1_000;
 const PERIOD_ROUND_TRIPS = 30;
 const MAX_PERIOD_MS = 5_000;
 /** The limit starts at one transfer for this much of the round trip. */
-const ROUND_TRIP_MS_PER_TRANSFER = 5;
-const MAX_INITIAL_TRANSFERS = 16;
+const ROUND_TRIP_MS_PER_TRANSFER = 2.5;
 /** Fewer could mistake a dial or a busy event loop for distance. */
 const MIN_SAMPLES = 4;
 const FIRST_PINGS_INTERVAL_MS = 100;
@@ -53,7 +52,7 @@ export class TransferWindow {
     const longestMs = this.#roundTripMs([...this.#roundTrips.keys()]);
     const initial = !hasFeature({ level }, "sharedTransferWindow")
       ? 0
-      : Math.min(MAX_INITIAL_TRANSFERS, Math.floor(longestMs / ROUND_TRIP_MS_PER_TRANSFER));
+      : Math.floor(longestMs / ROUND_TRIP_MS_PER_TRANSFER);
     return Math.min(
       MAX_TRANSFERS,
       Math.max(MIN_TRANSFERS, initial, ...countsOf(senders), ...countsOf(ends)),

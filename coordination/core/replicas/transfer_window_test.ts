@@ -38,7 +38,7 @@ describe("TransferWindow", () => {
   it("starts higher for a member whose pings are all slow, if senders share their windows", () => {
     const limits = [[40, 40, 40, 90], [900, 900, 900, 900], [80, 80, 80], [80, 1, 80, 80]]
       .map((samplesMs) => measured(...samplesMs).update(movesOf(20), 0, 4));
-    assertEquals(limits, [8, 16, 2, 2]);
+    assertEquals(limits, [16, 32, 2, 2]);
     assertEquals(measured(80, 80, 80, 80).update(movesOf(20), 0, 3), 2);
   });
 
