@@ -17,9 +17,9 @@ import { type Remote, startRemote, type Usage } from "../tests/support/remote.ts
 import { commands } from "./commands.ts";
 import type { Blocking, functions } from "./thread/copy.ts";
 
-const SLICE_MS = 1_000;
-const WARM_UP_MS = 3_000;
-const SERVE_MS = 6_000;
+const SLICE_MS = 1_500;
+const WARM_UP_MS = 6_000;
+const SERVE_MS = 5_000;
 /** The first copy is measured. */
 const LOADS: Readonly<Record<string, readonly [copies: readonly number[], blocking?: Blocking]>> = {
   "idle": [[]],

@@ -65,7 +65,7 @@ export const functions = {
   },
   /** The same seed gives every side the same arrivals. */
   async block({ blockMs, share }: Blocking, durationMs: number, seed: number): Promise<void> {
-    if (share === undefined) return block(await sleep(1_000, blockMs));
+    if (share === undefined) return block(await sleep(500, blockMs));
     const random = (): number => (seed = seed * 48_271 % 2_147_483_647) / 2_147_483_647;
     const endMs = performance.now() + durationMs;
     for (let dueMs = performance.now(); (dueMs -= Math.log(random()) * blockMs / share) < endMs;) {

@@ -32,6 +32,9 @@ const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
   compute: 10 * MINUTE_MS,
   background: 40 * MINUTE_MS, // it may get no processor time until the others have ended
 };
+/** The main acceptance test of each feature. */
+const THREADED_IN_CI =
+  /\/(api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|hooks|local_reads|queue|storage|store|user_code)_test/;
 const ONLINE = { online: true };
 const RELEASE_TIMEOUT_FACTOR = 4;
 const RELEASE_CLUSTER_SEEDS = 100;
@@ -85,7 +88,7 @@ export function ciPlan(options: { each: boolean } = { each: false }): Plan {
     node: tests("node", files.filter(canDifferByRuntime), options),
     bun: tests("bun", files.filter(canDifferByRuntime), options),
     deno: tests("deno", files.filter((file) => !isQuick(file)), options),
-    threaded: threaded("deno", files.filter(isQuick)),
+    threaded: threaded("deno", files.filter((file) => THREADED_IN_CI.test(file))),
     quick: tests("deno", files.filter(isQuick), options),
   };
 }
