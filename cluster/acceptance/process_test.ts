@@ -75,9 +75,14 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
       app.route("/", cluster.routes());
       return cluster;
     });
+    // Workers share no globals. In one process, the second would replace the first as a hot reload.
+    const start = (one) => {
+      Reflect.deleteProperty(globalThis, Symbol.for("@ck/cluster members"));
+      return one.start([]);
+    };
     try {
       await assertRejects(
-        () => Promise.all(workers.map((one) => one.start([]))),
+        () => Promise.all(workers.map(start)),
         Error,
         "is answered by another process",
       );
