@@ -5,10 +5,16 @@ export const MEMBERS = {
     const { swim } = await import("../../gossip/swim/mod.ts");
     const gossip = swim({ preset: "lan" });
     const member = new Node({ name, advertiseAddr: addr, clusterName: "mixed", gossip });
+    let hasStarted = false;
     return {
       member,
-      start: () => member.start(Object.values(peers)).then(() => member.changeState("participant")),
-      read: () => member.peers.filter(({ state }) => state === "participant").length,
+      async start() {
+        await member.start(Object.values(peers));
+        await member.changeState("participant");
+        hasStarted = true;
+      },
+      // Peers see the new state before `changeState` resolves, and `stop` would reject that call.
+      read: () => hasStarted && member.peers.filter(({ state }) => state === "participant").length,
       close: () => member.stop(),
     };
   },
