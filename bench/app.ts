@@ -1,8 +1,10 @@
 /**
- * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--warmup SECONDS] [--soak MINUTES]`: requests a second of `examples/without-redis` and of
- * its Redis version, with three copies each, and with leader-confirmed and exact rate limits.
- * It prints the median of three rounds of 8 s after a warm-up of 40 s, with 1,000 users. Redis is one `redis-server`
- * without replicas or persistence. A round ends when all its tasks are done and all its broadcasts have arrived.
+ * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--warmup SECONDS] [--release NAME]… [--soak MINUTES]`: requests a second of
+ * `examples/without-redis` on the built package, with leader-confirmed and exact rate limits, of the same example in each `--release`, and of
+ * its Redis version, with three copies each and 1,000 users. Redis is one `redis-server` without replicas or persistence.
+ *
+ * The versions take turns in slices of 500 ms. Each warms up for 40 s, and then runs three rounds of 8 s, whose medians are printed.
+ * A slice ends when all its tasks are done and all its broadcasts have arrived.
  *
  * `--soak` runs the cluster version under a steady load instead, prints each copy's heap after GC and its RSS, and fails if they grow by
  * 5 % and 10 % from the middle third to the last. Give it at least 5 minutes, since entries accumulate for the first one.
@@ -17,16 +19,20 @@ import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { soak } from "./app/soak.ts";
 import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
+import { installedProjects, releasesNamed } from "./installed.ts";
 import { closedLoop } from "./objects/load.ts";
 import { installPeers } from "./objects/peers/packages.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { type Redis, startRedis } from "./objects/redis.ts";
 import { head, MIB, row, sum, timed } from "./objects/table.ts";
+import { alternate } from "./slices.ts";
 import type { Usage } from "../tests/support/remote.ts";
 
 help(import.meta.url);
 await packages();
 const ACTION = "measure the example";
+/** A version never waits so long for its turn that its servers close their idle connections. */
+const SLICE_MS = 500;
 const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
 const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
@@ -36,6 +42,7 @@ const { values, positionals } = parseOrExit(ACTION, () =>
       users: { type: "string", default: "1000" },
       seconds: { type: "string", default: "8" },
       warmup: { type: "string", default: "40" },
+      release: { type: "string", multiple: true, default: [] },
       soak: { type: "string" },
     },
   }));
@@ -50,34 +57,49 @@ const users = integerFlag(ACTION, "users", values.users, 1);
 const forMs = integerFlag(ACTION, "seconds", values.seconds, 1) * 1_000;
 const warmupMs = integerFlag(ACTION, "warmup", values.warmup, 1) * 1_000;
 const soakMs = values.soak === undefined ? 0 : integerFlag(ACTION, "soak", values.soak, 1) * 60_000;
+const releases = releasesNamed(ACTION, values.release);
 const runtime = await pathOf(name as RuntimeName);
 endProgramsAtExit();
 
-/** Prints one version's row, and returns its requests a second. */
-async function measure(title: string, env: Record<string, string>, redis?: Redis): Promise<number> {
+/** The running copies of one version. */
+interface Version {
+  readonly visitors: Visitors;
+  used(field: keyof Usage): Promise<number>;
+}
+
+async function start(
+  cleanup: AsyncDisposableStack,
+  env: Record<string, string>,
+  backend: URL | Redis,
+): Promise<Version> {
+  const [project, redis] = backend instanceof URL ? [backend] : [undefined, backend];
   const settings = {
     ...NO_LIMITS,
     ...env,
     ...redis && { REDIS_URL: `redis://127.0.0.1:${redis.port}` },
   };
-  await using copies = await startCopies(runtime, settings, copyCount);
-  using visitors = new Visitors(copies.ports);
+  const copies = cleanup.use(await startCopies(runtime, settings, copyCount, project));
+  const visitors = cleanup.use(new Visitors(copies.ports));
   await visitors.logIn(users);
-  const used = async (field: keyof Usage) => {
-    const usages = await Promise.all(copies.programs.map((one) => one.call<Usage>("usage")));
-    return sum(usages.map((one) => one[field])) + (redis?.usage()[field] ?? 0);
+  return {
+    visitors,
+    async used(field) {
+      const usages = await Promise.all(copies.programs.map((one) => one.call<Usage>("usage")));
+      return sum(usages.map((one) => one[field])) + (redis?.usage()[field] ?? 0);
+    },
   };
-  async function round(forMs: number) {
-    const cpuMs = await used("cpuMs");
-    const { count, p50Ms, p99Ms } = await closedLoop(CALLERS, forMs, (i) => visitors.request(i));
-    const tookMs = forMs + await timed(() => visitors.delivered());
-    return [count / tookMs * 1_000, p50Ms, p99Ms, (await used("cpuMs") - cpuMs) / count * 1_000];
-  }
-  await round(warmupMs); // for the compilers
-  const rounds = [await round(forMs), await round(forMs), await round(forMs)];
-  const medians = rounds[0]!.map((_, column) => median(rounds.map((one) => one[column]!)));
-  row(name, title, ...medians, await used("rssBytes") / MIB);
-  return medians[0]!;
+}
+
+async function slice({ visitors, used }: Version) {
+  const beforeMs = await used("cpuMs");
+  const { count, perSecond, p50Ms, p99Ms } = await closedLoop(
+    CALLERS,
+    SLICE_MS,
+    (i) => visitors.request(i),
+  );
+  const tookMs = count / perSecond * 1_000 + await timed(() => visitors.delivered());
+  const cpuUs = (await used("cpuMs") - beforeMs) / count * 1_000;
+  return { perSecond: count / tookMs * 1_000, p50Ms, p99Ms, cpuUs };
 }
 
 if (soakMs > 0) {
@@ -87,23 +109,35 @@ if (soakMs > 0) {
   if (!await soak(copies, visitors, soakMs)) process.exitCode = 1;
 } else {
   installPeers();
-  await using redis = await startRedis(false);
+  const projects = await installedProjects(releases);
+  await using cleanup = new AsyncDisposableStack();
+  const versions: Record<string, Version> = {
+    "cluster, leader-confirmed limits": await start(cleanup, {}, projects.current),
+    "cluster, exact limits": await start(cleanup, { EXACT_LIMITS: "1" }, projects.current),
+  };
+  for (const [name, project] of projects.releases) {
+    versions[`cluster of ${name}`] = await start(cleanup, {}, project);
+  }
+  versions["Redis"] = await start(cleanup, {}, cleanup.use(await startRedis(false)));
+  await alternate(versions, warmupMs / SLICE_MS, slice); // for the compilers
+  const round = () => alternate(versions, forMs / SLICE_MS, slice);
+  const rounds = [await round(), await round(), await round()];
   head(
     "runtime",
     "version",
     "requests a second",
+    "share of Redis",
     "median, ms",
     "p99, ms",
     "CPU a request, µs",
     "resident, MiB",
   );
-  const ours = [
-    await measure("cluster, leader-confirmed limits", {}),
-    await measure("cluster, exact limits", { EXACT_LIMITS: "1" }),
-  ];
-  const theirs = await measure("Redis", {}, redis);
-  const [fast, exact] = ours.map((rate) => (rate / theirs).toFixed(2));
-  console.log(
-    `\nThe cluster version serves ${fast} times the requests of the Redis version, and ${exact} with exact limits.`,
-  );
+  for (const [title, { used }] of Object.entries(versions)) {
+    const figures = rounds.map((all) => {
+      const { perSecond, p50Ms, p99Ms, cpuUs } = all[title]!;
+      return [perSecond, perSecond / all["Redis"]!.perSecond, p50Ms, p99Ms, cpuUs];
+    });
+    const medians = figures[0]!.map((_, column) => median(figures.map((one) => one[column]!)));
+    row(name, title, ...medians, await used("rssBytes") / MIB);
+  }
 }

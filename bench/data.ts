@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N]`: figures of
+ * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N] [--release NAME]…`: figures of
  * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
  * `mixed`, default reads with 5 % writes and a Hono route that reads twice, beside one Redis;
  * `queue`, beside BullMQ on it; `queue-clients`, only its rows for client workers; `queue-limits`, the cost of limits per key;
@@ -9,6 +9,9 @@
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause. With `persist`, on a PostgreSQL
  * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues` and `postgres-recovery`.
+ *
+ * `memory` and `disk` run the built package, and take each `--release`, such as 0.3.0, as a further side. In these parts and in
+ * `reads`, `mounted` and `encryption`, the sides take turns in slices of 400 ms until each has run for `--seconds`.
  *
  * @module
  */
@@ -19,7 +22,6 @@ import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
 import { backup } from "./data/backup.ts";
 import type { Bench, Rows } from "./data/bench.ts";
-import { besideRedis, reads } from "./data/beside_redis.ts";
 import { capacity } from "./data/capacity.ts";
 import { encryption } from "./data/encryption.ts";
 import { plainRoute } from "./data/http.ts";
@@ -27,6 +29,7 @@ import { mounted } from "./data/mounted.ts";
 import { observed } from "./data/observed.ts";
 import { besideBullmq, clientWorkers, limitsPerKey } from "./data/queue.ts";
 import { readMostly } from "./data/read_mostly.ts";
+import { reads } from "./data/reads.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
 import { contention, lru, partitions, scale } from "./data/workloads.ts";
@@ -36,10 +39,12 @@ import {
   postgresRecovery,
   postgresWrites,
 } from "./data/postgres/parts.ts";
+import { writes } from "./data/writes.ts";
+import { installedProjects, releasesNamed } from "./installed.ts";
 
 const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
-  ["memory", (bench) => besideRedis(bench, false)],
-  ["disk", (bench) => besideRedis(bench, true)],
+  ["memory", (bench) => writes(bench, false)],
+  ["disk", (bench) => writes(bench, true)],
   ["mounted", mounted],
   ["encryption", encryption],
   ["reads", reads],
@@ -75,6 +80,7 @@ const { values, positionals } = parseOrExit("measure", () =>
       seconds: { type: "string", default: "3" },
       rounds: { type: "string", default: "3" },
       megabytes: { type: "string", default: "1000" },
+      release: { type: "string", multiple: true, default: [] },
     },
   }));
 if (positionals.some((name) => !parts.has(name))) {
@@ -86,8 +92,11 @@ if (!commands.has(values.runtime)) {
   );
 }
 const count = integerFlag("measure", "rounds", values.rounds, 1);
+const releases = releasesNamed("measure", values.release);
 await packages();
+let projects: ReturnType<Bench["projects"]> | undefined;
 const bench: Bench = {
+  projects: () => projects ??= installedProjects(releases),
   callers: integerFlag("measure", "callers", values.callers, 1),
   ms: 1_000 * integerFlag("measure", "seconds", values.seconds, 1),
   megabytes: integerFlag("measure", "megabytes", values.megabytes, 1),

@@ -2,6 +2,7 @@
 import { median } from "../../kit/pure/median.ts";
 import type { MemberStart } from "../../tests/support/store_member.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
+import type { Projects } from "../installed.ts";
 import type { Done } from "./load.ts";
 import type { functions } from "./member.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
@@ -12,6 +13,8 @@ export interface Bench {
   readonly callers: number;
   readonly ms: number;
   readonly megabytes: number;
+  /** The projects with the built package, and with each release that `--release` names. */
+  projects(): Promise<Projects>;
 }
 
 /** Figures by their names, for each row of a table. */
@@ -19,6 +22,13 @@ export type Rows = Record<string, Record<string, number>>;
 
 /** Time for JIT compilation and the first write of each partition. */
 export const WARM_MS = 8_000;
+/** How long a side runs before the next takes its turn. */
+export const SLICE_MS = 400;
+
+/** The even number of slices in which a side runs for `--seconds`. */
+export function turnsOf({ ms }: Bench): number {
+  return 2 * Math.ceil(ms / SLICE_MS / 2);
+}
 
 /** Members as processes. */
 export class Members implements AsyncDisposable {

@@ -1,7 +1,5 @@
-import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
-
-/** The two clusters take turns, so that a change in the machine's speed affects both. */
-const TURNS = 8;
+import { alternate } from "../slices.ts";
+import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./bench.ts";
 
 /** Writes a second, and the processor time of all members for each, without and with encryption. */
 export async function encryption(bench: Bench): Promise<Rows> {
@@ -12,14 +10,11 @@ export async function encryption(bench: Bench): Promise<Rows> {
   for (const members of [plain, encrypted]) await write(members, bench.callers, WARM_MS);
   const rows: Rows = {};
   for (const callers of [bench.callers, 8]) {
-    const off = { members: plain, rate: 0, cpuUs: 0 }, on = { ...off, members: encrypted };
-    for (let turn = 0; turn < TURNS; turn++) {
-      for (const side of turn % 2 === 0 ? [off, on] : [on, off]) {
-        const { rate, cpuUs } = await write(side.members, callers, bench.ms / TURNS);
-        side.rate += rate / TURNS;
-        side.cpuUs += cpuUs / TURNS;
-      }
-    }
+    const { off, on } = await alternate(
+      { off: plain, on: encrypted },
+      turnsOf(bench),
+      (members) => write(members, callers, SLICE_MS),
+    );
     rows[`callers: ${3 * callers}`] = {
       "unencrypted": off.rate,
       "encrypted": on.rate,

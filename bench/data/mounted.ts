@@ -1,7 +1,5 @@
-import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
-
-/** The two clusters take turns, so that a change in the machine's speed affects both. */
-const TURNS = 4;
+import { alternate } from "../slices.ts";
+import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./bench.ts";
 
 /** Writes a second by members from `join()`, and by members in the runtime's default server. */
 export async function mounted(bench: Bench): Promise<Rows> {
@@ -15,11 +13,11 @@ export async function mounted(bench: Bench): Promise<Rows> {
   for (const members of [joined, embedded]) await rate(members, 3, bench.callers, WARM_MS);
   const rows: Rows = {};
   for (const [processes, callers] of [[3, bench.callers], [3, 8], [1, 1]] as const) {
-    let [byJoin, byMount] = [0, 0];
-    for (let turn = 0; turn < TURNS; turn++) {
-      byJoin += await rate(joined, processes, callers, bench.ms / TURNS) / TURNS;
-      byMount += await rate(embedded, processes, callers, bench.ms / TURNS) / TURNS;
-    }
+    const { joined: { perSecond: byJoin }, embedded: { perSecond: byMount } } = await alternate(
+      { joined, embedded },
+      turnsOf(bench),
+      async (members) => ({ perSecond: await rate(members, processes, callers, SLICE_MS) }),
+    );
     rows[`callers: ${processes * callers}`] = {
       "`join()`": byJoin,
       "mounted": byMount,

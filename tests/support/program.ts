@@ -72,11 +72,16 @@ export class Program implements AsyncDisposable {
   /** Runs a module with `gc()` exposed, on this runtime unless the path of another is given. */
   static of(
     module: URL,
-    { runtime = process.execPath, env = {} }: { readonly runtime?: string; readonly env?: object },
+    { runtime = process.execPath, env = {}, isInstalled = false }: {
+      readonly runtime?: string;
+      readonly env?: object;
+      /** Whether the module imports the built package instead of the sources. */
+      readonly isInstalled?: boolean;
+    },
   ): Program {
     const flags = basename(runtime).startsWith("deno")
       ? ["run", "-A", "--no-check", "--v8-flags=--expose-gc"]
-      : ["--conditions=source", "--expose-gc"];
+      : [...isInstalled ? [] : ["--conditions=source"], "--expose-gc"];
     return new Program([runtime, ...flags, module], { env, requestTimeoutMs: TIMEOUT_MS });
   }
 

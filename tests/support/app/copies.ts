@@ -12,11 +12,16 @@ export interface Copies extends AsyncDisposable {
   readonly ports: readonly number[];
 }
 
-/** Resolves when all serve and, in a cluster, each leads its share. `REDIS_URL` selects the Redis version. */
+/**
+ * Resolves when all serve and, in a cluster, each leads its share. `REDIS_URL` selects the Redis version.
+ *
+ * @param project A folder with the example and an installed package, to run instead of the sources.
+ */
 export async function startCopies(
   runtime: string,
   settings: Readonly<Record<string, string>>,
   count: number = 3,
+  project?: URL,
 ): Promise<Copies> {
   const free = await freePorts(2 * count);
   const [ports, addrs] = [
@@ -26,16 +31,20 @@ export async function startCopies(
   const BACKEND = "REDIS_URL" in settings ? "redis" : "cluster";
   const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };
   const programs = ports.map((port, at) =>
-    Program.of(new URL("./copy.ts", import.meta.url), {
-      runtime,
-      env: {
-        ...shared,
-        PORT: `${port}`,
-        CK_LISTEN: addrs[at],
-        CK_SEEDS: addrs.join(),
-        ...settings,
+    Program.of(
+      new URL("tests/support/app/copy.ts", project ?? new URL("../../../", import.meta.url)),
+      {
+        runtime,
+        isInstalled: project !== undefined,
+        env: {
+          ...shared,
+          PORT: `${port}`,
+          CK_LISTEN: addrs[at],
+          CK_SEEDS: addrs.join(),
+          ...settings,
+        },
       },
-    })
+    )
   );
   const end = async () => void await Promise.all(programs.map((program) => program.end()));
   try {

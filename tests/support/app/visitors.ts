@@ -3,13 +3,14 @@
  *
  * @module
  */
+import { deadline } from "@std/async";
 import { io, type Socket } from "socket.io-client";
-import { eventually } from "../program.ts";
 import { Connection } from "./connection.ts";
 
 /** Connections, each with one request in flight. */
 export const CALLERS = 60;
 const CITIES = 100;
+const DELIVERY_TIMEOUT_MS = 90_000;
 
 /** Connects a Socket.IO client with a session. */
 export async function openSocket(port: number, cookie: string): Promise<Socket> {
@@ -33,6 +34,7 @@ export class Visitors implements Disposable {
   readonly #sockets: Socket[] = [];
   #requests = 0;
   #missingEvents = 0;
+  #onDelivered: (() => void) | undefined;
 
   constructor(ports: readonly number[]) {
     this.#ports = ports;
@@ -51,7 +53,7 @@ export class Visitors implements Disposable {
     }));
     for (const port of this.#ports) {
       const socket = await openSocket(port, this.#cookies[0]!);
-      this.#sockets.push(socket.onAny(() => this.#missingEvents--));
+      this.#sockets.push(socket.onAny(() => --this.#missingEvents <= 0 && this.#onDelivered?.()));
     }
   }
 
@@ -81,8 +83,12 @@ export class Visitors implements Disposable {
   }
 
   /** Waits until every message and every task's result has reached every socket. */
-  delivered(): Promise<void> {
-    return eventually("all broadcasts and results arrive", () => this.#missingEvents <= 0);
+  async delivered(): Promise<void> {
+    if (this.#missingEvents <= 0) return;
+    const arrived = new Promise<void>((resolve) => this.#onDelivered = resolve);
+    await deadline(arrived, DELIVERY_TIMEOUT_MS).catch(() => {
+      throw new Error(`${this.#missingEvents} broadcasts and results did not arrive`);
+    });
   }
 
   [Symbol.dispose](): void {

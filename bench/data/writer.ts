@@ -1,0 +1,33 @@
+/** A member that writes. It uses only the public interface, so it also runs on earlier releases. */
+import { Cluster, raft } from "@ck/cluster";
+import { eventually } from "../../tests/support/program.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
+import { type Done, flatOut, VALUE } from "./load.ts";
+
+let cluster: Cluster;
+
+export const functions = {
+  /** Resolves once this member leads its share, and every partition has all its replicas. */
+  async join(listen: string, seeds: string[], partitions: number, dir?: string): Promise<void> {
+    const coordination = raft(dir ? { dir } : {});
+    cluster = await Cluster.join({ listen, seeds, partitions, coordination, logger: false });
+    await eventually(
+      "the cluster settles",
+      () =>
+        cluster.partitions.every(({ replicas, adding }) =>
+          replicas.length === seeds.length && adding === undefined
+        ) && cluster.members.every((member) =>
+          cluster.partitions.filter(({ leader }) =>
+            leader === member
+          ).length >=
+            Math.floor(partitions / seeds.length)
+        ),
+    );
+  },
+  write(callers: number, ms: number): Promise<Done> {
+    const store = cluster.store("load");
+    return flatOut(callers, ms, (key) => store.set(key, VALUE));
+  },
+};
+
+serveCalls(functions);

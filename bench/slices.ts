@@ -1,0 +1,32 @@
+/**
+ * Compares systems on a machine whose speed changes: all of them stay running, and take turns in
+ * short slices.
+ *
+ * @module
+ */
+
+/** Measurements by name. */
+export type Figures = Readonly<Record<string, number>>;
+
+/**
+ * Gives each side `turns` slices. Every other turn goes backwards, so a steady drift favours no side.
+ *
+ * @returns The means of each side's figures.
+ */
+export async function alternate<Name extends string, Side, Result extends Figures>(
+  sides: Readonly<Record<Name, Side>>,
+  turns: number,
+  slice: (side: Side) => Promise<Result>,
+): Promise<Record<Name, Result>> {
+  const names = Object.keys(sides) as Name[];
+  const means = new Map(names.map((name) => [name, {} as Record<string, number>]));
+  for (let turn = 0; turn < turns; turn++) {
+    for (const name of turn % 2 === 0 ? names : names.toReversed()) {
+      const mean = means.get(name)!;
+      for (const [figure, value] of Object.entries(await slice(sides[name]))) {
+        mean[figure] = (mean[figure] ?? 0) + value / turns;
+      }
+    }
+  }
+  return Object.fromEntries(means) as Record<Name, Result>;
+}

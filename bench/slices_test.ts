@@ -1,0 +1,15 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { alternate } from "./slices.ts";
+
+describe("alternating slices", () => {
+  it("keep the ratio of the sides on a machine that slows down steadily", async () => {
+    let speed = 100;
+    const means = await alternate(
+      { a: 1, b: 1, c: 2 },
+      4,
+      (factor) => Promise.resolve({ rate: factor * (speed -= 4) }),
+    );
+    assertEquals(means, { a: { rate: 74 }, b: { rate: 74 }, c: { rate: 148 } });
+  });
+});
