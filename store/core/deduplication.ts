@@ -2,7 +2,7 @@ import type { KeyHash } from "../table/hash.ts";
 import { END_CURSOR, Table } from "../table/table.ts";
 import type { RequestId } from "./change.ts";
 import type { ClientRecord } from "./messages.ts";
-import { Queue } from "../../kit/pure/queue.ts";
+import { SequenceSet } from "./sequence_set.ts";
 import type { Usage } from "./usage.ts";
 
 /** How long a request is remembered, in the logical time of the log. */
@@ -12,8 +12,7 @@ const RECORD_BYTES = 64;
 interface Client {
   oldest: number;
   timeMs: number;
-  /** Sorted. They nearly always arrive in order. */
-  readonly sequences: Queue<number>;
+  readonly sequences: SequenceSet;
   /** The results other than `null`. */
   results: Map<number, string> | undefined;
 }
@@ -65,16 +64,14 @@ export class DeduplicationTable {
     const client = this.#clients.get(name);
     if (client === undefined) return undefined;
     if (sequence < client.oldest) return "abandoned";
-    if (client.sequences.at(indexOf(client.sequences, sequence)) !== sequence) return undefined;
+    if (!client.sequences.has(sequence)) return undefined;
     return { result: client.results?.get(sequence) ?? null };
   }
 
   /** No later request of this client is known or abandoned. */
   highestSequence(name: string): number {
     const client = this.#clients.get(name);
-    return client === undefined
-      ? 0
-      : Math.max(client.oldest, client.sequences.at(client.sequences.size - 1) ?? 0);
+    return client === undefined ? 0 : Math.max(client.oldest, client.sequences.highest);
   }
 
   add(request: RequestId, result: string | null, timeMs: number): void {
@@ -89,15 +86,13 @@ export class DeduplicationTable {
     if (client === undefined) {
       this.#clients.set(
         name,
-        client = { oldest, timeMs, sequences: new Queue(), results: undefined },
+        client = { oldest, timeMs, sequences: new SequenceSet(), results: undefined },
       );
     }
     client.timeMs = Math.max(client.timeMs, timeMs);
     client.oldest = Math.max(client.oldest, oldest);
     this.#dropBelow(client, client.oldest);
-    const index = indexOf(client.sequences, sequence);
-    if (client.sequences.at(index) === sequence) return; // a replay over a snapshot
-    client.sequences.insert(index, sequence);
+    if (!client.sequences.add(sequence)) return; // a replay over a snapshot
     if (result !== null) (client.results ??= new Map()).set(sequence, result);
     this.#count(RECORD_BYTES + (result?.length ?? 0));
   }
@@ -123,7 +118,7 @@ export class DeduplicationTable {
   /** Yields one record per request. The table may change meanwhile. */
   *records(): Generator<[string, ClientRecord]> {
     for (const [name, { oldest, timeMs, sequences, results }] of [...this.#clients]) {
-      yield* sequences.slice(0, sequences.size).map((
+      yield* sequences.toArray().map((
         sequence,
       ): [string, ClientRecord] => [name, {
         oldest,
@@ -146,7 +141,7 @@ export class DeduplicationTable {
   /** A copy of the records of a client that is not a named request. */
   recordOf(name: string): { oldest: number; timeMs: number; done: [number, string | null][] } {
     const { oldest = 0, timeMs = 0, sequences, results } = this.#clients.get(name) ?? {};
-    const all = sequences?.slice(0, sequences.size) ?? [];
+    const all = sequences?.toArray() ?? [];
     return {
       oldest,
       timeMs,
@@ -165,7 +160,7 @@ export class DeduplicationTable {
   }
 
   #dropBelow({ sequences, results }: Client, end: number): void {
-    while (sequences.size > 0 && sequences.at(0)! < end) {
+    while (sequences.lowest < end) {
       const sequence = sequences.shift();
       this.#count(-RECORD_BYTES - (results?.get(sequence)?.length ?? 0));
       results?.delete(sequence);
@@ -176,15 +171,4 @@ export class DeduplicationTable {
     this.bytes += bytes;
     this.#usage.deduplicationBytes += bytes;
   }
-}
-
-/** A binary search that tries the last record first. */
-function indexOf(sequences: Queue<number>, sequence: number): number {
-  let low = 0;
-  let high = sequences.size;
-  for (let at = high - 1; low < high; at = (low + high) >> 1) {
-    if (sequences.at(at)! < sequence) low = at + 1;
-    else high = at;
-  }
-  return low;
 }

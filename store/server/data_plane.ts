@@ -37,6 +37,7 @@ import { LocalReads } from "./local_reads.ts";
 import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
 import { Proposals } from "./proposals.ts";
 import type { Replicas } from "./replicas.ts";
+import { ReplicationRounds } from "./replication_rounds.ts";
 import { Revocations } from "./revocations.ts";
 import { Sweeper } from "./sweeper.ts";
 import { TransferLinks } from "./transfer_links.ts";
@@ -76,6 +77,7 @@ export class DataPlane implements LeaderHost {
   readonly localReads: LocalReads;
   readonly revocations: Revocations;
   readonly batches: WriteBatches;
+  readonly rounds: ReplicationRounds;
   readonly stats: StoreStats = new StoreStats();
   readonly transfers: Set<Transfer> = new Set();
   readonly transferLinks: TransferLinks;
@@ -111,6 +113,7 @@ export class DataPlane implements LeaderHost {
     this.localReads = new LocalReads(context, replicas, expiryClock);
     this.revocations = new Revocations(context, (partition) => leaders.get(partition)?.reassign());
     this.batches = new WriteBatches(context, leaders);
+    this.rounds = new ReplicationRounds({ clock, defer, leaders });
     this.transferLinks = new TransferLinks(
       clock,
       (addr) =>
@@ -311,6 +314,7 @@ export class DataPlane implements LeaderHost {
     this.#isClosed = true;
     this.database?.close();
     this.batches.flush();
+    this.rounds.release();
     this.revocations.close();
     for (const leader of this.#leaders.values()) leader.step({ type: "close" });
     this.#cancelHeartbeat?.();

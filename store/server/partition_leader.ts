@@ -25,6 +25,7 @@ import { type Assignments, parseReplicaId } from "./assignments.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LocalReplica, Replicas } from "./replicas.ts";
+import type { ReplicationRounds, Round } from "./replication_rounds.ts";
 import type { Revocations } from "./revocations.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
 import type { TransferLinks } from "./transfer_links.ts";
@@ -48,6 +49,7 @@ export interface LeaderHost {
   readonly transferShare: TransferShare;
   readonly peers: Peers;
   readonly revocations: Revocations;
+  readonly rounds: ReplicationRounds;
   readonly batches: { add(leader: PartitionLeader): void; guardHandoffs(): void };
   /** Whether clients are writing, and no member waits to leave. */
   readonly isBusy: boolean;
@@ -194,7 +196,7 @@ export class PartitionLeader implements PartitionData {
     if (core.hasBatch && !core.isClosed) this.#host.batches.add(this);
     if (this.#isFlushDue || !core.needsFlush) return;
     this.#isFlushDue = true;
-    this.#host.context.defer(this.flush);
+    this.#host.rounds.add(this);
   }
 
   /** Replication needs neither the lease nor the wall clock, which are costly to read. */
@@ -210,7 +212,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   /** Sends and syncs what was appended. */
-  readonly flush = (): void => {
+  flush(): void {
     this.#isFlushDue = false;
     const { transferShare } = this.#host;
     if (!transferShare.isHolding || this.#local.hasLaggingPeer || !this.core.isReady) {
@@ -222,7 +224,7 @@ export class PartitionLeader implements PartitionData {
       this.#isHeld = false;
       this.replicationStep({ type: "flush" });
     });
-  };
+  }
 
   #now(): LeaderTime {
     return this.#host.expiryClock.now(this.#host.epochOf(this.#partition) === this.epoch);
@@ -233,7 +235,7 @@ export class PartitionLeader implements PartitionData {
       case "respond":
         return effect.caller.resolve(effect.result);
       case "append":
-        return this.#send(effect, new AppendCallback(this, effect));
+        return this.#send(effect, new AppendCallback(this, effect, this.#host.rounds));
       case "sync":
         return this.#host.replicas.journal!.afterSync(() =>
           this.replicationStep({ type: "synced", index: effect.index })
@@ -333,13 +335,18 @@ function assignmentOf({ assignments, revocations }: LeaderHost, partition: numbe
 class AppendCallback implements Callback<ReplicaResponse> {
   readonly #leader: PartitionLeader;
   readonly #append: Append;
+  readonly #rounds: ReplicationRounds;
+  readonly #round: Round | undefined;
 
-  constructor(leader: PartitionLeader, append: Append) {
+  constructor(leader: PartitionLeader, append: Append, rounds: ReplicationRounds) {
     this.#leader = leader;
     this.#append = append;
+    this.#rounds = rounds;
+    this.#round = append.inSync ? rounds.sent(append.changes.length) : undefined;
   }
 
   resolve(response: ReplicaResponse | undefined): void {
+    if (this.#round !== undefined) this.#rounds.answered(this.#round);
     this.#leader.replicationStep({ type: "response", append: this.#append, response });
   }
 
