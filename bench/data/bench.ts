@@ -3,6 +3,7 @@ import { median } from "../../kit/pure/median.ts";
 import type { MemberStart } from "../../tests/support/store_member.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import type { Projects } from "../installed.ts";
+import { alternate } from "../slices.ts";
 import type { Done } from "./load.ts";
 import type { functions } from "./member.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
@@ -103,4 +104,31 @@ export async function together(calls: readonly Promise<Done>[]): Promise<Rows[st
     "p50, ms": median(done.map(({ p50Ms }) => p50Ms)),
     "p99, ms": Math.max(...done.map(({ p99Ms }) => p99Ms)),
   };
+}
+
+/**
+ * Warms sides of three processes up, and alternates them with many callers, with eight in each
+ * process, and with one in all.
+ *
+ * @returns Each side's calls a second, by the number of callers.
+ */
+export async function ratesByCallers<Process>(
+  bench: Bench,
+  sides: Readonly<Record<string, readonly Process[]>>,
+  call: (process: Process, callers: number, ms: number) => Promise<Done>,
+): Promise<Rows> {
+  const run = (processes: number, callers: number, turns: number) =>
+    alternate(
+      sides,
+      turns,
+      (side) => together(side.slice(0, processes).map((one) => call(one, callers, SLICE_MS))),
+    );
+  await run(3, bench.callers, WARM_MS / SLICE_MS);
+  const rates: Rows = {};
+  for (const [processes, callers] of [[3, bench.callers], [3, 8], [1, 1]] as const) {
+    for (const [name, mean] of Object.entries(await run(processes, callers, turnsOf(bench)))) {
+      (rates[`callers: ${processes * callers}`] ??= {})[name] = mean["a second"]!;
+    }
+  }
+  return rates;
 }

@@ -1,6 +1,5 @@
 import type { Remote } from "../../tests/support/remote.ts";
-import { alternate } from "../slices.ts";
-import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./bench.ts";
+import { type Bench, Members, ratesByCallers, type Rows, WARM_MS } from "./bench.ts";
 import type { Done } from "./load.ts";
 import { startRedis } from "./redis.ts";
 
@@ -17,19 +16,10 @@ export async function reads(bench: Bench): Promise<Rows> {
     "`get` from the nearest": members.all,
     "Redis: `GET` on a replica": servers.clients,
   };
-  const rates = (processes: number, callers: number, turns: number) =>
-    alternate(
-      sides,
-      turns,
-      (side) =>
-        together(side.slice(0, processes).map((one) => one.call("read", callers, SLICE_MS))),
-    );
-  await rates(3, bench.callers, WARM_MS / SLICE_MS);
+  const all = await ratesByCallers(bench, sides, (one, ...load) => one.call("read", ...load));
   const rows: Rows = {};
-  for (const [processes, callers] of [[3, bench.callers], [3, 8], [1, 1]] as const) {
-    for (const [name, mean] of Object.entries(await rates(processes, callers, turnsOf(bench)))) {
-      (rows[name] ??= {})[`callers: ${processes * callers}`] = mean["a second"]!;
-    }
+  for (const [load, rates] of Object.entries(all)) {
+    for (const [name, rate] of Object.entries(rates)) (rows[name] ??= {})[load] = rate;
   }
   return rows;
 }

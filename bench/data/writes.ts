@@ -1,7 +1,6 @@
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
-import { alternate } from "../slices.ts";
-import { type Bench, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./bench.ts";
+import { type Bench, ratesByCallers, type Rows } from "./bench.ts";
 import type { Done } from "./load.ts";
 import type { functions as model } from "./model.ts";
 import { startRedis } from "./redis.ts";
@@ -27,21 +26,13 @@ export async function writes(bench: Bench, onDisk: boolean): Promise<Rows> {
   if (!onDisk) sides["model"] = await startModel(bench, cleanup);
   sides["Redis: `SET`, `WAIT 2`"] = cleanup.use(await startRedis(bench, onDisk)).clients;
 
-  const rates = (processes: number, callers: number, turns: number) =>
-    alternate(
-      sides,
-      turns,
-      (side) =>
-        together(side.slice(0, processes).map((one) => one.call("write", callers, SLICE_MS))),
-    );
-  await rates(3, bench.callers, WARM_MS / SLICE_MS);
+  const all = await ratesByCallers(bench, sides, (one, ...load) => one.call("write", ...load));
   const rows: Rows = {};
-  for (const [processes, callers] of [[3, bench.callers], [3, 8], [1, 1]] as const) {
-    const means = await rates(processes, callers, turnsOf(bench));
-    for (const [name, mean] of Object.entries(means)) {
-      rows[`callers: ${processes * callers}, ${name}`] = {
-        "a second": mean["a second"]!,
-        [`${OURS} as a share of it, %`]: 100 * means[OURS]!["a second"]! / mean["a second"]!,
+  for (const [load, rates] of Object.entries(all)) {
+    for (const [name, rate] of Object.entries(rates)) {
+      rows[`${load}, ${name}`] = {
+        "a second": rate,
+        [`${OURS} as a share of it, %`]: 100 * rates[OURS]! / rate,
       };
     }
   }
