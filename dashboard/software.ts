@@ -1,7 +1,7 @@
 import type { SelfReport } from "./status.ts";
 
 /** The version of this package. A test holds it equal to that of the manifests. */
-export const RELEASE = "0.3.0";
+export const RELEASE = "0.4.0";
 
 /** What this process runs. */
 export function software(): Pick<SelfReport, "release" | "runtime"> {
