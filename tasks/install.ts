@@ -16,7 +16,7 @@ import { help } from "./usage.ts";
 
 help(import.meta.url);
 await packages();
-const { exports } = await manifest();
+const { exports, version } = await manifest();
 const tempDir = await Deno.makeTempDir({ prefix: "install-" });
 const bun = await runtime("bun");
 const node = await runtime("node");
@@ -279,7 +279,7 @@ async function withDeno({ file }: Packages): Promise<void> {
     "deno.json": JSON.stringify({
       nodeModulesDir: "auto",
       links: ["./package"],
-      imports: { "@ck/cluster": "npm:@ck/cluster@^0.3.0", hono: `npm:${hono}` },
+      imports: { "@ck/cluster": `npm:@ck/cluster@^${version}`, hono: `npm:${hono}` },
     }),
   });
   await run("tar", ["-xzf", file], unpacked);
