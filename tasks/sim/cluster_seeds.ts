@@ -16,10 +16,5 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  postgres: {
-    "entries-skip-load": 44088,
-    "singleton-survives-load": 424416,
-    "ticket-trusted-after-load": 424621,
-  },
   rollback: { "restored-leader-truncates": 413767 },
 };

@@ -2,6 +2,7 @@ import type { Cluster } from "../../../cluster/mod.ts";
 import { keyIn, PARTITIONS, type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { DatabaseFaults } from "./faults.ts";
+import { lossyLoadTrial } from "./lossy_load.ts";
 
 const { leaseMs } = TIMES;
 const KEYS = Array.from({ length: PARTITIONS }, (_, partition) => keyIn(partition));
@@ -30,6 +31,7 @@ export class DatabaseTrials implements Workload {
       this.#burst,
       this.#refusal,
       this.#close,
+      this.#lossyLoad,
     ];
     const count = async () =>
       (await this.#cluster.store("counts").increment("n", 1, { id: "once" })).value;
@@ -108,6 +110,11 @@ export class DatabaseTrials implements Workload {
     model.restore(backup);
     keys.restore(revision);
     await this.#faults.wait(2 * leaseMs);
+    await this.#settled();
+  }
+
+  async #lossyLoad(): Promise<void> {
+    await lossyLoadTrial(this.#faults);
     await this.#settled();
   }
 

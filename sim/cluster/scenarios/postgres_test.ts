@@ -4,8 +4,8 @@ import { runCluster } from "../run.ts";
 import { scenario } from "./postgres.ts";
 
 describe("simulated clusters on a model of PostgreSQL", () => {
-  // In the second, a member calls entries() while it loads a partition.
-  for (const seed of [1, 44_088]) {
+  // The second has the trial of a lossy load.
+  for (const seed of [1, 62]) {
     it(`hold every invariant with seed ${seed}`, { timeout: 120_000 }, async () => {
       const { violation } = await runCluster(seed, { scenario });
       assertEquals(
