@@ -3,7 +3,7 @@ import { unref } from "../../kit/timeout.ts";
 import type { Counters } from "../_counters.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
-import { DelayedAck } from "../liveness/delayed_ack.ts";
+import { ACK_DELAY_MS, DelayedAck } from "../liveness/delayed_ack.ts";
 import {
   BODY_CONSUMED,
   GONE,
@@ -28,6 +28,8 @@ export class Accepted {
   #previousBody: ReadableStreamDefaultController<Uint8Array> | undefined;
   #sequence = 0;
   #receivedBytes = 0;
+  #isAckDue = false;
+  #ackTimer: ReturnType<typeof setTimeout> | undefined;
   /** Responds to the current upload. */
   #respond: ((status: number) => void) | undefined;
 
@@ -41,6 +43,7 @@ export class Accepted {
       flushed: () => Promise.resolve(),
       release: () => {
         clearInterval(heartbeat);
+        clearTimeout(this.#ackTimer);
         this.#body?.close();
         this.#respond?.(GONE);
         this.#body = this.#respond = undefined;
@@ -108,6 +111,7 @@ export class Accepted {
     const ack = new DelayedAck();
     const consume = (chunk: Uint8Array) => {
       if (this.#respond !== resolve) return false;
+      this.#scheduleAck();
       if (ack.received() || probe > 0) this.#send(encodeRecord(PROGRESS, probe));
       probe = 0;
       const repeatedBytes = this.#receivedBytes - offset;
@@ -122,7 +126,19 @@ export class Accepted {
     return promise;
   }
 
+  /** An upload's status travels on another socket, so it does not show that the response works. */
+  #scheduleAck(): void {
+    this.#isAckDue = true;
+    if (this.#ackTimer !== undefined) return;
+    this.#ackTimer = setTimeout(() => {
+      this.#ackTimer = undefined;
+      if (this.#isAckDue) this.#send(Uint8Array.of(PADDING));
+    }, ACK_DELAY_MS);
+    unref(this.#ackTimer);
+  }
+
   #send(record: Uint8Array): void {
+    this.#isAckDue = false;
     const body = this.#body;
     if (body === undefined) return;
     if (body.desiredSize! > 0) body.enqueue(record);

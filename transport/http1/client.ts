@@ -109,7 +109,8 @@ export class Http1Client {
         head: ({ headers }) => {
           const id = headers.get(ID_HEADER);
           if (id === undefined) return fail(statusFailure(to, 200));
-          resolve(conn = this.#conn(to, id, () => (stop(), release())));
+          conn = this.#conn(to, id, () => downloader!.expectAck(), () => (stop(), release()));
+          resolve(conn);
           downloader = new Downloader(response, {
             id,
             rollsOver: headers.has(SEQUENCE_HEADER),
@@ -141,7 +142,7 @@ export class Http1Client {
     this.#pool.close();
   }
 
-  #conn(to: string, id: string, onRelease: () => void): RecordConn {
+  #conn(to: string, id: string, expectAck: () => void, onRelease: () => void): RecordConn {
     const uploader = new Uploader({
       id,
       timeoutMs: this.#options.pingAfterMs + this.#options.pingTimeoutMs,
@@ -155,6 +156,7 @@ export class Http1Client {
             conn.disconnect(statusFailure(to, outcome));
           },
         }),
+      expectAck,
       onFailure: (cause) => conn.disconnect(cause),
     });
     const conn: RecordConn = new RecordConn(to, {

@@ -64,6 +64,11 @@ export class Downloader {
     if (next.isComplete) this.end(200);
   }
 
+  /** Records that the acceptor owes an acknowledgement. One without rollover sends none. */
+  expectAck(): void {
+    if (this.#options.rollsOver) this.#current.expectData();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#current.cancel();

@@ -20,7 +20,7 @@ import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
 const MAX_IDLE_MS = 3_500;
 const MAX_IDLE_SOCKETS = 8;
 /** A body beyond TCP's initial window takes several round trips on a socket that has sent little. */
-const BULK_BYTES = 16 * 1024;
+export const BULK_BYTES: number = 16 * 1024;
 
 /** A request. No callback is called before `post` has returned, or after `cancel`. */
 export interface PostOptions extends Partial<ResponseHandlers> {
@@ -48,6 +48,8 @@ export interface Post {
   write(bytes: Uint8Array): void;
   /** Records that the peer has reported receiving a part of the body. */
   recordProgress(): void;
+  /** Records that more of the response is due now, and not only with the next heartbeat. */
+  expectData(): void;
   cancel(): void;
 }
 
@@ -135,6 +137,7 @@ export class SocketPool {
         if (!isOver) socket.write(bytes);
       },
       recordProgress: () => (watch.received(), watch.sent()),
+      expectData: () => watch.sent(),
       cancel: () => finish(),
     };
   }

@@ -1,7 +1,7 @@
 import { Queue } from "../../kit/pure/queue.ts";
 import { UnreachableError } from "../transport.ts";
 import { GONE, ID_HEADER, OFFSET_HEADER, PROBE_HEADER, UPLOAD_PATH } from "./protocol.ts";
-import type { Post, PostOptions } from "./socket_pool.ts";
+import { BULK_BYTES, type Post, type PostOptions } from "./socket_pool.ts";
 import { type PlannedUpload, UploadPlan } from "./upload_plan.ts";
 
 /** Enough to halve the longest upload down to the shortest. */
@@ -12,6 +12,8 @@ export interface UploaderOptions {
   readonly id: string;
   readonly timeoutMs: number;
   readonly post: (request: PostOptions) => Post;
+  /** Called for a record that should arrive within a round trip or two. */
+  readonly expectAck: () => void;
   readonly onFailure: (cause: unknown) => void;
 }
 
@@ -46,6 +48,8 @@ export class Uploader {
     if (this.#isClosed) return;
     this.#plan.recordWrite(record.length, performance.now());
     this.#append(record);
+    // A server that buffers bodies stays silent until all of a large one has arrived.
+    if (this.#unacknowledgedBytes <= BULK_BYTES) this.#options.expectAck();
   }
 
   /** Resolves once the peer has all records, or this is closed. */
