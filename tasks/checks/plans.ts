@@ -117,7 +117,9 @@ export async function releasePlan(seed: number): Promise<Plan> {
       ...Object.keys(NAMED),
       ...Array.from({ length: RELEASE_NETWORK_SEEDS }, (_, i) => `--random 1 --seed ${seed + i}`),
     ].map((args) => task("exclusive", `network ${args}`, ONLINE)),
-    ...Object.fromEntries(RUNTIMES.map((name) => [name, tests(name, testFiles(), { each: true })])),
+    ...Object.fromEntries(
+      RUNTIMES.map((name) => [name, tests(name, testFiles(), { each: false })]),
+    ),
     threaded: RUNTIMES.flatMap((name) => threaded(name, testFiles())),
     ...await simulationParts(seed),
   };
