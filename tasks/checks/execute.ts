@@ -92,9 +92,14 @@ export async function execute(job: Job, options: ExecuteOptions): Promise<JobRes
     ? TEST_RUNNERS[test.runtime].counts(output, report)
     : countsOf(output, code === 0);
   const failed = Math.max(counts.failed, code === 0 ? 0 : 1);
-  // A failed job may have left logs there.
-  if (failed === 0) rmSync(temporary, { recursive: true, force: true, maxRetries: 5 });
-  const notices = output.match(/^SKIPPED.*/gm) ?? [];
+  const notices: string[] = output.match(/^SKIPPED.*/gm) ?? [];
+  try {
+    // A failed job may have left logs there.
+    if (failed === 0) rmSync(temporary, { recursive: true, force: true, maxRetries: 5 });
+  } catch (error) {
+    // A process that the job has detached may still write there.
+    notices.push(`Cannot remove ${temporary} after ${name}: ${error}`);
+  }
   return { name, ...counts, failed, wallMs, cpuMs: sumOfTimesMs(out), notices };
 }
 
