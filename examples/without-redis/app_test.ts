@@ -122,8 +122,7 @@ describe(
 
     it("works in a browser, with a tab on each of two copies", needsBrowser(), async (t) => {
       await using copies = await startCopies(process.execPath, { MESSAGE_LIMIT: "1" });
-      const browser = await openBrowser();
-      t.after(() => browser.close());
+      await using browser = await openBrowser();
       const context = await browser.newContext();
       const errors = [];
       context.on("weberror", (error) => errors.push(error.error()));
