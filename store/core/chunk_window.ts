@@ -30,6 +30,9 @@ export class ChunkWindow {
   requestMs: number = Infinity;
   #limitBytes = INITIAL_BYTES;
   #chunkWaitMs = 0;
+  #pingSentMs = Infinity;
+  /** The shortest round trip of a chunk that has overtaken the ping in flight. */
+  #overtakingMs = Infinity;
   #wasFull = false;
   #wasQueued = false;
   #hasProgressed = false;
@@ -48,13 +51,20 @@ export class ChunkWindow {
     this.requestMs = Math.min(this.requestMs, roundTripMs);
   }
 
+  pingSent(nowMs: number): void {
+    this.#pingSentMs = nowMs;
+    this.#overtakingMs = Infinity;
+  }
+
   /** Resizes the window. @param maxStretch The tolerated round trip, as a multiple of the shortest. */
   pinged(roundTripMs: number, maxStretch: number): void {
     this.pingMs = Math.min(this.pingMs ?? Infinity, roundTripMs);
     if (!this.#hasProgressed) return;
-    const isQueued = roundTripMs > this.pingMs * maxStretch ||
+    // Over HTTP/1.1 many pings wait for an earlier upload, which must not hold back a full window.
+    const linkMs = this.#wasFull ? Math.min(roundTripMs, this.#overtakingMs) : roundTripMs;
+    const isQueued = linkMs > this.pingMs * maxStretch ||
       this.#chunkWaitMs > this.requestMs * MAX_CHUNK_STRETCH;
-    // One slow ping may have waited for an event loop, or for the previous upload of HTTP/1.1.
+    // One slow ping may have waited for an event loop.
     if (isQueued && this.#wasQueued) this.#shrink();
     if (!isQueued && this.#wasFull) this.#limitBytes *= GAIN;
     this.#wasQueued = isQueued;
@@ -73,6 +83,9 @@ export class ChunkWindow {
     this.inFlightBytes -= bytes;
     this.#hasProgressed = true;
     this.responded(nowMs - sentMs);
+    if (sentMs >= this.#pingSentMs) {
+      this.#overtakingMs = Math.min(this.#overtakingMs, nowMs - sentMs);
+    }
     // A large entry is slow by itself, which is no sign of a queue.
     this.#chunkWaitMs = (nowMs - sentMs) * aheadBytes / (aheadBytes + bytes);
   }

@@ -19,6 +19,7 @@ async function transfer({
   isThrottled = true,
   isFair = false,
   hasPing = true,
+  pingWaitsMs = [0],
   failingIndex = -1,
 }) {
   const clock = new VirtualClock(0);
@@ -38,9 +39,11 @@ async function transfer({
   };
   let [busyUntilMs, inFlightBytes, inFlight, idleMs] = [0, 0, 0, Infinity];
   const queueMs = () => Math.max(0, busyUntilMs - clock.now());
+  let pings = 0;
+  const waitMs = () => pingWaitsMs[pings++ % pingWaitsMs.length];
   const links = new TransferLinks(
     clock,
-    () => hasPing ? pause(clock, roundTripMs + (isFair ? 0 : queueMs())) : undefined,
+    () => hasPing ? pause(clock, roundTripMs + waitMs() + (isFair ? 0 : queueMs())) : undefined,
   );
   const send = async ({ type, index, entries }) => {
     if (type === "snapshot") return await pause(clock, roundTripMs + diskMs);
@@ -107,6 +110,11 @@ describe("a snapshot transfer", () => {
       "fills a distant link, with a queue of less than a round trip",
       {},
       (seen) => seen.used > 0.7 && seen.maxQueueMs < 80,
+    ],
+    [
+      "fills a distant link although most pings wait for their own connection",
+      { pingWaitsMs: [0, 50, 30, 70] },
+      (seen) => seen.used > 0.6 && seen.maxQueueMs < 80,
     ],
     [
       "fills a distant link while nothing writes",

@@ -41,6 +41,7 @@ export class TransferLink {
     const sentMs = this.#clock.now();
     const maxStretch = isThrottled ? THROTTLED_STRETCH : STRETCH;
     this.#isPinging = true;
+    this.window.pingSent(sentMs);
     response.then(() => this.window.pinged(this.#clock.now() - sentMs, maxStretch), () => {})
       .finally(() => this.#isPinging = false);
   }
