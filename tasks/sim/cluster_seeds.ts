@@ -16,5 +16,12 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  rollback: { "restored-leader-truncates": 413767 },
+  members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
+  rollback: {
+    "restored-leader-truncates": 413767,
+    "rewound-leader-wins": 153,
+    "stale-raft-log-kept": 222,
+  },
+  store: { "successor-ignored": 177 },
+  workers: { "worker-ignores-suspend": 103 },
 };

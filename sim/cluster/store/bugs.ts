@@ -154,13 +154,19 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "const outcome = evaluate(",
     "if (operation.leaderOnly) return this.#respond(caller, done(null), 0);\n    const outcome = evaluate(",
   ),
-  bug(
-    "led-entries-outlive-leadership",
-    "`entries({ led: true })` continues after the leadership has moved.",
-    "client/scans",
-    "(settled() ?? await",
-    "(data.replica(partition) ?? await",
-  ),
+  {
+    name: "led-entries-outlive-leadership",
+    what: "`entries({ led: true })` continues after the leadership has moved.",
+    // The engine and the application both check, and either check hides the loss of the other.
+    patches: [
+      {
+        file: "store/client/scans.ts",
+        search: "(settled() ?? await",
+        replace: "(data.replica(partition) ?? await",
+      },
+      { file: "store/store.ts", search: "options.led &&", replace: "false &&" },
+    ],
+  },
   bug(
     "led-entries-omitted",
     "`entries({ led: true })` skips partitions that its member leads.",
