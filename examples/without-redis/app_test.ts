@@ -120,7 +120,7 @@ describe(
       assertEquals((await send(c, "/api/me", cookie)).status, 401);
     });
 
-    it("works in a browser, with a tab on each of two copies", needsBrowser(), async (t) => {
+    it("works in a browser, with a tab on each of two copies", needsBrowser(), async () => {
       await using copies = await startCopies(process.execPath, { MESSAGE_LIMIT: "1" });
       await using browser = await openBrowser();
       const context = await browser.newContext();
