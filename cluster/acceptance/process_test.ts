@@ -49,9 +49,9 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
   it(
     "deno --watch restarts it, and still ends on SIGTERM",
     { skip: !("Deno" in globalThis) },
-    async (t) => {
+    async () => {
       const dir = await mkdtemp(`${tmpdir()}/watched-`);
-      t.after(() => rm(dir, { recursive: true }));
+      await using _dir = { [Symbol.asyncDispose]: () => rm(dir, { recursive: true }) };
       const file = new URL("./testdata/signals_main.ts", import.meta.url);
       await using watcher = new Program([...thisRuntime(), `--watch=${dir}`, file]);
       await eventually("it starts", () => watcher.output.includes("ready"));

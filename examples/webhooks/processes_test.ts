@@ -11,7 +11,7 @@ describe("the webhook service", needs("net", "read", "write", "run", "env", "sys
   it(
     "limits each tenant, and loses nothing to a blocked or killed worker",
     { timeout: 300_000 },
-    async (t) => {
+    async () => {
       // The large tenant's endpoint does not respond until it is released.
       const [requests, released] = [[], Promise.withResolvers()];
       const idsOf = (tenant) => requests.flatMap((one) => one.path === `/${tenant}` ? one.id : []);
@@ -25,11 +25,13 @@ describe("the webhook service", needs("net", "read", "write", "run", "env", "sys
         },
       });
       const programs = [];
-      t.after(async () => {
-        released.resolve();
-        await Promise.all(programs.map((program) => program.end()));
-        await receiver[Symbol.asyncDispose]();
-      });
+      await using _cleanup = {
+        async [Symbol.asyncDispose]() {
+          released.resolve();
+          await Promise.all(programs.map((program) => program.end()));
+          await receiver[Symbol.asyncDispose]();
+        },
+      };
 
       const free = await freePorts(6);
       const ports = free.slice(0, 3);
