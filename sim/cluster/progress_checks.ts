@@ -47,24 +47,30 @@ export class ProgressChecks {
     );
   }
 
-  /** Calls each partition from each member, and checks the results when the time limit expires. */
+  /**
+   * Calls each partition from each member, and checks the results when the time limit expires.
+   *
+   * @param mayFail Selects, at that time, the partitions whose calls need not have succeeded.
+   */
   async call(
     members: readonly Process[],
     withinMs: number,
     what: string,
     call: (process: Process, key: string) => Promise<unknown>,
+    mayFail: (partition: number) => boolean = () => false,
   ): Promise<void> {
-    const open = new Set<string>();
+    const open = new Map<string, number>();
     for (const process of members) {
       KEYS.forEach((key, partition) => {
         const name = `${process.name} to ${partition}`;
-        open.add(name);
+        open.set(name, partition);
         call(process, key).then(() => open.delete(name), () => {});
       });
     }
     await this.sleep(withinMs);
-    if (open.size > 0) throw new Violation(`no progress: cannot ${what}: ${[...open].join(", ")}`);
-    this.#world.count("progress", members.length * KEYS.length);
+    const failed = [...open].flatMap(([name, partition]) => mayFail(partition) ? [] : name);
+    if (failed.length > 0) throw new Violation(`no progress: cannot ${what}: ${failed.join(", ")}`);
+    this.#world.count("progress", members.length * KEYS.length - open.size);
   }
 
   assertReported(members: readonly Process[], reason: RegExp, status?: string): void {

@@ -114,9 +114,14 @@ export class Quarantines {
       const order = peersOf(from, links).length - peersOf(to, links).length;
       const ends = order > 0 ? [from] : order < 0 ? [to] : from.weight > 0 ? [to, from] : [from];
       const member = ends.find((end) => canSpare(state, end));
-      if (member === undefined) continue;
-      this.#count(this.#linkFailures, member.name, nowMs);
-      return commandFor(member, peersOf(member, links));
+      if (member !== undefined) {
+        this.#count(this.#linkFailures, member.name, nowMs);
+        return commandFor(member, peersOf(member, links));
+      }
+      const replacement = state.members.find((other) =>
+        ends.some((end) => canReplace(state, links, other, end))
+      );
+      if (replacement !== undefined) return commandFor(replacement, []);
     }
     return undefined;
   }
@@ -154,6 +159,23 @@ function commandFor({ id, session }: MemberRecord, peers: readonly MemberRecord[
 function peersOf(member: MemberRecord, links: readonly BrokenLink[]): readonly MemberRecord[] {
   const peers = links.flatMap(({ from, to }) => from === member ? to : to === member ? from : []);
   return [...new Set(peers)];
+}
+
+/**
+ * Whether ending a member's quarantine would allow that of `faulty`, and leave it no broken link in
+ * service. Links are reported one by one, and the first does not show which end is at fault.
+ */
+function canReplace(
+  state: State,
+  links: readonly BrokenLink[],
+  member: MemberRecord,
+  faulty: MemberRecord,
+): boolean {
+  const { quarantine, ...released } = member;
+  if (quarantine?.cause !== "link") return false;
+  const members = state.members.map((one) => one === member ? released : one);
+  return peersOf(member, links).every((peer) => peer === faulty) &&
+    canSpare({ ...state, members }, faulty);
 }
 
 /** Whether `minReplicas` members, and half of those that run, could hold the data without this one. */

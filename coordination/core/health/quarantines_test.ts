@@ -28,7 +28,8 @@ function controllerOf(members, level = 2) {
         };
         term.renewed(log.state, request, nowMs);
       }
-      for (let command; (command = term.next(log.state, nowMs, nowMs, level));) {
+      for (let command, count = 0; (command = term.next(log.state, nowMs, nowMs, level));) {
+        assert(++count < 1_000, `endless commands for ${JSON.stringify(reports)}`);
         assert(log.do(command).done, JSON.stringify(command));
       }
     }
@@ -50,6 +51,49 @@ describe("quarantines for broken links", () => {
 
   it("hit a member that accuses all others", () => {
     assertEquals(controllerOf({ ...three, d: {} }).run(5_000, { d: "abc" }), "d");
+  });
+
+  it("move to the other end when its second link breaks", () => {
+    const { run } = controllerOf(three);
+    assertEquals(run(1_000, { c: "a" }), "a");
+    assertEquals(run(1_000, { c: "ab" }), "c");
+  });
+
+  it("skip the backoff of a healed link when another link breaks", () => {
+    const { run } = controllerOf(three);
+    assertEquals(run(1_000, { b: "c" }), "c");
+    assertEquals(run(1_000, { a: "b" }), "b");
+  });
+
+  it("stay when a move would put another broken link in service", () => {
+    const { run } = controllerOf(three);
+    assertEquals(run(1_000, { b: "c" }), "c");
+    assertEquals(run(5_000, { a: "bc", b: "c" }), "c");
+  });
+
+  it("stay on a member that could not take over any data", () => {
+    const { run } = controllerOf({ a: {}, b: {}, c: { weight: 0 } });
+    assertEquals(run(1_000, { c: "b" }), "c");
+    assertEquals(run(5_000, { a: "b", c: "b" }), "c");
+  });
+
+  it("settle for every set of broken links among four members, whichever breaks first", () => {
+    const all = ["ab", "ac", "ad", "bc", "bd", "cd"];
+    const reportsOf = (links) =>
+      links.reduce((sum, [from, to]) => ({ ...sum, [from]: (sum[from] ?? "") + to }), {});
+    const members = Object.fromEntries([..."abcd"].map((name) => [name, { minReplicas: 3 }]));
+    for (let set = 1; set < 2 ** all.length; set++) {
+      const links = all.filter((_, i) => set & 1 << i);
+      const common = [..."abcd"].filter((name) => links.every((link) => link.includes(name)));
+      for (const first of links) {
+        const { run } = controllerOf(members);
+        run(1_000, reportsOf([first]));
+        const quarantined = run(1_000, reportsOf(links));
+        const context = `${first}, then ${links}: ${quarantined}`;
+        assert(common.length === 0 || common.includes(quarantined), context);
+        assertEquals(run(3_000, reportsOf(links)), quarantined, context);
+      }
+    }
   });
 
   it("spare a member that has not renewed since it was reported", () => {

@@ -115,6 +115,12 @@ export class NetworkFaults implements Workload {
       2 * RECOVERY_MS,
       "write while large packets are lost",
       ({ cluster }, key) => cluster.store("large").set(key, "x".repeat(2 * MTU_BYTES)),
+      // With `minReplicas: 1` it may have acknowledged writes alone, which a failover would lose.
+      (partition) => {
+        const { inSync, minInSync } = others[0]!.state!.partitions[partition]!;
+        return minInSync === 1 && inSync.length === 1 &&
+          inSync[0]!.member === victim.strategy!.member;
+      },
     );
     const { name } = victim;
     this.#checks.assertReported(others, new RegExp(`^${name} is quarantined|unreachable: ${name}`));

@@ -28,6 +28,14 @@ const bugs: readonly ClusterBug[] = [
     ]),
     trips: "large packets",
   },
+  {
+    ...bug("wrong-end-stays-quarantined", "A quarantine never moves to the member at fault.", [
+      "coordination/core/health/quarantines.ts",
+      "if (replacement !== undefined)",
+      "if (false)",
+    ]),
+    trips: "large packets",
+  },
 ];
 
 /** Clients of a store under random faults, and then a fault that leaves connections dead. */
