@@ -7,7 +7,6 @@ import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
-import { scanHandoff } from "../store/scan_handoff.ts";
 
 /** Store clients on every member, usually with persistence and sometimes with application hooks. */
 export const scenario: Scenario = {
@@ -23,7 +22,6 @@ export const scenario: Scenario = {
       majorityLoss(world),
       new StoreClients(world, (process) => faults.onResponse(process)),
       new CommittedChanges(world),
-      scanHandoff(world),
     ];
   },
   bugs: storeBugs,
