@@ -112,6 +112,12 @@ describe("quarantines for broken links", () => {
     assertEquals(memberNamed(log.state, "a").session, undefined);
   });
 
+  it("respect the largest minReplicas, and count only members with weight", () => {
+    assertEquals(controllerOf({ ...three, a: { minReplicas: 3 } }).run(2_000, { b: "c" }), "");
+    const workers = { d: { weight: 0 }, e: { weight: 0 } };
+    assertEquals(controllerOf({ ...three, ...workers }).run(2_000, { b: "c" }), "c");
+  });
+
   it("leave half of the members in service", () => {
     const members = Object.fromEntries([..."abcdef"].map((name) => [name, { minReplicas: 1 }]));
     const reports = { b: "cdef", c: "bdef", d: "bcef", e: "bcdf", f: "bcde" };
