@@ -24,6 +24,9 @@ export class Proposals {
     { type, replica, version: expectedVersion }: Proposal,
     { inSync, lagging }: Pick<Assignment, "inSync" | "lagging">,
   ): void {
+    // A handoff can take long, and each new version would prompt another request. A successor that
+    // is behind yields in turn.
+    if (type === "yield" && this.#context.state.partitions[partition]!.nextLeader) return;
     const key = `${partition} ${expectedVersion}`; // only one change can follow a version
     if (this.#inFlight.has(key)) return;
     this.#inFlight.add(key);

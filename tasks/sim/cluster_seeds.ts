@@ -12,7 +12,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   network: [8210058, 8210164],
   postgres: [424416, 424621],
   rollback: [413767],
-  threads: [41],
+  threads: [41, 9112098],
 };
 
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */

@@ -1,0 +1,33 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { Proposals } from "./proposals.ts";
+
+describe("a leader's proposals", () => {
+  it("request no second handoff while one is pending", async () => {
+    const record = { version: 1 };
+    const changes = [];
+    const proposals = new Proposals({
+      state: { partitions: [record] },
+      defer: (task) => queueMicrotask(task),
+      propose({ changes: [change] }) {
+        changes.push(change.nextLeader ?? change.inSync);
+        record.nextLeader = change.nextLeader ?? record.nextLeader;
+        record.version++;
+        return Promise.resolve();
+      },
+    });
+    const propose = async (type, replica) => {
+      const replicas = { inSync: ["a#1", "b#1", "c#1"], lagging: [] };
+      proposals.add(0, { type, replica, version: record.version }, replicas);
+      await Promise.resolve();
+    };
+
+    for (const replica of ["b#1", "b#1", "c#1"]) await propose("yield", replica);
+    assertEquals(changes, ["b"]);
+
+    await propose("demote", "b#1");
+    record.nextLeader = undefined;
+    await propose("yield", "c#1");
+    assertEquals(changes, ["b", ["a", "c"], "c"]);
+  });
+});
