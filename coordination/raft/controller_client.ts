@@ -11,6 +11,11 @@ export class RaftControllerClient {
   readonly #own: () => Pick<Controller, "handle"> | undefined;
   readonly #leaseMs: number;
   #hint: string | undefined;
+  /**
+   * The hint that led to the last renewal. After a reboot, the leader's connection to this address
+   * may stay dead for longer than a lease, and the local Raft node knows no leader until then.
+   */
+  #renewalHint: string | undefined;
 
   constructor(rpc: JsonRpc, own: () => Pick<Controller, "handle"> | undefined, leaseMs: number) {
     this.#rpc = rpc;
@@ -29,7 +34,9 @@ export class RaftControllerClient {
   /** Returns `undefined` if there is no response. */
   async request(request: ControllerRequest): Promise<ControllerResponse | undefined> {
     let response: ControllerResponse | undefined = await this.#own()?.handle(request);
-    let hint = this.#hint;
+    const isRenewal = request.type === "renew";
+    const hint = this.#hint ?? (isRenewal ? this.#renewalHint : undefined);
+    let isHintUsed = false;
     this.#hint = undefined;
     for (
       let hops = 0;
@@ -37,10 +44,12 @@ export class RaftControllerClient {
       hops++
     ) {
       const addr = response?.type === "notController" ? response.addr : undefined;
-      if (addr === undefined && hint === undefined) break;
+      if (addr === undefined && (hint === undefined || isHintUsed)) break;
       response = await this.requestAt(addr ?? hint!, request);
-      if (addr === undefined) hint = undefined;
+      isHintUsed ||= addr === undefined;
     }
+    const isRenewedByHint = isHintUsed && response?.type === "session";
+    if (isRenewal) this.#renewalHint = isRenewedByHint ? hint : undefined;
     return response;
   }
 

@@ -9,7 +9,7 @@
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   lasting: [5013, 5029],
   members: [1276, 2611],
-  network: [8210058, 8210164],
+  network: [8210058, 8210164, 9203235, 9203239],
   postgres: [424416, 424621],
   rollback: [413767],
   threads: [41, 9112098],
@@ -18,7 +18,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
-  network: { "wrong-end-stays-quarantined": 8210164 },
+  network: { "backoff-too-long": 9203239, "wrong-end-stays-quarantined": 8210164 },
   rollback: {
     "restored-leader-truncates": 413767,
     "rewound-leader-wins": 153,

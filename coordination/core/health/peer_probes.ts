@@ -1,5 +1,11 @@
 import type { MemberId, MemberRecord } from "../state.ts";
 
+/**
+ * A new session has at least this long for its first response, however short the lease. After a
+ * reboot, the transport takes that long to replace the dead connections to the previous process.
+ */
+const FIRST_RESPONSE_MS = 2_500;
+
 /** A probe to send. */
 export interface Probe {
   readonly member: MemberId;
@@ -16,6 +22,7 @@ interface Peer {
   /** Running time since the first probe without a response. */
   waitedMs: number | undefined;
   isInFlight: boolean;
+  hasResponded: boolean;
   /** From the start of its session, and after a failure, until a large probe gets a response. */
   isSuspect: boolean;
 }
@@ -46,6 +53,7 @@ export class PeerProbes {
         dueInMs: 0,
         waitedMs: undefined,
         isInFlight: false,
+        hasResponded: false,
         isSuspect: true,
       };
       this.#peers.set(id, peer);
@@ -74,13 +82,15 @@ export class PeerProbes {
     peer.isInFlight = false;
     peer.isSuspect = !hasResponded || (peer.isSuspect && !isLarge);
     peer.dueInMs = peer.isSuspect ? this.#leaseMs / 4 : this.#leaseMs;
+    peer.hasResponded ||= hasResponded;
     if (hasResponded) peer.waitedMs = undefined;
   }
 
   /** The peers that have not responded for this many leases. */
   unreachable(leases: number): readonly MemberId[] {
     const ids: MemberId[] = [];
-    for (const [id, { waitedMs = 0 }] of this.#peers) {
+    for (const [id, { waitedMs = 0, hasResponded }] of this.#peers) {
+      if (!hasResponded && waitedMs < FIRST_RESPONSE_MS) continue;
       if (waitedMs >= leases * this.#leaseMs) ids.push(id);
     }
     return ids;

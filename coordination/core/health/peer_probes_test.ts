@@ -30,6 +30,14 @@ describe("PeerProbes", () => {
     assertEquals(probe(0), "");
   });
 
+  it("reports a peer after a lease, but gives a new session 2.5 s for its first response", () => {
+    const probes = new PeerProbes(1_000);
+    const silentFor = (ms) => (probing(probes)(ms, false), probes.unreachable(1).join());
+    assertEquals([0, 2_499, 1].map(silentFor), ["", "", "b~1"]);
+    probing(probes)(250);
+    assertEquals([1_000, 999, 1].map(silentFor), ["", "", "b~1"]);
+  });
+
   it("clears no suspicion by a small probe that was in flight", () => {
     const probes = new PeerProbes(1_000);
     probing(probes)(0);

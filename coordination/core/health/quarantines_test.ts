@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { Log } from "../_harness.ts";
 import { ControllerTerm } from "../controller_term.ts";
 import { memberNamed } from "../state.ts";
+import { Quarantines } from "./quarantines.ts";
 
 const LEASE_MS = 1_000;
 
@@ -130,5 +131,31 @@ describe("quarantines for broken links", () => {
       assertEquals(run(1_000, { b: "c" }), "c");
       assertEquals([run(holdMs - 250), run(500)], ["c", ""]);
     }
+  });
+});
+
+describe("quarantines for crash loops", () => {
+  /** The backoff of c after each crash, given how long it had been up. */
+  function backoffsMs(uptimesMs, members = three) {
+    const { state } = controllerOf(members).log;
+    const quarantines = new Quarantines(LEASE_MS, 20_000);
+    let nowMs = 0;
+    return uptimesMs.map((uptimeMs) => {
+      quarantines.expired("c", nowMs += uptimeMs);
+      return quarantines.admit(state, "c~1", nowMs)?.forMs ?? 0;
+    });
+  }
+
+  it("start with the third crash, and double up to the limit", () => {
+    assertEquals(backoffsMs([1, 1, 1, 1, 1, 1]), [0, 0, 4_000, 8_000, 16_000, 20_000]);
+  });
+
+  it("forget crashes after 12 leases of service, which exclude the backoff", () => {
+    assertEquals(backoffsMs([1, 1, 11_999, 15_999]), [0, 0, 4_000, 8_000]);
+    assertEquals(backoffsMs([1, 1, 12_000, 1, 1, 16_000]), [0, 0, 0, 0, 4_000, 0]);
+  });
+
+  it("spare a member that is needed for minReplicas", () => {
+    assertEquals(backoffsMs([1, 1, 1], { ...three, a: { minReplicas: 3 } }), [0, 0, 0]);
   });
 });

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { ClusterOptions } from "../../../cluster/options.ts";
+import { memberWithSession } from "../../../coordination/core/state.ts";
 import type { SimConn } from "../../../coordination/memory/conn.ts";
 import { named } from "../../../transport/protocols/negotiation.ts";
 import type { Process } from "../process.ts";
@@ -12,6 +13,7 @@ const RECOVERY_MS = 10_000;
 const RECOVERY_AFTER_HEAL_MS = 5_000;
 /** The part of a deadline in which the calls that check it must complete. */
 const CALL_MS = 1_500;
+const POLL_MS = 100;
 const MTU_BYTES = 1_400;
 const RAFT_PREFIX = Buffer.from(named("raft"));
 
@@ -83,9 +85,37 @@ export class NetworkFaults implements Workload {
     world.heal();
     world.start(slot);
     this.#excuseLostSessions();
-    await this.#expectCalls(this.#checks.all, RECOVERY_MS, "after a reboot");
-    const { ready, reasons } = world.living.get(slot.addr)!.cluster.health;
+    const rebooted = world.living.get(slot.addr)!;
+    const [backoffMs] = await Promise.all([
+      this.#watchRejoin(rebooted),
+      this.#expectCalls(this.#checks.all, RECOVERY_MS, "after a reboot"),
+    ]);
+    await this.#checks.sleep(backoffMs);
+    const { ready, reasons } = rebooted.cluster.health;
     if (!ready) throw new Violation(`no progress: ${slot.name} is not ready: ${reasons}`);
+  }
+
+  /**
+   * Checks that the dead connections to its previous process are not held against a member.
+   *
+   * @returns Its backoff, if the reboot and the random faults add up to a crash loop, or else 0.
+   */
+  async #watchRejoin(process: Process): Promise<number> {
+    let firstSession = 0;
+    let backoffMs = 0;
+    for (let waitedMs = 0; waitedMs < RECOVERY_MS; waitedMs += POLL_MS) {
+      await this.#checks.sleep(POLL_MS);
+      const { name, state, strategy } = process;
+      const session = strategy?.session ?? 0;
+      firstSession ||= session;
+      if (session !== firstSession) throw new Violation(`${name} lost its session after a reboot`);
+      const quarantine = state && memberWithSession(state, session)?.quarantine;
+      if (quarantine?.cause === "link") {
+        throw new Violation(`the reboot of ${name} counts as a broken link`);
+      }
+      backoffMs = quarantine?.forMs ?? backoffMs;
+    }
+    return backoffMs;
   }
 
   /** Raft's heartbeats reach a member, and its entries and snapshots do not. */

@@ -36,6 +36,30 @@ const bugs: readonly ClusterBug[] = [
     ]),
     trips: "large packets",
   },
+  {
+    ...bug("renewal-hint-dropped", "A rebooted member renews only once the leader reaches it.", [
+      "coordination/raft/controller_client.ts",
+      "isRenewedByHint ? hint : undefined",
+      "undefined",
+    ]),
+    trips: "lost its session",
+  },
+  {
+    ...bug("reboot-breaks-links", "A dead connection to a previous process is a broken link.", [
+      "coordination/core/health/peer_probes.ts",
+      "const FIRST_RESPONSE_MS = 2_500;",
+      "const FIRST_RESPONSE_MS = 0;",
+    ]),
+    trips: "counts as a broken link",
+  },
+  {
+    ...bug("backoff-too-long", "A crash loop's quarantine outlasts its stated backoff.", [
+      "coordination/core/health/quarantines.ts",
+      ": quarantine.forMs;",
+      ": quarantine.forMs + 12_000;",
+    ]),
+    trips: "is not ready",
+  },
 ];
 
 /** Clients of a store under random faults, and then a fault that leaves connections dead. */
