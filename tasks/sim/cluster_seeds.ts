@@ -18,12 +18,12 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
-  network: { "backoff-too-long": 9203239, "wrong-end-stays-quarantined": 8210164 },
+  network: { "backoff-too-long": 9203239 },
   rollback: {
     "restored-leader-truncates": 413767,
     "rewound-leader-wins": 153,
     "stale-raft-log-kept": 222,
   },
   store: { "successor-ignored": 177 },
-  workers: { "worker-ignores-suspend": 103 },
+  workers: { "worker-ignores-suspend": 113 },
 };

@@ -4,7 +4,7 @@ import { memberWithSession } from "../../../coordination/core/state.ts";
 import type { SimConn } from "../../../coordination/memory/conn.ts";
 import { named } from "../../../transport/protocols/negotiation.ts";
 import type { Process } from "../process.ts";
-import { ProgressChecks, Violation } from "../progress_checks.ts";
+import { KEYS, ProgressChecks, Violation } from "../progress_checks.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import { DeadConnections } from "./dead_connections.ts";
@@ -138,13 +138,24 @@ export class NetworkFaults implements Workload {
 
   async #loseLargePackets(): Promise<void> {
     const [victim, others] = this.#pickFollower();
-    this.#dead.diesAt = ({ from, remoteAddr }, { length }) =>
-      length > MTU_BYTES && [from, remoteAddr].includes(victim.addr);
+    const loseAt = (...ends: readonly Process[]) => {
+      this.#dead.diesAt = ({ from, remoteAddr }, { length }) =>
+        length > MTU_BYTES && ends.every(({ addr }) => addr === from || addr === remoteAddr);
+    };
+    const write = ({ cluster }: Process, key: string) =>
+      cluster.store("large").set(key, "x".repeat(2 * MTU_BYTES));
+    if (this.#world.chance(0.5)) {
+      // One link fails first, so that its healthy end may be quarantined.
+      loseAt(victim, this.#pick(others));
+      for (const key of KEYS) write(victim, key).catch(() => {});
+      await this.#checks.sleep(RECOVERY_MS);
+    }
+    loseAt(victim);
     await this.#checks.call(
       others,
       2 * RECOVERY_MS,
       "write while large packets are lost",
-      ({ cluster }, key) => cluster.store("large").set(key, "x".repeat(2 * MTU_BYTES)),
+      write,
       // With `minReplicas: 1` it may have acknowledged writes alone, which a failover would lose.
       (partition) => {
         const { inSync, minInSync } = others[0]!.state!.partitions[partition]!;
