@@ -142,13 +142,15 @@ export class NetworkFaults implements Workload {
       this.#dead.diesAt = ({ from, remoteAddr }, { length }) =>
         length > MTU_BYTES && ends.every(({ addr }) => addr === from || addr === remoteAddr);
     };
-    const write = ({ cluster }: Process, key: string) =>
-      cluster.store("large").set(key, "x".repeat(2 * MTU_BYTES));
+    const write = ({ cluster }: Process, key: string, options?: { signal: AbortSignal }) =>
+      cluster.store("large").set(key, "x".repeat(2 * MTU_BYTES), options);
     if (this.#world.chance(0.5)) {
       // One link fails first, so that its healthy end may be quarantined.
       loseAt(victim, this.#pick(others));
-      for (const key of KEYS) write(victim, key).catch(() => {});
+      const calls = new AbortController();
+      for (const key of KEYS) write(victim, key, { signal: calls.signal }).catch(() => {});
       await this.#checks.sleep(RECOVERY_MS);
+      calls.abort(); // health would report their timeouts until long after the repair
     }
     loseAt(victim);
     await this.#checks.call(
