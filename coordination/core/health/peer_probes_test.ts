@@ -43,6 +43,7 @@ describe("PeerProbes", () => {
     probing(probes)(0);
     const [small] = probes.tick(LIVE, 1_000);
     probes.suspect("b~1");
+    assertEquals(probes.tick(LIVE, 0), []);
     probes.settled(small, true);
     assertEquals(probing(probes)(250), "large");
   });
