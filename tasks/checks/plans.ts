@@ -79,11 +79,7 @@ export function ciPlan(options: { each: boolean } = { each: false }): Plan {
       task("realtime", `released upgrade ${last} --only directories`, { after: build.name }),
       task("background", "released surface", ONLINE),
     ],
-    static: [
-      task("realtime", "ok --only examples", ONLINE),
-      task("background", "build"),
-      task("background", "ok --only static", ONLINE),
-    ],
+    static: staticJobs("background"),
     simulation: [task("background", "sim:ci")],
     node: tests("node", files.filter(canDifferByRuntime), options),
     bun: tests("bun", files.filter(canDifferByRuntime), options),
@@ -97,7 +93,8 @@ export function ciPlan(options: { each: boolean } = { each: false }): Plan {
 export async function releasePlan(seed: number): Promise<Plan> {
   const plan: Plan = {
     released: releasedJobs(),
-    static: [...ciPlan()["static"]!, task("exclusive", "ok --only go", ONLINE)],
+    // The jobs of `install` rewrite `dist/`, so the build must not overlap them.
+    static: [...staticJobs("exclusive"), task("exclusive", "ok --only go", ONLINE)],
     install: ["install:check", "tools:check"].map((args) => task("exclusive", args, ONLINE)),
     demos: [
       ...["demo", "demo:registry", "demo:raft", "demo:page"].map((name) => `${name} --once`),
@@ -129,6 +126,14 @@ export async function releasePlan(seed: number): Promise<Plan> {
       jobs.map((job) => ({ ...job, timeoutMs: RELEASE_TIMEOUT_FACTOR * job.timeoutMs })),
     ]),
   );
+}
+
+function staticJobs(buildLane: Lane): Job[] {
+  return [
+    task("realtime", "ok --only examples", ONLINE),
+    task(buildLane, "build"),
+    task("background", "ok --only static", ONLINE),
+  ];
 }
 
 function releasedJobs(): Job[] {

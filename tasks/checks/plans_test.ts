@@ -27,6 +27,12 @@ describe("the plans", needs("read", "env"), () => {
       assertEquals(names.filter((name) => !(name.split(" ")[2]! in tasks)), []);
     }
   });
+
+  it("run the jobs that write dist/ one at a time", async () => {
+    const writers = Object.values(await releasePlan(1)).flat()
+      .filter(({ name }) => /^deno task (build|install:check|tools:check)$/.test(name));
+    assertEquals(writers.map(({ lane }) => lane), ["exclusive", "exclusive", "exclusive"]);
+  });
 });
 
 describe("kindOf()", () => {
