@@ -49,9 +49,18 @@ export async function killExample({ bouncerUrl }: TestPostgres): Promise<string>
       );
     }
     return `the new copies served all ${sessions.size} sessions and ${reports.size} tasks`;
+  } catch (cause) {
+    const outputs = programs.map(({ output }, at) => `copy ${at + 1}: ${output.slice(-2_000)}`);
+    const listening = await Promise.all(ports.map(acceptsRequests));
+    throw new Error(`Copies that listen: ${listening}\n${outputs.join("\n")}`, { cause });
   } finally {
     await killAll();
   }
+}
+
+function acceptsRequests(port: number): Promise<boolean> {
+  return fetch(`http://127.0.0.1:${port}/`, { method: "HEAD", signal: AbortSignal.timeout(1_000) })
+    .then(() => true, () => false);
 }
 
 async function request(
