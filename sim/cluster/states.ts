@@ -19,7 +19,7 @@ export class StateChecker {
   /** The latest version when disks were restored, if any were. */
   #restoredVersion: number | undefined;
 
-  /** Whether a restored disk made a majority forget a commit, so that its version was issued again. */
+  /** Whether a restored disk made a majority forget a commit: its version was issued again, or it was undone. */
   hasForgottenCommit: boolean = false;
 
   constructor(living: () => readonly Process[]) {
@@ -55,6 +55,9 @@ export class StateChecker {
     for (const partition of state.partitions.keys()) {
       const violation = this.#change(partition, before, state);
       if (violation !== undefined) {
+        // A resumed controller skips versions, so only an older record shows what it has forgotten.
+        this.hasForgottenCommit ||= before.version <= (this.#restoredVersion ?? -1) &&
+          state.partitions[partition]!.version < before.partitions[partition]!.version;
         return `partition ${partition}, version ${state.version}: ${violation}`;
       }
     }

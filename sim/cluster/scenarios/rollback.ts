@@ -53,6 +53,21 @@ export const scenario: Scenario = {
       }],
     },
     {
+      name: "resume-lowers-epochs",
+      what: "A controller that resumed from its disk gives the leaders older epochs.",
+      trips: "the token decreased",
+      patches: [{
+        file: "coordination/core/reducer/reduce.ts",
+        search: 'case "advance":',
+        replace: 'case "advance": draft.partitions.forEach(({ leader }, at) => leader && ' +
+          "draft.setPartition(at, { leader: { ...leader, epoch: leader.epoch - 1 } }));",
+      }, {
+        file: "coordination/core/reducer/invariants.ts",
+        search: "leader === previous || leader.epoch === after.version",
+        replace: "true",
+      }],
+    },
+    {
       name: "resumed-state-diverges",
       what: "A member that resumed from its disk diverges from its peers.",
       trips: "has a different state",
