@@ -266,6 +266,7 @@ export class Election {
           addrs,
           holder: key.holder.id,
           isMember: this.#isMemberIn(localState.state),
+          suspectIn: (survey) => this.#checks.suspects.observe(survey, clock.now()),
           onOtherDatabase: async (addr) => {
             // The peer may instead have read the id of a later candidate.
             if (await key.verify()) throw this.#checks.otherDatabase(addr, !localState.hasJoined);

@@ -7,6 +7,7 @@
 import type { State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import { Admission, NO_SECRET, type SecretRefusal } from "./core/admission.ts";
+import { Suspects } from "./core/suspects.ts";
 import type { Holder } from "./controller_key.ts";
 import { SecretVerifier } from "./secret_verifier.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
@@ -17,6 +18,7 @@ const OTHER_DATABASE_LEASES = 4;
 /** One process's checks. */
 export class EntryChecks {
   readonly admission: Admission = new Admission();
+  readonly suspects: Suspects;
   /** Why this process may never enter the cluster. */
   refusal: ClusterError | undefined;
   /** The verifier that this process writes as the controller, once it is computed. */
@@ -27,6 +29,7 @@ export class EntryChecks {
 
   constructor(options: ExternalStrategyOptions, onUpdate: () => void) {
     const { secret, acceptedSecrets = [] } = this.#options = options;
+    this.suspects = new Suspects(OTHER_DATABASE_LEASES * options.leaseMs);
     this.#secrets = new SecretVerifier(
       secret === undefined ? [] : [secret, ...acceptedSecrets],
       (cause) => {

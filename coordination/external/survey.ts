@@ -6,6 +6,7 @@
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { MemberId, State } from "../core/state.ts";
 import { compareHistory, type Document, type Position, rootOf } from "./core/history.ts";
+import type { Evidence } from "./core/suspects.ts";
 import { isState } from "./document.ts";
 
 /**
@@ -47,6 +48,8 @@ export interface LostStateSurvey {
   readonly isMember: boolean;
   /** Called for a stored member that runs on another database. It ends the candidacy by throwing. */
   readonly onOtherDatabase: (addr: string) => Promise<void>;
+  /** Returns the address of a stored member whose proof must be awaited. */
+  readonly suspectIn: (survey: ReadonlyMap<string, Evidence>) => string | undefined;
 }
 
 /** Resolves with `undefined` when there is no answer. */
@@ -58,10 +61,10 @@ const SAMPLE = 8;
 /**
  * The newest state that a reachable member has and the service has lost. Peers on another database do not count.
  *
- * @throws {Error} When a member has it, and does not send it or cannot prove its database yet.
+ * @throws {Error} When a member has it and does not send it, or cannot prove its database yet.
  */
 export async function newestLost(
-  { known, stored, addrs, holder, isMember, onOtherDatabase }: LostStateSurvey,
+  { known, stored, addrs, holder, isMember, onOtherDatabase, suspectIn }: LostStateSurvey,
   ask: Ask,
 ): Promise<State | undefined> {
   const isRelated = (one: Position): boolean =>
@@ -78,13 +81,25 @@ export async function newestLost(
   }));
   const foreign = positions.filter(({ proof }) => typeof proof === "string" && proof !== holder);
   // A candidate that continued the stored state would route its calls to that address, as to a leader.
-  const original = foreign.find((one) =>
-    one.hasJoined && isRelated(one) &&
+  const listed = positions.filter((one) =>
     (own === undefined || (stored?.state.version ?? 0) > own.version) &&
     stored?.state.members.some(({ addr, session }) => session && addr === one.addr) &&
     !(isMember && known.members.some(({ addr }) => addr === one.addr))
   );
+  const evidenceOf = (one: typeof positions[number]): Evidence => {
+    if (one.cluster === undefined) return "silent";
+    if (!one.hasJoined || !isRelated(one)) return "cleared";
+    if (one.proof === null) return "unproven";
+    return foreign.includes(one) ? "otherDatabase" : "cleared";
+  };
+  const suspect = suspectIn(new Map(listed.map((one) => [one.addr, evidenceOf(one)])));
+  const original = listed.find((one) => evidenceOf(one) === "otherDatabase");
   if (original !== undefined) await onOtherDatabase(original.addr);
+  if (suspect !== undefined) {
+    throw new Error(
+      `${suspect} runs this cluster, and has not yet shown that it uses this database`,
+    );
+  }
   const [newest] = positions
     .filter((one) => isLost(one) && !foreign.includes(one) && !(isMember && one.proof === null))
     .sort((a, b) => b.version - a.version || +(a.proof === null) - +(b.proof === null));

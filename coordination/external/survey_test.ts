@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { firstDocument } from "./core/history.ts";
+import { Suspects } from "./core/suspects.ts";
 import { newestLost } from "./survey.ts";
 
 const first = firstDocument({ partitions: 1, hash: "xxh64", wallMs: 0, draw: 0 });
@@ -20,10 +21,11 @@ async function survey(response, options = {}, requests = []) {
     holder: "fresh",
     isMember: false,
     onOtherDatabase: () => Promise.reject(new Error("another database")),
+    suspectIn: (evidence) => new Suspects(100).observe(evidence, 0),
     ...options,
   }, (_, request) => {
     requests.push(request);
-    return Promise.resolve({ ...stateAt(5), hasJoined: true, ...response });
+    return Promise.resolve(response && { ...stateAt(5), hasJoined: true, ...response });
   });
   return lost && lost.version - first.state.version;
 }
@@ -40,8 +42,56 @@ describe("a candidate's survey of its peers", () => {
 
   it("ends for a new process if a member uses another database, or cannot tell yet", async () => {
     await assertRejects(() => survey({ proof: "other" }), Error, "another database");
-    await assertRejects(() => survey({ proof: null }), Error, "cannot reach its database");
+    const timedOut = { suspectIn: () => undefined };
+    await assertRejects(
+      () => survey({ proof: null }, timedOut),
+      Error,
+      "cannot reach its database",
+    );
   });
+
+  const [other, slow, same] = ["other", null, "fresh"].map((proof) => ({ ...stateAt(0), proof }));
+  const silent = undefined;
+  for (
+    const [name, ...steps] of [
+      ["does not wait for a member that never responded", [0, silent, "starts"]],
+      [
+        "waits for a member on another database that falls silent",
+        [0, other, "refused"],
+        [50, other, "refused"],
+        [149, silent, "waits"],
+        [150, silent, "starts"],
+      ],
+      [
+        "waits a limited time for a member with a slow database",
+        [10, slow, "waits"],
+        [50, silent, "waits"],
+        [109, slow, "waits"],
+        [110, slow, "starts"],
+        [120, slow, "starts"],
+      ],
+      ["stops waiting once the member proves its database", [0, other, "refused"], [
+        1,
+        same,
+        "starts",
+      ], [2, silent, "starts"]],
+      ["stops waiting once another process has the address", [0, slow, "waits"], [1, {
+        ...slow,
+        hasJoined: false,
+      }, "starts"], [2, { ...slow, cluster: "unrelated" }, "starts"]],
+    ]
+  ) {
+    it(name, async () => {
+      const suspects = new Suspects(100);
+      const outcomes = { "another database": "refused", "peer runs this cluster": "waits" };
+      for (const [nowMs, response, expected] of steps) {
+        const suspectIn = (evidence) => suspects.observe(evidence, nowMs);
+        const outcome = await survey(response, { suspectIn })
+          .then(() => "starts", ({ message }) => outcomes[message.split(",")[0]]);
+        assertEquals(outcome, expected, `at ${nowMs} ms`);
+      }
+    });
+  }
 
   it("lets no unproven peer hold up a member, or replace its state", async () => {
     for (const proof of ["other", "", null]) {
