@@ -131,14 +131,21 @@ export class Shutdown {
     limit: AbortSignal,
   ): Promise<void> {
     const runtime = this.#runtime;
-    const isFailing = runtime.strategy.stalled ||
-      runtime.data.database?.writer.loop.failure !== undefined;
-    if (before === "unknown" && isFailing) return;
-    const after = await awaitWriteBack(runtime, deadlineMs, limit);
-    if ((after === "unknown" ? before : after) !== "lost") return;
-    runtime.logger.error(
-      "closing before all that the database has lost is written back: keep other members running, or raise 'drainTimeoutMs'",
-    );
+    const { strategy, data, clock, logger } = runtime;
+    const isFailing = () => strategy.stalled || data.database?.writer.loop.failure !== undefined;
+    const after = before === "unknown" && isFailing()
+      ? before
+      : await awaitWriteBack(runtime, deadlineMs, limit);
+    const durability = after === "unknown" ? before : after;
+    if (durability === "lost") {
+      logger.error(
+        "closing before all that the database has lost is written back: keep other members running, or raise 'drainTimeoutMs'",
+      );
+    } else if (durability === "unknown" && (isFailing() || clock.now() >= deadlineMs)) {
+      logger.warn(
+        "closing without confirmation that the database still has this cluster: if it was restored or emptied, keep other members running",
+      );
+    }
   }
 
   #awaitsSuccessor(): boolean {

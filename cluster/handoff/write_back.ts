@@ -12,6 +12,7 @@ const POLL_MS = 50;
 
 /**
  * Waits until `deadlineMs` for the repair of a loss, but for at most a lease without a sign of one.
+ * A blocked event loop extends the wait, since it makes calls to a healthy database time out.
  *
  * @returns `lost` if a loss was seen and its repair was not.
  */
@@ -26,14 +27,18 @@ export async function awaitWriteBack(
   while (!signal.aborted && clock.now() < Math.min(untilMs, deadlineMs)) {
     verification ??= database?.writer.requestVerification();
     const state = await strategy.checkState!(deadlineMs - clock.now(), signal);
-    if (state === "unknown" && !hasLoss) break;
     const found = state === "stored" ? database?.durability(verification!) ?? state : state;
     if (found === "stored") return found;
     if (found === "lost") {
       hasLoss = true;
       untilMs = clock.now() + 2 * strategy.leaseMs;
     }
-    await pauseAtMost(clock, hasLoss ? POLL_MS : POLL_MS / 5, signal);
+    const pollMs = hasLoss ? POLL_MS : POLL_MS / 5;
+    const dueMs = clock.now() + pollMs;
+    await pauseAtMost(clock, pollMs, signal);
+    const isBusy = clock.now() - dueMs > strategy.leaseMs / 25;
+    if (isBusy) untilMs = Math.max(untilMs, clock.now() + strategy.leaseMs);
+    else if (state === "unknown" && !hasLoss) break;
   }
   return hasLoss ? "lost" : "unknown";
 }

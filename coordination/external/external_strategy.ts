@@ -6,7 +6,7 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { pause, within } from "../../kit/pause.ts";
+import { pause, pauseAtMost, within } from "../../kit/pause.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { MESSAGES } from "../codec.ts";
@@ -33,6 +33,8 @@ type PeerRequest =
   | TermRequest
   | SurveyRequest
   | MemberRequest;
+
+type Found = { readonly value: Uint8Array | undefined };
 
 /** One member of a cluster whose state is in an external service. */
 export class ExternalStrategy implements Strategy {
@@ -158,11 +160,7 @@ export class ExternalStrategy implements Strategy {
     const { state } = this.#localState;
     const { obstacle, refusal, problem } = this.#election;
     if (obstacle?.recoverable === false || refusal !== undefined) return "unknown";
-    const found = await this.#read(
-      this.#options.keys.state,
-      Math.min(timeoutMs, this.leaseMs / 2),
-      signal,
-    );
+    const found = await this.#readUnlessDown(this.#options.keys.state, timeoutMs, signal);
     if (found === undefined) return "unknown";
     const stored = withoutSettings(found.value);
     if (compareHistory(state, stored) !== "follows" || obstacle !== undefined) return "lost";
@@ -283,7 +281,7 @@ export class ExternalStrategy implements Strategy {
     key: string,
     timeoutMs: number,
     signal?: AbortSignal,
-  ): Promise<{ readonly value: Uint8Array | undefined } | undefined> {
+  ): Promise<Found | undefined> {
     const { keyValue, clock } = this.#options;
     const done = new AbortController();
     const reading = abortable(keyValue.get(key, done.signal), signal ?? done.signal);
@@ -294,6 +292,22 @@ export class ExternalStrategy implements Strategy {
     );
     done.abort();
     return found;
+  }
+
+  /** A slow or failed read shows no outage while the other calls to the service succeed. */
+  async #readUnlessDown(
+    key: string,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<Found | undefined> {
+    const { clock, leaseMs } = this.#options;
+    const deadlineMs = clock.now() + timeoutMs;
+    for (let limitMs = leaseMs / 2;; limitMs *= 2) {
+      const found = await this.#read(key, Math.min(limitMs, deadlineMs - clock.now()), signal);
+      if (found !== undefined || this.stalled) return found;
+      await pauseAtMost(clock, leaseMs / 50, signal);
+      if (this.stalled || signal.aborted || clock.now() >= deadlineMs) return undefined;
+    }
   }
 
   async #position({ peer, prove }: PositionRequest): Promise<PositionResponse> {
