@@ -237,6 +237,8 @@ export class Lifecycle implements MemberLifecycle {
   async #replacePredecessor(): Promise<void> {
     const { advertiseAddr, clusterName, coordination, logger } = this.options;
     const close = async () => {
+      // The start may be unawaited, and `bun --hot` stops its timers after an unhandled rejection.
+      this.#started?.catch(() => {});
       const limit = new AbortController();
       const cancel = systemClock().setTimer(REPLACED_DRAIN_MS, () => limit.abort());
       await this.end(!backendOf(coordination)!.durable, { signal: limit.signal }).finally(cancel);

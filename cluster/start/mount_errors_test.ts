@@ -88,6 +88,16 @@ describe("the start of a mounted member", needs("net"), () => {
     }
   });
 
+  it("leaves no unhandled rejection when a hot reload interrupts a start", SLOW, async () => {
+    const [advertiseAddr, absent] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const options = { advertiseAddr, logger: false };
+    await using first = new Cluster(options);
+    const interrupted = first.start([advertiseAddr, absent]);
+    await using second = new Cluster(options);
+    await second.start();
+    await assertRejects(() => interrupted, Error, "stopped");
+  });
+
   it("closes the members of earlier hot reloads", SLOW, async () => {
     let routes;
     await using server = await listen({ fetch: (request, env) => routes.fetch(request, env) });
