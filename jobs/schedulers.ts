@@ -156,8 +156,10 @@ export class Schedulers {
       ended.resolve(stopSingletons(partition));
     };
     const onLeadershipEnd = () => {
-      // Without a successor, only this member can store the end of a run.
-      const isLast = context.leaderships.epochOf(partition) === held.token &&
+      // Without a successor, only this member can store the end of a run. A cancelled handoff
+      // has no successor either, but the member keeps running.
+      const isLast = context.shutdown.hasBegun &&
+        context.leaderships.epochOf(partition) === held.token &&
         context.state.partitions[partition]!.nextLeader === undefined;
       if (isLast) void finish().then(end);
       else end();

@@ -1,12 +1,13 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
 import { channel, queue } from "../../messaging/mod.ts";
-import { objects, once } from "../../objects/mod.ts";
+import { exclusive, objects, once } from "../../objects/mod.ts";
 import { Machines, untilAborted } from "../acceptance/_harness.ts";
+import { engineInternalsOf } from "../internals.ts";
 
 /** `busy` leads everything. */
-async function three() {
-  const machines = await Machines.with("abc", { thread: true, partitions: 1 });
+async function three(options = {}) {
+  const machines = await Machines.with("abc", { thread: true, partitions: 1, ...options });
   const [busy, other] = machines.all.toSorted((a, b) =>
     b.cluster.isLeader("k") - a.cluster.isLeader("k")
   );
@@ -32,6 +33,34 @@ describe("a blocked application", () => {
       [true, false, false, false, true, true],
       "healthy",
     ]);
+  });
+
+  it("still runs jobs, locks, objects and tasks after a handoff that was cancelled meanwhile", async () => {
+    const hooks = { leaderElected: ({ signal }) => untilAborted(signal) };
+    const { machines, busy, other, during } = await three({ hooks });
+    const ran = new Set();
+    const lock = () => during(exclusive(busy.cluster, "k", () => ran.add("lock")));
+    const [box] = [busy, ...machines.all.filter((one) => one !== busy)].map(({ cluster }) =>
+      objects(cluster, "box", () => ({ call: () => "object" }))
+    );
+    once(busy.cluster, "job", "* * * * * *", () => void ran.add("job"));
+    queue(busy.cluster, "q").work(() => void ran.add("task"));
+    await lock();
+    await during(box.get("k").call());
+    const engine = engineInternalsOf(busy.cluster, "look").running("look");
+    const isHandingOff = () => engine.state.partitions[0].nextLeader !== undefined;
+    busy.application.pause(9_000);
+    other.cluster.transferLeadership("k", other.cluster.self.name).catch(() => {});
+    await machines.within(500, isHandingOff);
+    machines.kill(other.cluster.self.name);
+    await machines.within(8_000, () => !isHandingOff());
+    await machines.advance(10_000);
+    ran.clear();
+    await lock();
+    ran.add(await during(box.get("k").call()));
+    await during(queue(busy.cluster, "q").add(1));
+    await machines.advance(3_000);
+    assertEquals([...ran].sort(), ["job", "lock", "object", "task"]);
   });
 
   it("takes no new task, and keeps the others for stalledAfterMs", async () => {
