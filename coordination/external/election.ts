@@ -50,6 +50,8 @@ export class Election {
   #key: Holder | undefined;
   /** The holder that was last asked for a heartbeat. */
   #askedHolder: string | undefined;
+  /** The address of the last holder that promised a heartbeat. */
+  #respondingAddr: string | undefined;
   #stored: Document | undefined;
   #holder: Holder | undefined;
   #obstacle: Obstacle | undefined;
@@ -177,9 +179,10 @@ export class Election {
     if (holder === undefined || holder.id === this.#askedHolder || this.#trustsHolder) return;
     if (state === undefined || !hasFeature(state, "heartbeatRequests")) return;
     this.#askedHolder = holder.id;
-    void survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then(() =>
-      this.expectChange()
-    );
+    void survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then((response) => {
+      if (response === true) this.#respondingAddr = holder.addr;
+      this.expectChange();
+    });
   }
 
   #read(): void {
@@ -266,6 +269,7 @@ export class Election {
           addrs,
           holder: key.holder.id,
           isMember: this.#isMemberIn(localState.state),
+          unprovenAddr: this.#trustsHolder ? undefined : this.#respondingAddr,
           suspectIn: (survey) => this.#checks.suspects.observe(survey, clock.now()),
           onOtherDatabase: async (addr) => {
             // The peer may instead have read the id of a later candidate.

@@ -328,7 +328,9 @@ export class ExternalStrategy implements Strategy {
         return await this.#position(request);
       case "beat": {
         const { term } = this.#election;
-        return term?.key.holder.id === request.holder ? term.beat() : undefined;
+        if (term?.key.holder.id !== request.holder) return undefined;
+        term.beat();
+        return true;
       }
       case "state":
         return state;

@@ -47,25 +47,31 @@ describe("a member whose reads of etcd time out", needsEtcd(), () => {
     ]);
   });
 
-  it("still keeps out a process on a current copy", async () => {
-    const { endpoints } = await (shared ??= startEtcd());
-    await using members = new Members({ endpoints }, intercepted);
-    let isSlow = false;
-    const intercept = () =>
-      isSlow && !members.log.includes("b: stepping down as controller") ? timedOut() : undefined;
-    await settled([await members.join("a", { partitions: 2 }, { leaseMs: 30_000, intercept })]);
-    isSlow = true; // its writes fail too, so the copy stays current
-    const gateway = new EtcdGateway({ endpoints, timeoutMs: 20_000 });
-    const { signal } = new AbortController();
-    const { entries } = await gateway.range({ key: `/original/${members.clusterName}/` }, signal);
-    const changes = [...entries].map(([key, value]) => [key.replace("original", "copy"), value]);
-    await gateway.swap({ key: "copied", value: Uint8Array.of(1), changes }, signal);
-    const error = await assertRejects(
-      () => members.join("b", {}, { prefix: "/copy" }),
-      ClusterError,
-    );
-    assertEquals(error.reason, "otherDatabase");
-  });
+  for (const how of ["fail", "hang"]) {
+    it(`still keeps out a process on a current copy while they ${how}`, async () => {
+      const { endpoints } = await (shared ??= startEtcd());
+      await using members = new Members({ endpoints }, intercepted);
+      const fault = () =>
+        how === "fail"
+          ? timedOut()
+          : members.logged(/^b: (stepping down|joined)/).then(timedOut, timedOut);
+      let isSlow = false;
+      const intercept = () =>
+        isSlow && !members.log.includes("b: stepping down as controller") ? fault() : undefined;
+      await settled([await members.join("a", { partitions: 2 }, { leaseMs: 30_000, intercept })]);
+      isSlow = true; // its writes fail too, so the copy stays current
+      const gateway = new EtcdGateway({ endpoints, timeoutMs: 20_000 });
+      const { signal } = new AbortController();
+      const { entries } = await gateway.range({ key: `/original/${members.clusterName}/` }, signal);
+      const changes = [...entries].map(([key, value]) => [key.replace("original", "copy"), value]);
+      await gateway.swap({ key: how, value: Uint8Array.of(1), changes }, signal);
+      const error = await assertRejects(
+        () => members.join("b", {}, { prefix: "/copy" }),
+        ClusterError,
+      );
+      assertEquals(error.reason, "otherDatabase");
+    });
+  }
 
   it("warns at close() if etcd is down", async () => {
     await using server = await startEtcd();

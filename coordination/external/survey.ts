@@ -48,6 +48,8 @@ export interface LostStateSurvey {
   readonly isMember: boolean;
   /** Called for a stored member that runs on another database. It ends the candidacy by throwing. */
   readonly onOtherDatabase: (addr: string) => Promise<void>;
+  /** A controller that promised a heartbeat, which has not arrived in this database. */
+  readonly unprovenAddr: string | undefined;
   /** Returns the address of a stored member whose proof must be awaited. */
   readonly suspectIn: (survey: ReadonlyMap<string, Evidence>) => string | undefined;
 }
@@ -64,7 +66,8 @@ const SAMPLE = 8;
  * @throws {Error} When a member has it and does not send it, or cannot prove its database yet.
  */
 export async function newestLost(
-  { known, stored, addrs, holder, isMember, onOtherDatabase, suspectIn }: LostStateSurvey,
+  { known, stored, addrs, holder, isMember, onOtherDatabase, unprovenAddr, suspectIn }:
+    LostStateSurvey,
   ask: Ask,
 ): Promise<State | undefined> {
   const isRelated = (one: Position): boolean =>
@@ -87,7 +90,7 @@ export async function newestLost(
     !(isMember && known.members.some(({ addr }) => addr === one.addr))
   );
   const evidenceOf = (one: typeof positions[number]): Evidence => {
-    if (one.cluster === undefined) return "silent";
+    if (one.cluster === undefined) return one.addr === unprovenAddr ? "unproven" : "silent";
     if (!one.hasJoined || !isRelated(one)) return "cleared";
     if (one.proof === null) return "unproven";
     return foreign.includes(one) ? "otherDatabase" : "cleared";

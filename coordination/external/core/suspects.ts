@@ -5,7 +5,7 @@
  * @module
  */
 
-/** What a listed member's response shows. `unproven`: it runs, but could not read its database. */
+/** What a listed member's response shows. `unproven`: it runs, but its database is unknown. */
 export type Evidence = "cleared" | "otherDatabase" | "unproven" | "silent";
 
 /** One process's suspects, across its candidacies. */
