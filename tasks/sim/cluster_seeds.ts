@@ -12,6 +12,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   network: [8210058, 8210164, 9203235, 9203239],
   postgres: [424416, 424621],
   rollback: [413767, 1018980698],
+  store: [9906097],
   threads: [41, 9112098],
 };
 

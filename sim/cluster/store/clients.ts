@@ -1,6 +1,7 @@
 import { nameOf, type State } from "../../../coordination/core/state.ts";
 import type { Store } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
+import { storeNamespace } from "../../../store/core/keys.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -15,7 +16,8 @@ interface IdempotentUpdate {
   response?: string | undefined;
 }
 
-const storeOn = ({ cluster }: Process): Store<string> => cluster.store("texts");
+const STORE = "texts";
+const storeOn = ({ cluster }: Process): Store<string> => cluster.store(STORE);
 
 /** A store client on each process. Together they use every call and option, and check its guarantee. */
 export class StoreClients implements Workload {
@@ -101,11 +103,17 @@ export class StoreClients implements Workload {
     return this.#updateOnce(process, this.#updates.at(-1)!);
   }
 
-  /** Only an in-sync replica may give a stale response. */
+  /**
+   * Only an in-sync replica may give a stale response. A read that waits for its member's writes
+   * is served later, when the replica may have become one.
+   */
   async #get(process: Process, key: string, from?: "leader" | "nearest"): Promise<void> {
     const mayLag = from === "nearest" && isInSync(process, key);
     const invocation = this.#history.invoke(mayLag ? "staleRead" : "leaseRead", key);
-    invocation.ok(await storeOn(process).get(key, from && { from }) ?? null);
+    const isQueued = from === "nearest" && !mayLag && hasPendingWrites(process, key);
+    const queued = isQueued ? this.#history.invoke("staleRead", key) : invocation;
+    const value = await storeOn(process).get(key, from && { from }) ?? null;
+    (isInSync(process, key) ? queued : invocation).ok(value); // the checker ignores unsettled reads
     this.#count(key);
   }
 
@@ -244,4 +252,9 @@ export class StoreClients implements Workload {
 function isInSync(process: Process, key: string): boolean {
   const record = runtimeOf(process)?.state.partitions[partitionOf(key)];
   return record?.inSync.some(({ member }) => nameOf(member) === process.name) === true;
+}
+
+function hasPendingWrites(process: Process, key: string): boolean {
+  const storedKey = storeNamespace(STORE) + key;
+  return runtimeOf(process)?.requests.order.hasWrites(partitionOf(key), storedKey) === true;
 }
