@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import type { TestPostgres } from "../../../coordination/postgres/_harness.ts";
 import { freePorts } from "../../../tests/_free_ports.ts";
 import { eventually, Program } from "../../../tests/support/program.ts";
+import { diagnose } from "./diagnosis.ts";
 
 /** Kills three copies of `examples/without-redis` under load. Two new ones must serve every session and task. */
 export async function killExample({ bouncerUrl }: TestPostgres): Promise<string> {
@@ -50,17 +51,11 @@ export async function killExample({ bouncerUrl }: TestPostgres): Promise<string>
     }
     return `the new copies served all ${sessions.size} sessions and ${reports.size} tasks`;
   } catch (cause) {
-    const outputs = programs.map(({ output }, at) => `copy ${at + 1}: ${output.slice(-2_000)}`);
-    const listening = await Promise.all(ports.map(acceptsRequests));
-    throw new Error(`Copies that listen: ${listening}\n${outputs.join("\n")}`, { cause });
+    const diagnoses = await Promise.all(programs.map(diagnose));
+    throw new Error(diagnoses.map((text, at) => `copy ${at + 1}: ${text}`).join("\n\n"), { cause });
   } finally {
     await killAll();
   }
-}
-
-function acceptsRequests(port: number): Promise<boolean> {
-  return fetch(`http://127.0.0.1:${port}/`, { method: "HEAD", signal: AbortSignal.timeout(1_000) })
-    .then(() => true, () => false);
 }
 
 async function request(
