@@ -85,7 +85,7 @@ describe("Progress", () => {
       fc.record({ send: fc.nat(3) }),
       fc.constantFrom("probe" as const, "replicate" as const, "snapshot" as const),
     );
-    fc.assert(fc.property(fc.array(action), (actions) => {
+    const property = fc.property(fc.array(action), (actions) => {
       const p = progress(0, 1);
       let match = 0;
       for (const act of actions) {
@@ -94,11 +94,13 @@ describe("Progress", () => {
         else if (act === "snapshot") p.becomeSnapshot(p.match + 3);
         else if ("acknowledge" in act) p.acknowledged(act.acknowledge);
         else if ("reject" in act) p.rejected(act.reject, act.hint);
-        else if (!p.isPaused) p.sent(act.send, 10);
+        else if (!p.isPaused) p.sent(p.inflights.full ? 0 : act.send, 10); // as sendAppend() does
         assert(p.match < p.next, `${p.match} < ${p.next}`);
         assert(p.match >= match, "match must not decrease");
         match = p.match;
       }
-    }));
+    });
+    const fullWindow = ["replicate", { send: 1 }, { send: 1 }, { acknowledge: 1 }, { send: 1 }];
+    fc.assert(property, { examples: [[fullWindow]] });
   });
 });
