@@ -79,7 +79,7 @@ export class ExternalStrategy implements Strategy {
       localState,
       queryReplicas: (addr, request) =>
         addr === profile().addr ? options.handleRequest(request) : this.request(addr, request),
-      // A short RPC timeout would repeatedly abort a stream that is still connecting.
+      // A short RPC timeout would end the stream to a slow peer, with its other requests.
       survey: (addr, request, ms) =>
         within(clock, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
       onUpdate: () => this.#tick(),

@@ -62,16 +62,32 @@ export class JsonRpc {
     if (this.#isClosed) {
       return Promise.reject(new NoResponseError("Cannot send a request as this member is closed"));
     }
-    let stream = this.#streams.get(addr);
-    if (stream === undefined) {
-      const created = new Stream(this.#options, addr, () => {
-        if (this.#streams.get(addr) === created) this.#streams.delete(addr);
-      });
-      this.#streams.set(addr, stream = created);
-    }
+    const stream = this.#streams.get(addr) ?? this.#dial(addr);
     const { codec = SAME_NAMES } = this.#options;
     const { decode } = codec.responseTo(request);
     return stream.request(codec.request.encode(request as never), timeoutMs, decode);
+  }
+
+  /**
+   * Between busy event loops a handshake can outlast every request, while after packet loss a new
+   * dial is faster than the old one. So the dials overlap, and the first to succeed is used.
+   */
+  #dial(addr: string): Stream {
+    const dialling = this.#options.transport.dial(addr);
+    const stream = this.#addStream(addr);
+    dialling.then((conn) => {
+      if (this.#isClosed) conn.abort();
+      else (this.#streams.get(addr) ?? this.#addStream(addr)).open(conn);
+    }, (error) => {
+      if (!stream.hasOpened) stream.end(error);
+    });
+    return stream;
+  }
+
+  #addStream(addr: string): Stream {
+    const stream = new Stream(this.#options, addr, () => this.#streams.delete(addr));
+    this.#streams.set(addr, stream);
+    return stream;
   }
 
   /** Serves the requests on a stream that another member opened. */
@@ -122,25 +138,37 @@ class Stream {
   readonly #clock: Clock;
   readonly #onClose: () => void;
   readonly #pending = new Map<number, Pending>();
-  readonly #conn: Promise<Conn>;
+  readonly #conn = Promise.withResolvers<Conn>();
   readonly #bundles: Bundles;
   #lastId = 0;
   #isClosed = false;
   #usedMs: number;
+  #openedMs = -Infinity;
   /** The last request id at the time of the latest response. */
   #lastIdAtResponse = 0;
   /** One timer serves all request timeouts and the idle timeout. */
   #dueMs = Infinity;
   #cancel: () => void = () => {};
 
-  constructor({ transport, clock, defer }: JsonRpcOptions, addr: string, onClose: () => void) {
+  constructor({ clock, defer }: JsonRpcOptions, addr: string, onClose: () => void) {
     this.#addr = addr;
     this.#clock = clock;
     this.#onClose = onClose;
     this.#usedMs = clock.now();
-    this.#conn = transport.dial(addr);
-    this.#bundles = new Bundles(new Outbox(this.#conn, (error) => this.end(error)), defer);
-    this.#conn.then((conn) => this.#read(conn), (error) => this.end(error));
+    this.#bundles = new Bundles(new Outbox(this.#conn.promise, (error) => this.end(error)), defer);
+  }
+
+  get hasOpened(): boolean {
+    return this.#openedMs !== -Infinity;
+  }
+
+  /** Sends the queued requests over `conn`, or aborts it if an earlier dial has succeeded. */
+  open(conn: Conn): void {
+    if (this.hasOpened) return conn.abort();
+    this.#openedMs = this.#clock.now();
+    this.#conn.resolve(conn);
+    if (this.#dueMs === Infinity) this.#scheduleCheck(this.#usedMs + IDLE_MS);
+    void this.#read(conn);
   }
 
   request(request: unknown, timeoutMs: number, decode: AnyRenaming["decode"]): Promise<unknown> {
@@ -159,7 +187,6 @@ class Stream {
   }
 
   async #read(conn: Conn): Promise<void> {
-    if (this.#isClosed) return conn.abort();
     try {
       await readBundles(conn, (id, value) => {
         this.#lastIdAtResponse = this.#lastId;
@@ -192,10 +219,13 @@ class Stream {
         continue;
       }
       const error = new NoResponseError(`${this.#addr} did not respond within ${timeoutMs} ms`);
-      // Later requests must not wait behind a stream whose other end vanished.
-      if (this.#lastIdAtResponse < id) return this.end(error);
-      this.#pending.delete(id);
       reject(error);
+      // Later requests must not wait behind a stream whose other end vanished. The time spent
+      // dialling does not count as silence.
+      const silenceLimitMs = this.#openedMs + timeoutMs;
+      if (this.#lastIdAtResponse >= id) this.#pending.delete(id);
+      else if (nowMs < silenceLimitMs) dueMs = Math.min(dueMs, silenceLimitMs);
+      else return this.end(error);
     }
     if (dueMs === Infinity) dueMs = this.#usedMs + IDLE_MS;
     if (dueMs > nowMs) this.#scheduleCheck(dueMs);
@@ -207,7 +237,7 @@ class Stream {
     this.#isClosed = true;
     this.#cancel();
     this.#onClose();
-    this.#conn.then((conn) => conn.abort(), () => {});
+    this.#conn.promise.then((conn) => conn.abort());
     for (const { reject } of [...this.#pending.values()]) {
       reject(
         error instanceof ConnResetError
