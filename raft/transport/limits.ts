@@ -1,6 +1,11 @@
 /** Transport limits. Times are in milliseconds and sizes in bytes. */
 export interface RaftTransportLimits {
-  /** The timeout for opening a stream, including the handshake. @default {2000} */
+  /**
+   * The timeout for opening a stream, including the handshake. The dialling node counts at most
+   * 50 ms for each turn of its event loop.
+   *
+   * @default {2000}
+   */
   readonly openTimeoutMs?: number;
   /** Maximum bytes queued for one member's control stream. @default {4194304} */
   readonly maxControlBytes?: number;

@@ -60,6 +60,23 @@ export interface OpenOptions {
   readonly signal: AbortSignal;
 }
 
+const TICK_MS = 50;
+
+/**
+ * A timer that counts at most {@link TICK_MS} for each turn of the event loop. A handshake takes
+ * many turns, so on a busy loop a plain timer would abort every attempt.
+ */
+function setTickTimer(clock: Clock, afterMs: number, fire: () => void): () => void {
+  let cancel: () => void;
+  const wait = (remainingMs: number): void => {
+    cancel = remainingMs > TICK_MS
+      ? clock.setTimer(TICK_MS, () => wait(remainingMs - TICK_MS))
+      : clock.setTimer(remainingMs, fire);
+  };
+  wait(afterMs);
+  return () => cancel();
+}
+
 /**
  * Dials a member and performs the handshake.
  *
@@ -73,7 +90,8 @@ export async function openStream(options: OpenOptions): Promise<OpenStream> {
   const controller = new AbortController();
   const abort = () => controller.abort(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
-  const cancel = clock.setTimer(
+  const cancel = setTickTimer(
+    clock,
     timeoutMs,
     () =>
       controller.abort(
