@@ -83,9 +83,7 @@ export class StoreClients implements Workload {
     const text = `<${++this.#texts}>`;
     if (draw < 0.02) return this.#getAfterPause(process, key);
     // The checks of the other reads take a result to arrive at once, which a thread may delay.
-    if (runtimeOf(process)?.application !== undefined && draw < 0.35) {
-      return this.#get(process, key);
-    }
+    if (hasThread(process) && draw < 0.35) return this.#get(process, key);
     if (draw < 0.07) return this.#getBehindWrite(process, key, text);
     if (draw < 0.10) return this.#get(process, key, "leader");
     if (draw < 0.22) return this.#get(process, key);
@@ -104,13 +102,14 @@ export class StoreClients implements Workload {
   }
 
   /**
-   * Only an in-sync replica may give a stale response. A read that waits for its member's writes
-   * is served later, when the replica may have become one.
+   * Only an in-sync replica may give a stale response. A read that waits for its member's writes,
+   * or crosses to its engine's thread, is served later, when the replica may have become one.
    */
   async #get(process: Process, key: string, from?: "leader" | "nearest"): Promise<void> {
     const mayLag = from === "nearest" && isInSync(process, key);
     const invocation = this.#history.invoke(mayLag ? "staleRead" : "leaseRead", key);
-    const isQueued = from === "nearest" && !mayLag && hasPendingWrites(process, key);
+    const isQueued = from === "nearest" && !mayLag &&
+      (hasThread(process) || hasPendingWrites(process, key));
     const queued = isQueued ? this.#history.invoke("staleRead", key) : invocation;
     const value = await storeOn(process).get(key, from && { from }) ?? null;
     (isInSync(process, key) ? queued : invocation).ok(value); // the checker ignores unsettled reads
@@ -252,6 +251,10 @@ export class StoreClients implements Workload {
 function isInSync(process: Process, key: string): boolean {
   const record = runtimeOf(process)?.state.partitions[partitionOf(key)];
   return record?.inSync.some(({ member }) => nameOf(member) === process.name) === true;
+}
+
+function hasThread(process: Process): boolean {
+  return runtimeOf(process)?.application !== undefined;
 }
 
 function hasPendingWrites(process: Process, key: string): boolean {

@@ -5,6 +5,7 @@ import { scenario as budget } from "../scenarios/budget.ts";
 import { scenario as operations } from "../scenarios/operations.ts";
 import { scenario as rollback } from "../scenarios/rollback.ts";
 import { scenario } from "../scenarios/store.ts";
+import { scenario as threads } from "../scenarios/threads.ts";
 
 describe("simulated stores", () => {
   it("keep acknowledged writes", { timeout: 300_000 }, async () => {
@@ -25,6 +26,19 @@ describe("simulated stores", () => {
     async () => {
       const { violation } = await runCluster(100196, { scenario: rollback });
       assertEquals(violation, undefined, "deno task sim:cluster --scenario rollback --seed 100196");
+    },
+  );
+
+  it(
+    "may serve a nearest read that reaches the engine once it is in sync",
+    { timeout: 300_000 },
+    async () => {
+      const { violation } = await runCluster(10007021, { scenario: threads });
+      assertEquals(
+        violation,
+        undefined,
+        "deno task sim:cluster --scenario threads --seed 10007021",
+      );
     },
   );
 
