@@ -10,6 +10,7 @@ import { hasFeature } from "./core/features.ts";
 import { EventLoopLag } from "./core/health/event_loop_lag.ts";
 import { PeerProbes, type Probe } from "./core/health/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
+import { FailedAssertions } from "./failed_assertions.ts";
 import { KnownExits } from "./known_exits.ts";
 import type { MemberContext } from "./member_context.ts";
 
@@ -76,6 +77,7 @@ export class PeerMonitor {
   readonly #options: PeerMonitorOptions;
   readonly #probes: PeerProbes;
   readonly #lag: EventLoopLag;
+  readonly #assertions: FailedAssertions;
   readonly #reports = new Map<MemberId, Versioned & { readonly session: number }>();
   readonly #problems = new Map<string, { readonly text: string; readonly untilMs: number }>();
   readonly #stalls: { readonly atMs: number; readonly forMs: number }[] = [];
@@ -91,6 +93,7 @@ export class PeerMonitor {
     this.#options = options;
     this.#probes = new PeerProbes(context.local.leaseMs);
     this.#lag = new EventLoopLag(Math.max(LAG_MS, context.local.leaseMs / 100));
+    this.#assertions = new FailedAssertions(context.logger, this.raise.bind(this));
     context.rpc.serve(PROBE, (version, reply) => {
       if (typeof version === "string") reply.resolve({ ...this.#own, padding: PADDING });
       else reply.resolve(version === this.#own.version ? null : this.#own);
@@ -149,6 +152,7 @@ export class PeerMonitor {
       if (lastingMs !== undefined && !this.#problems.has("event loop")) {
         this.raise("lag", this.#describeBlocking(lastingMs), MAX_TICK_MS);
       }
+      this.#assertions.check(this.#name, clock.now());
       this.#updateOwn(tickMs);
       this.#probe(tickMs);
     });
@@ -166,9 +170,13 @@ export class PeerMonitor {
     this.raise("event loop", this.#describeBlocking(Math.max(...stalls.map((one) => one.forMs))));
   }
 
-  #describeBlocking(forMs: number): string {
+  readonly #name = (): string => {
     const { state, local } = this.#context;
-    const name = memberOf(state, local.member)?.name ?? "this member";
+    return memberOf(state, local.member)?.name ?? "this member";
+  };
+
+  #describeBlocking(forMs: number): string {
+    const name = this.#name();
     const seconds = (forMs / 1_000).toFixed(1);
     const remedy = this.#context.application
       ? ""

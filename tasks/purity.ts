@@ -6,13 +6,18 @@
  * and harnesses are exempt.
  *
  * `purity/quiet` requires published files to use the logger instead of the console.
+ *
+ * `purity/assert` requires them to assert with `kit/pure/assert.ts`, whose failures the simulator
+ * and a member's health see.
  */
 
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
 const PURE = new RegExp(`(^|/)(shard|(?<!coordination/)gossip|placement|core|kit/pure)/${TEST}`);
 const PUBLISHED = new RegExp(
-  `(^|/)(kit|shard|gossip|coordination|store|jobs|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|etcd|client|migrate|objects|dashboard)/${TEST}`,
+  `(^|/)(kit|shard|gossip|coordination|store|jobs|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|etcd|client|migrate|objects|dashboard|messaging|adapters|compat)/${TEST}`,
 );
+const CLI = new RegExp(`(^|/)cli/${TEST}`);
+const ASSERTION_MODULES = /^(jsr:)?@std\/assert|^(node:)?assert(\/|$)/;
 const EDGES =
   /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
@@ -123,6 +128,23 @@ const plugin: Deno.lint.Plugin = {
           "MemberExpression[object.name='console']"(node) {
             context.report({ node, message: "A library does not write to the console" });
           },
+        };
+      },
+    },
+    assert: {
+      create(context) {
+        const path = pathOf(context);
+        const isShipped = (PUBLISHED.test(path) || CLI.test(path)) && !NOT_SHIPPED.test(path);
+        if (!isShipped || path.endsWith("/kit/pure/assert.ts")) return {};
+        const source = (node: { source: { value?: unknown } | null }) => {
+          if (!ASSERTION_MODULES.test(String(node.source?.value))) return;
+          context.report({ node: node as never, message: "Use assert from kit/pure/assert.ts" });
+        };
+        return {
+          ImportDeclaration: source as never,
+          ExportNamedDeclaration: source as never,
+          ExportAllDeclaration: source as never,
+          ImportExpression: source as never,
         };
       },
     },

@@ -67,6 +67,20 @@ if ("Deno" in globalThis) {
       assertEquals(broken("tasks/x.ts", source), []);
     });
 
+    it("is broken by an assertion that the simulator cannot see", () => {
+      for (const from of ["@std/assert", "@std/assert/equals", "node:assert/strict"]) {
+        const source = `import { assert } from "${from}"; assert(true);`;
+        for (
+          const file of ["store/x.ts", "messaging/queue/x.ts", "compat/store/x.ts", "cli/x.ts"]
+        ) {
+          assertEquals(broken(file, source), ["purity/assert"]);
+        }
+        for (const file of ["store/x_test.ts", "store/_harness.ts", "tasks/x.ts"]) {
+          assertEquals(broken(file, source), []);
+        }
+      }
+    });
+
     it("is not broken by names alone", () => {
       const source = `
         export interface Stamped { readonly Date: number; readonly process: string }

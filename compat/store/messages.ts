@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 import type { RequestId } from "../../store/core/change.ts";
 import type {
   ReplicaRequest,

@@ -5,9 +5,10 @@
  *
  * @module
  */
+import { AssertionError } from "@std/assert";
 
 /** A core has broken one of its own invariants, so its state cannot be trusted. */
-export class InvariantError extends Error {
+export class InvariantError extends AssertionError {
   override readonly name = "InvariantError";
 }
 
@@ -28,7 +29,7 @@ function fail(invariant: string): never {
   throw latest;
 }
 
-/** The latest failure in this process, so that the simulator also sees those that a driver catches. */
+/** The latest failure on this thread, so that members and the simulator also see those that a driver catches. */
 export function latestFailedAssertion(): InvariantError | undefined {
   return latest;
 }

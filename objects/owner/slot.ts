@@ -12,7 +12,7 @@ import type { OwnerServices } from "./services.ts";
 import { groupOf } from "../../store/core/keys.ts";
 import type { StoredEntries } from "../engine/data.ts";
 import type { OwnedData } from "./owned_data.ts";
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 
 /** Delay before `make` is called again after it threw. */
 const RESTART_DELAY_MS = 1_000;

@@ -98,3 +98,84 @@ export const assertedJobBugs: readonly ClusterBug[] = [
     ]),
   ),
 ];
+
+/** For the `store` scenario. The first fails in a handler of the RPC layer, which catches the error. */
+export const assertedStoreBugs: readonly ClusterBug[] = [
+  tripping(
+    "committed changes are never replaced",
+    bug("follower-replaces-committed", "A follower stores a change again that it has committed.", [
+      "store/core/replica.ts",
+      "if (this.#lacks(change)) this.put(change);",
+      "this.put(change);",
+    ]),
+  ),
+  tripping(
+    "a fenced leader appends nothing",
+    bug("leader-skips-fence", "A new leader does not raise its own replica's epoch.", [
+      "store/core/leader.ts",
+      "replica.fence(assignment.epoch);",
+      "",
+    ]),
+  ),
+  tripping(
+    "the leader is in sync",
+    bug("leader-not-in-sync", "A new assignment lacks the leader among the in-sync replicas.", [
+      "store/core/leader.ts",
+      "replicator.update(input.assignment);",
+      "replicator.update({ ...input.assignment, inSync: [] });",
+    ]),
+  ),
+];
+
+/** For the `postgres` scenario. */
+export const assertedDatabaseBugs: readonly ClusterBug[] = [
+  tripping(
+    "a partition has one write in flight",
+    bug("write-stays-in-flight", "A finished write to the database still counts as in flight.", [
+      "store/core/database/database_replica.ts",
+      "    this.#inFlight = undefined;\n    this.#header = header;",
+      "    this.#header = header;",
+    ]),
+  ),
+];
+
+/** For the `queue` scenario. */
+export const assertedQueueBugs: readonly ClusterBug[] = [
+  tripping(
+    "only a waiting task is claimed",
+    bug("claimed-task-stays-ready", "A claimed task stays among the ready ones.", [
+      "jobs/queue/core/task_index.ts",
+      "else if (line === undefined) this.#readyOf(task.isSuspect).delete(task);",
+      "",
+    ]),
+  ),
+];
+
+/** For the `workers` scenario. */
+export const assertedWorkerBugs: readonly ClusterBug[] = [
+  tripping(
+    "time does not go back",
+    bug(
+      "claims-expire-by-two-clocks",
+      "The leases of claims are also measured on the wall clock.",
+      [
+        "jobs/queue/recovery.ts",
+        "this.#expiry.advance(this.#context.clock.now(),",
+        "this.#expiry.advance(this.#context.wallMs(), false);\n" +
+        "this.#expiry.advance(this.#context.clock.now(),",
+      ],
+    ),
+  ),
+];
+
+/** For the `network` scenario. */
+export const assertedLivenessBugs: readonly ClusterBug[] = [
+  tripping(
+    "no connection is replaced without a ping",
+    bug("ping-forgotten", "The stall detector forgets its ping before it replaces a connection.", [
+      "transport/liveness/core/stall_detector.ts",
+      "const backoff = { replacedAtMs",
+      "delete silence.ping;\nconst backoff = { replacedAtMs",
+    ]),
+  ),
+];

@@ -1,4 +1,4 @@
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 import { bytesOfChange, type Change, type Mark } from "./change.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Usage } from "./usage.ts";

@@ -1,4 +1,4 @@
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 
 const MIN_BYTES = 32 * 1024;
 const INITIAL_BYTES = 96 * 1024;

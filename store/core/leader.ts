@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 import type { Write } from "./change.ts";
 import type { Now } from "./evaluate.ts";
 import { type ClientRequest, Executor, type Limits } from "./executor.ts";

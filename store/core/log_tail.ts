@@ -1,4 +1,4 @@
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 import { type Change, KEEP_VALUE, type RequestId } from "./change.ts";
 import { isNamed } from "./deduplication.ts";
 import { CLAIMS } from "./keys.ts";

@@ -1,4 +1,4 @@
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 import { compareMarks, type Mark } from "./change.ts";
 import {
   type Ack,

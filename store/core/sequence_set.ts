@@ -1,4 +1,4 @@
-import { assert } from "@std/assert";
+import { assert } from "../../kit/pure/assert.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 
 /**

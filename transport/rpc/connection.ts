@@ -1,5 +1,6 @@
 import { microtask } from "../../kit/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
+import { InvariantError } from "../../kit/pure/assert.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import { NotServedError } from "../protocols/negotiation.ts";
 import type { Conn } from "../transport.ts";
@@ -154,7 +155,8 @@ export class Connection {
       try {
         this.#reader.push(chunk, this.#receive);
       } catch (error) {
-        this.#options.onError(error, this.#peer);
+        // A failed assertion is this member's own fault, and the member reports it as that.
+        if (!(error instanceof InvariantError)) this.#options.onError(error, this.#peer);
         return this.close(error);
       }
     }

@@ -2,6 +2,7 @@ import type { Coordination } from "../../../coordination/coordination.ts";
 import { type MemberId, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { Endpoint, Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
+import { FailedAssertions } from "../../../coordination/failed_assertions.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { ShutdownWork } from "../../../coordination/shutdown_work.ts";
 import type { Environment } from "../../../coordination/strategy.ts";
@@ -67,6 +68,8 @@ export class EngineMirror implements MemberEngine {
   readonly drains: Engine["drains"] = new Set();
   readonly services: Services = new Services();
   readonly cache: ReadCache;
+  /** Those of this thread. The engine reports its own. */
+  readonly assertions: FailedAssertions;
   isShutdownPending: boolean = false;
   /** As of the last check. */
   leaseExpiresMs: number = -Infinity;
@@ -99,6 +102,7 @@ export class EngineMirror implements MemberEngine {
       declareKind: control.declareKind,
       raise: control.raise,
     };
+    this.assertions = new FailedAssertions(this.logger, control.raise);
     this.sender = { rateLimiter: new RateLimiter(this.options.provide?.limits) };
     this.cache = new ReadCache(this, shared, this.connect(STORES));
     this.#endpoints.set(STORES.name, this.cache.stores);

@@ -3,7 +3,7 @@ import type { Held, LeaderWork, Tier } from "../../../coordination/leaderships.t
 import { untilAborted } from "../../../kit/pause.ts";
 import type { Control } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 
 /** The application's leaderships. Each check reads shared memory, so it is right even after a block. */
 export class MirroredLeaderships {

@@ -272,6 +272,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#shared.times.set(TIME.heartbeat, clock.now());
     this.runtime?.checkLease();
     this.runtime?.cache.report();
+    this.runtime?.assertions.check(() => this.runtime!.status.name, clock.now());
     callGuarded(() => {
       const credentials = this.options.tls?.certificates?.();
       if (credentials !== undefined && !sameCredentials(this.#credentials, credentials)) {

@@ -11,7 +11,7 @@ import type { CallOptions } from "../../../kit/calls.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { ErrorCodec, type Thrown } from "./errors.ts";
 import { type ReceivedSignal, ReceivedSignals, SentSignals } from "./signals.ts";
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 
 /** `id, method, references, count, ...arguments`. The id 0 asks for no response. */
 const CALL = 0;

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import type { Claim } from "./records.ts";
 
 /** A client worker claims under a random number from here on, which no member's session reaches. */

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import { USABLE_FRACTION } from "../../../coordination/core/sessions/lease.ts";
 
 const RENEWALS_PER_LEASE = 10;

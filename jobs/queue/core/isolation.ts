@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import type { ClaimScope } from "./commands.ts";
 
 /** Claims are held for this long, or `stalledAfterMs`, before a last attempt and again during it. */

@@ -1,4 +1,4 @@
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import { Heap } from "../../../kit/pure/heap.ts";
 import type { Grants } from "./rate.ts";
 import { isMoreUrgent, type Task } from "./task.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import type { QueuePolicy, QueueRecord } from "../../../coordination/core/state.ts";
 import { Heap } from "../../../kit/pure/heap.ts";
 import { type Backlog, type ClaimScope, KEYLESS, type TaskCounts } from "./commands.ts";

@@ -10,6 +10,7 @@ import type { Scenario } from "../scenario.ts";
 import { bursts } from "../store/bursts.ts";
 import { StoreClients } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
+import { assertedDatabaseBugs } from "../../planted/assertions.ts";
 
 const keys = keysOf("", "simulated");
 
@@ -40,5 +41,5 @@ export const scenario: Scenario = {
       storage: faults.persists ? faults.model.client(sim) : undefined,
     });
   },
-  bugs: databaseBugs,
+  bugs: [...databaseBugs, ...assertedDatabaseBugs],
 };

@@ -3,6 +3,7 @@ import { controlBugs } from "../queue/bugs.ts";
 import { ControlsWorkload } from "../queue/controls.ts";
 import { QueueWorkload } from "../queue/workload.ts";
 import type { Scenario } from "../scenario.ts";
+import { assertedQueueBugs } from "../../planted/assertions.ts";
 
 const CORE = "jobs/queue/core/partition_queues.ts";
 const WORKER = "messaging/queue/worker.ts";
@@ -116,5 +117,6 @@ export const scenario: Scenario = {
       [WORKER, "this.#backlogs.add(partition, remaining);", ""],
     ),
     ...controlBugs,
+    ...assertedQueueBugs,
   ],
 };

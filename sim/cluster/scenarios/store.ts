@@ -7,6 +7,7 @@ import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
+import { assertedStoreBugs } from "../../planted/assertions.ts";
 
 /** Store clients on every member, usually with persistence and sometimes with application hooks. */
 export const scenario: Scenario = {
@@ -24,5 +25,5 @@ export const scenario: Scenario = {
       new CommittedChanges(world),
     ];
   },
-  bugs: storeBugs,
+  bugs: [...storeBugs, ...assertedStoreBugs],
 };

@@ -1,6 +1,7 @@
 import { bug } from "../../planted/cluster.ts";
 import type { Scenario } from "../scenario.ts";
 import { WorkersWorkload } from "../workers/workload.ts";
+import { assertedWorkerBugs } from "../../planted/assertions.ts";
 
 const EXPIRY = "jobs/queue/core/claim_expiry.ts";
 const LEASES = "jobs/queue/core/claim_leases.ts";
@@ -10,6 +11,7 @@ const RECOVERY = "jobs/queue/recovery.ts";
 export const scenario: Scenario = {
   workloads: (world) => [new WorkersWorkload(world)],
   bugs: [
+    ...assertedWorkerBugs,
     bug(
       "silence-taken-for-exit",
       "A member's claims end with its session, although its connections are open.",

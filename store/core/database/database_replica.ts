@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import type {
   Fence,
   FencedCopy,

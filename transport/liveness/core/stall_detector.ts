@@ -10,7 +10,7 @@
  *
  * @module
  */
-import { assert } from "@std/assert";
+import { assert } from "../../../kit/pure/assert.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 
 export const TICK_MS = 250;
