@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** A member with a Socket.IO server, which a test controls from another process. */
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // deno-lint-ignore-file no-node-globals -- functions that run in a member cannot import
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { after, before, describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";

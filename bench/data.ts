@@ -21,7 +21,7 @@ import { packages } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
 import { backup } from "./data/backup.ts";
-import type { Bench, Rows } from "./data/bench.ts";
+import type { Bench, Rows } from "./data/harness.ts";
 import { capacity } from "./data/capacity.ts";
 import { encryption } from "./data/encryption.ts";
 import { plainRoute } from "./data/http.ts";

@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
  * Measures planning in CPU time, which other programs on the machine disturb least, and prints tables:
- * `node bench/partition.ts`. By the clock: `deno bench -A bench/partition_bench.ts`.
+ * `node bench/partition.ts`. By the clock: `deno bench bench/partition_bench.ts`.
  */
 import process from "node:process";
 import { partitioner, plan } from "../coordination/placement/mod.ts";

@@ -1,4 +1,4 @@
-/** `deno bench -A bench/partition_bench.ts`: key partitioning and replica planning. */
+/** `deno bench bench/partition_bench.ts`: key partitioning and replica planning. */
 import { electLeaders, partitioner, plan, type ReplicaSet } from "../coordination/placement/mod.ts";
 import { benchKeys, benchPeers } from "./peers/workload.ts";
 

@@ -1,4 +1,4 @@
-/** `deno bench -A bench/scuttlebutt_bench.ts`: what one message costs. For whole clusters, see `bench/scuttlebutt.ts`. */
+/** `deno bench bench/scuttlebutt_bench.ts`: what one message costs. For whole clusters, see `bench/scuttlebutt.ts`. */
 import { block, entry, listed, Solo, source, TAG } from "../gossip/scuttlebutt/tests/_harness.ts";
 import { decodePacket, encodeFrame } from "../gossip/scuttlebutt/wire/codec.ts";
 

@@ -1,4 +1,4 @@
-/** `deno bench -A bench/shard_bench.ts`: placement, by number of nodes. Keys are strings, hash included. */
+/** `deno bench bench/shard_bench.ts`: placement, by number of nodes. Keys are strings, hash included. */
 import {
   type Algorithm,
   bounded,

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";

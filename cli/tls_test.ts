@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

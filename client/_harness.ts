@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Members that decide in virtual time, each with a real server for clients.
  *

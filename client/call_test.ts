@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";

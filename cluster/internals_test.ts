@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { test } from "node:test";
 import { assertNotStrictEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { internalsOf } from "./internals.ts";

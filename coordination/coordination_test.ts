@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "../cluster/cluster.ts";

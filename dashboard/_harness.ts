@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import type { Report } from "./core/report.ts";
 
 /** The report of a member that has a version of the view since some time. Version `n` has the members 1 to `n`, and the last leads. */

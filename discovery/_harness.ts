@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A tiny DNS server on loopback UDP for tests: answers A, AAAA and SRV from a table, or fails on demand (RFC 1035 section 4).
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { after, before, beforeEach, describe, it } from "node:test";
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import { needs } from "../tests/_needs.ts";

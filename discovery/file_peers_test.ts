@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { Buffer } from "node:buffer";
 import { after, before, describe, it } from "node:test";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";

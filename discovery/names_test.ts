@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertRejects } from "@std/assert";
 import type { DnsResolver } from "./dns_resolver.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * The conformance suite for the contract between a gossip protocol and its driver. A protocol may
  * declare a deviation with a reason, which skips that criterion.

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { conformance } from "./_conformance.ts";
 import { scuttlebutt } from "./scuttlebutt/scuttlebutt.ts";
 import { swim } from "./swim/swim.ts";

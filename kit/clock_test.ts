@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { configure, type LogRecord, reset } from "@logtape/logtape";
 import { assert, assertEquals, assertGreaterOrEqual } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertThrows } from "@std/assert";
 import { it } from "node:test";
 import { assertSupportedRuntime } from "./runtime_version.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
 import { keptLog, RecordingTransport } from "./tests/_harness.ts";

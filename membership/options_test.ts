@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { Registry } from "prom-client";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";

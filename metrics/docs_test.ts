@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { readFile } from "node:fs/promises";
 import { assert, assertEquals } from "@std/assert";

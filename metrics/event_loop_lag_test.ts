@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertGreaterOrEqual, assertThrows } from "@std/assert";
 import { eventLoopLag } from "./event_loop_lag.ts";

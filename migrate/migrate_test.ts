@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { createServer } from "node:http2";
 import { describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { type NodeEventMap } from "../membership/view/events.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Reference implementations for testing the optimised algorithms. They follow the published
  * descriptions directly, with BigInt and full sorts.

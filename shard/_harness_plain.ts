@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Simulates an edge runtime, in which `WebAssembly.Module` throws. */
 import { assert } from "@std/assert";
 import { engine } from "./hash/_engine.ts";

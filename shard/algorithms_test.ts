@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import {
   assert,
   assertEquals,

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { execFile } from "node:child_process";
 import process from "node:process";

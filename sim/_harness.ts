@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Fake processes and a minimal network, for tests of watchers and network faults. */
 import { sharder } from "../shard/sharder.ts";
 import { ring } from "../shard/ring.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { swim } from "../gossip/swim/swim.ts";

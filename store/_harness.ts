@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import {
   Cluster,

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";

@@ -10,6 +10,7 @@ import { parseArgs } from "node:util";
 import { goTool } from "../tests/interop/kinds.ts";
 import { manifest, publish } from "./publish.ts";
 import { exitCode, rootFolder } from "./runtimes.ts";
+import { readCode, TEST_INDEX, typeCheckedFiles } from "./test_index.ts";
 import { choice, help, parseOrExit } from "./usage.ts";
 
 const ACTION = "run the checks";
@@ -73,16 +74,7 @@ async function manifestsAgree(): Promise<boolean> {
 }
 
 const NOT_SOURCE =
-  "**/*_test.ts,**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,tasks/links,dist";
-
-/** The files that the type checker reads: all but tests and their harnesses. */
-function sourceFiles(folder = ""): string[] {
-  return [...Deno.readDirSync(rootFolder + folder)].flatMap(({ name, isDirectory }) => {
-    if (/^(\.|_harness|_conformance)|^(node_modules|dist)$|_test\.ts$/.test(name)) return [];
-    if (isDirectory) return sourceFiles(`${folder}${name}/`);
-    return /\.(ts|mjs)$/.test(name) ? [folder + name] : [];
-  });
-}
+  `**/*_test.ts,${TEST_INDEX},**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,tasks/links,dist`;
 
 type Step = readonly [name: string, passes: () => Promise<boolean>];
 
@@ -91,12 +83,13 @@ const groups: Readonly<Record<string, readonly Step[]>> = {
     ["deno.json, package.json and jsconfig.json agree", manifestsAgree],
     ["fmt", command("fmt", "--check")],
     ["lint, purity of the cores included", command("lint")],
-    ["check", command("check", ...sourceFiles())],
+    ["test:index --check", command("task", "test:index", "--check")],
+    ["check", command("check", ...typeCheckedFiles(readCode()))],
     ["doc lint", command("doc", "--lint", ...Object.values(exports))],
     ["publish --dry-run", () => publish({ dryRun: true })],
   ],
-  examples: [["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`)]],
-  tests: flags.tested ? [] : [["tests", command("test", "-A", "--no-check")]],
+  examples: [["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`, ".")]],
+  tests: flags.tested ? [] : [["tests", command("task", "test", "deno")]],
   go: [["go vet and go test, if Go is installed", goPrograms]],
 };
 const steps = flags.only === undefined

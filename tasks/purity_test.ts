@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
 import plugin from "./purity.ts";

@@ -52,15 +52,20 @@ export function isQuick(file: string): boolean {
   return !SLOW.some((pattern) => pattern.test(file.replace(/^\.\//, "")));
 }
 
-const SKIPPED_FOLDERS = /^(node_modules|\.runtimes|\.git|links|testdata|dist)$/;
+const SKIPPED_FOLDERS = /^(\.|(node_modules|dist)$)/;
 
-/** All test files, relative to the root and sorted. */
-export function testFiles(folder = ""): string[] {
+/** All TypeScript and JavaScript modules, relative to the root and sorted. */
+export function codeFiles(folder = ""): string[] {
   return readdirSync(rootFolder + folder, { withFileTypes: true }).flatMap((entry) => {
     const path = folder + entry.name;
-    if (entry.isDirectory()) return SKIPPED_FOLDERS.test(entry.name) ? [] : testFiles(`${path}/`);
-    return path.endsWith("_test.ts") ? [path] : [];
+    if (entry.isDirectory()) return SKIPPED_FOLDERS.test(entry.name) ? [] : codeFiles(`${path}/`);
+    return /\.(ts|mjs)$/.test(path) ? [path] : [];
   }).sort();
+}
+
+/** All test files, relative to the root and sorted. */
+export function testFiles(): string[] {
+  return codeFiles().filter((path) => path.endsWith("_test.ts"));
 }
 
 /** Tasks run only on Deno, and `determinism_test.ts` compares the simulator's traces itself. */

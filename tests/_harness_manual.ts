@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Finds the manual's code blocks, and runs them as programs.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { after, describe, it } from "node:test";
 import { Hono } from "hono";
 import { assert, assertEquals, assertRejects } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // `deno task ok` runs the manual's plain `ts` and `js` blocks. This file runs those marked `ignore`.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

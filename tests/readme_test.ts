@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { after, describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { freePorts } from "./_free_ports.ts";

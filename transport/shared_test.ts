@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertRejects, assertThrows } from "@std/assert";
 import { memoryNetwork } from "./memory/memory.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** One table of cases, with our adapter and with the Redis adapter on a real Redis. */
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";

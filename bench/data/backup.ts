@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { type Bench, Members, type Rows } from "./bench.ts";
+import { type Bench, Members, type Rows } from "./harness.ts";
 import { startRedis } from "./redis.ts";
 
 const ENTRY_BYTES = 1_000;

@@ -1,4 +1,4 @@
-import { type Bench, Members, type Rows } from "./bench.ts";
+import { type Bench, Members, type Rows } from "./harness.ts";
 import { startRedis } from "./redis.ts";
 
 const ENTRIES = 1_000_000;

@@ -1,5 +1,5 @@
 import { alternate } from "../slices.ts";
-import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./bench.ts";
+import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./harness.ts";
 
 /** Writes a second, and the processor time of all members for each, without and with encryption. */
 export async function encryption(bench: Bench): Promise<Rows> {

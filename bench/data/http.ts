@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { startRemote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
+import { type Bench, type Rows, together, WARM_MS } from "./harness.ts";
 import type { functions } from "./http_server.ts";
 import { flatOut } from "./load.ts";
 

@@ -1,5 +1,5 @@
 import { alternate } from "../slices.ts";
-import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./bench.ts";
+import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } from "./harness.ts";
 
 /** Writes a second by members from `join()`, and by members in the runtime's default server. */
 export async function mounted(bench: Bench): Promise<Rows> {

@@ -1,7 +1,7 @@
 /** The effect of metrics and tracing on the write rate. */
 import { startRemote } from "../../tests/support/remote.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
+import { type Bench, type Rows, together, WARM_MS } from "./harness.ts";
 import type { functions } from "./observed_member.ts";
 
 const SLICE_MS = 200;

@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { installPeers } from "../objects/peers/packages.ts";
 import { startRedis } from "../objects/redis.ts";
-import type { Bench, Rows } from "./bench.ts";
+import type { Bench, Rows } from "./harness.ts";
 import type { functions as bullmq } from "./queue/bullmq.ts";
 import type { functions as client } from "./queue/client.ts";
 import type { loadOf } from "./queue/load.ts";

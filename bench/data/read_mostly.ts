@@ -2,7 +2,7 @@ import { freePorts } from "../../tests/_free_ports.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 import { installPeers } from "../objects/peers/packages.ts";
 import { startRedis } from "../objects/redis.ts";
-import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
+import { type Bench, type Rows, together, WARM_MS } from "./harness.ts";
 import { httpConnection } from "./http.ts";
 import { flatOut } from "./load.ts";
 import type { functions } from "./read_mostly_client.ts";

@@ -1,5 +1,5 @@
 import type { Remote } from "../../tests/support/remote.ts";
-import { type Bench, Members, ratesByCallers, type Rows, WARM_MS } from "./bench.ts";
+import { type Bench, Members, ratesByCallers, type Rows, WARM_MS } from "./harness.ts";
 import type { Done } from "./load.ts";
 import { startRedis } from "./redis.ts";
 

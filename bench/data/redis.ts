@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../tests/_free_ports.ts";
-import type { Bench } from "./bench.ts";
+import type { Bench } from "./harness.ts";
 import type { functions } from "./redis_client.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 import { Program } from "../../tests/support/program.ts";

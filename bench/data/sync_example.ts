@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
-import { type Bench, type Rows, together, WARM_MS } from "./bench.ts";
+import { type Bench, type Rows, together, WARM_MS } from "./harness.ts";
 import { httpConnection } from "./http.ts";
 import { flatOut, VALUE } from "./load.ts";
 

@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
+import { type Bench, Members, type Rows, together, WARM_MS } from "./harness.ts";
 
 const ENTRY_BYTES = 10_000;
 const WRITES_PER_SECOND = 500;

@@ -1,4 +1,4 @@
-import { type Bench, Members, type Rows, together, WARM_MS } from "./bench.ts";
+import { type Bench, Members, type Rows, together, WARM_MS } from "./harness.ts";
 
 /** The write rate of a new cluster, from its first write. */
 export async function partitions(bench: Bench): Promise<Rows> {

@@ -1,6 +1,6 @@
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
-import { type Bench, ratesByCallers, type Rows } from "./bench.ts";
+import { type Bench, ratesByCallers, type Rows } from "./harness.ts";
 import type { Done } from "./load.ts";
 import type { functions as model } from "./model.ts";
 import { startRedis } from "./redis.ts";

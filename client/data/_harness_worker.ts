@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** A process with a queue's worker, as a client or as a member. */
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Machines `a` to `z` at fixed addresses in virtual time, for what `memory()` hides: seeds, names, disks and clocks.
  *

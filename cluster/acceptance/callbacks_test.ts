@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertThrows } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";

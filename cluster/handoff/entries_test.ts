@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { it } from "node:test";

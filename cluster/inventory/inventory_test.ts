@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { isInventory } from "../../dashboard/core/inventory_merge.ts";

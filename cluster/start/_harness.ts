@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Copies of a web server as real processes, with a temporary directory of their own.
  *

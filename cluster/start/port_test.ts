@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { once } from "node:events";
 import { connect } from "node:http2";

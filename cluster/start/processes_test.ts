@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import {

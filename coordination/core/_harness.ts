@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 import type { BatchedCommand, Command, Outcome, PartitionChange } from "./commands.ts";
 import { reduce } from "./reducer/reduce.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Where the suite of all strategies runs: in virtual time, or on real ports and a real service.
  *

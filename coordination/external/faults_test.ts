@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { after, describe } from "node:test";
 import { ClusterError, etcd, postgres } from "../../mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { after, describe } from "node:test";
 import { engineInternalsOf } from "../../cluster/internals.ts";

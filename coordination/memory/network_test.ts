@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertAlmostEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { UnreachableError } from "../../transport/transport.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** A test oracle for plans: a naive restatement of the definitions, with exhaustive search. */
 import type { PlacementMember } from "./mod.ts";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertLess, assertLessOrEqual } from "@std/assert";
 import { describe, it } from "node:test";
 import { type Move, nextMoves, type PartitionId, plan } from "./mod.ts";

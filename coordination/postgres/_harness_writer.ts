@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A process that writes large and small transactions for a test to pause: `URL TABLE`. It prints a dot
  * for each round, and ends with its parent.

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

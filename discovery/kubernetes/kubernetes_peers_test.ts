@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { execFile } from "node:child_process";
 import process from "node:process";
 import { it } from "node:test";

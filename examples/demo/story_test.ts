@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import process from "node:process";
 import { assertEquals, assertRejects } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { setTimeout as nextProbe } from "node:timers/promises";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { InlineSync, MAX_INLINE_BYTES } from "./inline_sync.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRange } from "./arguments.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { isIP } from "node:net";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";

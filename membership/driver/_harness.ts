@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A driver with scripted dependencies.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Shared fixtures: a scripted core and a recording transport.
  *

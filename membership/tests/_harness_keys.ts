@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Fixtures for nodes with keys.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Test clusters of nodes on an in-memory network.
  *

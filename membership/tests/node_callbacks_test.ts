@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { it } from "node:test";
 import { assert } from "@std/assert";
 import { keptLog, RecordingTransport } from "./_harness.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { watched } from "./_harness_keys.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";

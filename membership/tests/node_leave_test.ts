@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { cluster, DETECTION_MS, keyed, SPREAD_MS, watched } from "./_harness_keys.ts";

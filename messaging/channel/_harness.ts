@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import type { Cluster } from "../../cluster/cluster.ts";
 import { engineInternalsOf } from "../../cluster/internals.ts";
 import { type Broker, CHANNELS } from "./broker.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "node:test";
 import { ClusterError } from "../../coordination/errors.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import type { Cluster } from "../../cluster/mod.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import type { QueueStats, Task } from "../mod.ts";

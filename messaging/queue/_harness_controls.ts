@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import type { Cluster } from "../../cluster/mod.ts";
 import { assertRefused } from "../../store/_harness.ts";

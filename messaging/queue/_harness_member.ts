@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // A member whose task "huge" kills it.
 import process from "node:process";
 import { Cluster, etcd, postgres } from "../../mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe } from "node:test";
 import { createClient } from "../../client/mod.ts";

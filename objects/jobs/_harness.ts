@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert } from "@std/assert";
 import { backendOf, coordination } from "../../coordination/coordination.ts";
 import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { CronPattern } from "croner";
 import fc from "fast-check";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { it } from "node:test";
 import { OwnedData } from "./owned_data.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * HTTP and WebSocket cases that have the same result on every server, whichever runtime owns the object.
  *

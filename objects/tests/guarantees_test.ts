@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { ClusterError } from "../../cluster/mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";

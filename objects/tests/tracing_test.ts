@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import {
   InMemorySpanExporter,

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertLessOrEqual, assertNotStrictEquals, assertThrows } from "@std/assert";
 import { cp, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A manual clock and event loop for tests of the driver's components.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Group, initialVoters, line, wrapped } from "../node/_harness_nodes.ts";

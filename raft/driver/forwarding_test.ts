@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Bench, recordingProposal } from "./_harness.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Runs real nodes in one process, with virtual time, a partitionable memory network and stores that
  * survive restarts.

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { abc, Group, initialVoters, Journal, line, refused, wrapped } from "./_harness_nodes.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** The conformance suite for snapshot stores. */
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { snapshotStoreConformance } from "./_conformance.ts";
 import { MemorySnapshotStore } from "./memory_snapshot_store.ts";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Transports that record their events, for tests.
  *

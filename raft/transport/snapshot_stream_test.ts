@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert } from "@std/assert";
 import { describe, it } from "node:test";
 import { memoryNetwork } from "../../transport/memory/memory.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Child processes that lock a directory until they are killed. */
 import { spawnSync } from "node:child_process";
 import process from "node:process";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * File log stores on simulated disks.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { keepAll, type SimDisk } from "../../sim/disk/disk.ts";

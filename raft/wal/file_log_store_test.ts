@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { chmod, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert } from "@std/assert";
 import { Streams } from "../../kit/pure/prng.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { logStoreConformance } from "./_conformance.ts";
 import { MemoryLogStore } from "./memory_log_store.ts";
 

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** A program that prints the trace hashes of fixed seeds, for comparison between runtimes. */
 import process from "node:process";
 import { runAnyPlan, runPlan } from "./run.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";

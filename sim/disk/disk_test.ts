@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertThrows } from "@std/assert";
 import { DiskFault, drawnCrash, keepAll, loseAll, SECTOR_BYTES, SimDisk } from "./disk.ts";

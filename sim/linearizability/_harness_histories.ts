@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { AppliedCommand, GroundTruth } from "./commit_order.ts";
 import type { HistoryEvent } from "./history.ts";

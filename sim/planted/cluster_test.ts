@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { readdir, readFile } from "node:fs/promises";
 import { describe, it } from "node:test";

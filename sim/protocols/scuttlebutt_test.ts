@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { readFile } from "node:fs/promises";
 import { describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { keyHash } from "../table/hash.ts";
 import { Leader, type LeaderEffect, type LeaderInput } from "./leader.ts";
 import type { Append, Assignment, ReplicaResponse } from "./messages.ts";

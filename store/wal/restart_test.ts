@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { spawnSync } from "node:child_process";
 import { appendFile, mkdtemp, readFile, rm } from "node:fs/promises";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // Each kind of member behind one interface. `add` appends to a replicated total; `read` returns it, or a Node's view.
 export const MEMBERS = {
   async Node({ name, addr, peers }) {

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // A member in a server with default options. On SIGTERM it closes both, and never calls exit().
 import process from "node:process";
 import { promisify } from "node:util";

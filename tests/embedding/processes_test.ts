@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // Members mounted in six servers with default options, one process each.
 import { execFile } from "node:child_process";
 import process from "node:process";

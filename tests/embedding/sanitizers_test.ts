@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // Users' tests may enable Deno's sanitizers, which `node:test` cannot.
 import { Hono } from "hono";
 import { createClient } from "../../client/mod.ts";

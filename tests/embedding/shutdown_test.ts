@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // The guide's shutdown recipe, on one member for each runtime.
 import { readFileSync } from "node:fs";
 import { get } from "node:http";

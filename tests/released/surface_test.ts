@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

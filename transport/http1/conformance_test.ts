@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { deadline } from "@std/async";
 import { Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";

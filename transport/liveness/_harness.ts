@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 

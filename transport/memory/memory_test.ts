@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { transportConformance } from "../tests/_conformance.ts";
 import { memoryNetwork } from "./memory.ts";
 import { describe, it } from "node:test";

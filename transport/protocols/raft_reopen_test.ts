@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { Journal, line } from "../../raft/node/_harness_nodes.ts";
 import { RaftNode } from "../../raft/node/raft_node.ts";

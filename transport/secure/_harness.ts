@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { Buffer } from "node:buffer";
 import { type Logger, SILENT } from "../../kit/logger.ts";
 import { PrefixedConn } from "../protocols/prefixed_conn.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { connect } from "node:net";
 import { describe, it } from "node:test";

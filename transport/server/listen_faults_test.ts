@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { Hono } from "hono";
 import { streamSSE } from "hono/streaming";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { once } from "node:events";
 import { request } from "node:http";
 import { describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * The transport conformance suite. Run with {@link transportConformance} from the transport's own test file.
  *

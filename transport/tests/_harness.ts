@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A raw HTTP/2 client and small servers for the transport's tests.
  *

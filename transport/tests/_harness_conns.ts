@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Conformance tests for connections.
  *

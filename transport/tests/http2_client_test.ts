@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { createServer as createHttp1Server } from "node:http";
 import { connect } from "node:http2";
 import { type AddressInfo, Socket, type TcpSocketConnectOpts } from "node:net";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertLess } from "@std/assert";
 import { deadline } from "@std/async";

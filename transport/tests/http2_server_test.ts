@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";

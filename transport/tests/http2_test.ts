@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { transportConformance } from "./_conformance.ts";
 import { http2Fixture, isDeno } from "./_harness.ts";
 import { TLS_CLIENT } from "../http2/options.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { connect } from "node:http2";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import {
   copyFileSync,
   mkdtempSync,

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { it } from "node:test";

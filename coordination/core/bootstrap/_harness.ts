@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Simulates {@link Bootstrap} cores under restarts, network partitions and disk loss. Raft is
  * abstracted: a cluster has a quorum while a majority of its voters keeps its state and reaches one

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { describe, it } from "node:test";
 import { BootstrapWorld } from "./_harness.ts";

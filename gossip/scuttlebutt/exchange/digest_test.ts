@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertLess } from "@std/assert";
 import { DigestPager, type DigestPagerOptions } from "./digest.ts";

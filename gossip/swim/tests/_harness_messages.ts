@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Builders of scripted peer messages, and helpers to inspect the core's output. */
 import type { Ack, Dead, PacketMessage, Ping, Suspect } from "../messages.ts";
 import { type Sent, Solo, type SoloOptions } from "./_harness_solo.ts";

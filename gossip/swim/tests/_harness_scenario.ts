@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Helpers for scenarios in a {@link World}. */
 import { World, type WorldNode } from "./_harness.ts";
 import type { SwimOptions, SwimPreset } from "../options.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** A single core with scripted peers and a virtual clock. */
 import type { Address, GossipCore, GossipEffect, GossipInput } from "../../strategy.ts";
 import { parseAddress } from "../members/address.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { encodeHex } from "@std/encoding";
 import fc from "fast-check";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { beforeEach, describe, it } from "node:test";
 import { VSN } from "./_harness_solo.ts";

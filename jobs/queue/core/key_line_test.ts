@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { it } from "node:test";

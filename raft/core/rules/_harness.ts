@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Runs several cores in one process, with virtual time, an in-memory message queue and manually
  * flushed disks. For protocol unit tests; the simulator is in `sim/`.

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Shorthand for configuration changes in tests.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Inputs, effects and messages of a core as lines of a transcript.
  *

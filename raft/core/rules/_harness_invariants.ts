@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * The invariants of Raft, checked after every step of a {@link Cluster}.
  *

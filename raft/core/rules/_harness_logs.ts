@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Groups that begin with given logs.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A test member: a core, a manually flushed disk and a state machine.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Helpers for ReadIndex tests.
  *

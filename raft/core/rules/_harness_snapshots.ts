@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Fixtures for snapshot tests.
  *

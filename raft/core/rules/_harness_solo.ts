@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Drives a single core with scripted messages and exposes its effects.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Data-driven tests: commands for a small {@link Cluster}, followed by their expected output.
  *

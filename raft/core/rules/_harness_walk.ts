@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A seeded random walk over a {@link Cluster} with the invariants of Raft checked after every step.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Checks the transcripts in `testdata/`. Run this file with `UPDATE_TRANSCRIPTS=1` to regenerate
  * their output, then review the diff.

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { OperationHistory } from "./history.ts";

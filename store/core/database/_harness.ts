@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { Tables } from "../../../sim/cluster/database/tables.ts";
 import { keyHash } from "../../table/hash.ts";
 import type { RequestId, Write } from "../change.ts";

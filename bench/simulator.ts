@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
  * Measures the simulator, the propagation of updates, the coverage of campaigns and their search for planted bugs, and prints
- * tables: `node --max-old-space-size=12000 bench/sim_bench.ts [--sections speed,spread,campaign,planted]
+ * tables: `node --max-old-space-size=12000 bench/simulator.ts [--sections speed,spread,campaign,planted]
  * [--protocols swim,scuttlebutt,raft] [--most NODES] [--seeds N] [--rounds N] [--resume FILE]`. Run it
  * on a quiet machine; times of speed and spread are those of one core.
  *
