@@ -38,6 +38,12 @@ export type ProposalFailure =
   | "snapshot"
   /** The proposal's session or stored result was evicted. */
   | "sessionExpired"
+  /**
+   * The command was applied once, by an earlier attempt, but this member lacks its result: the
+   * result codec failed, or a state machine on disk has restarted. Do not propose it again. The
+   * outcome is `unknown`, so that it is never taken for one that is safe to repeat.
+   */
+  | "resultLost"
   /** Another configuration change is in progress. */
   | "configPending"
   /** The change is invalid for the current configuration. */

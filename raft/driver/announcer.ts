@@ -67,6 +67,13 @@ export class Announcer {
     );
   }
 
+  /** Warns that the result codec failed. */
+  unencodable(error: unknown): void {
+    const message =
+      "a result cannot be encoded, so a retry of its command fails with resultLost: give the state machine a 'results' codec that handles it";
+    this.#warn(message, "result", { error }, true);
+  }
+
   /** Logs a failed dial. Closed streams are routine, and rejections are reported separately. */
   unreachable(member: NodeId, error: unknown): void {
     if (!(error instanceof UnreachableError)) return;

@@ -7,13 +7,17 @@ import { microtask } from "../../kit/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "../core/entry.ts";
 import type { AppliedCommand, StateMachine } from "../state_machine.ts";
-import { readU32, writeU32 } from "../../kit/pure/little_endian.ts";
 import { type CommandSession, decodeCommand, type LoggedSession } from "./command.ts";
 import { Durations } from "../../kit/pure/durations.ts";
+import { LostResult } from "./lost_result.ts";
 import { jsonResults, type SessionLimits, Sessions, type SessionSlot } from "./sessions.ts";
+import { snapshotHead, splitSnapshot } from "./snapshot_layout.ts";
 
 /** The result of a command whose session was evicted. */
 export const SESSION_EXPIRED: unique symbol = Symbol("session expired");
+
+/** The state machine's result for a command, or the reason why there is none. */
+export type CommandResult<Result> = Result | typeof SESSION_EXPIRED | LostResult;
 
 /** The last applied entry. */
 export interface AppliedPosition {
@@ -32,6 +36,8 @@ export interface Captured extends AppliedPosition {
   readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /** The encoded session table. */
   readonly head: Uint8Array;
+  /** Reports that `chunks` has ended or is abandoned. Later jobs may wait for it. Idempotent. */
+  readonly release: () => void;
 }
 
 /** Options of {@link Applier}. */
@@ -40,6 +46,8 @@ export interface ApplierOptions<Result> {
   /** Schedules a callback in a later event loop turn. */
   readonly defer: (callback: () => void) => void;
   readonly stateMachine: StateMachine<Result>;
+  /** The index through which the state machine already has all commands. @default {0} */
+  readonly appliedOnDisk?: Index;
   /** The maximum number of commands per batch. */
   readonly maxBatchCommands: number;
   /** Overridden in tests only. The limits must match on all members. */
@@ -47,7 +55,7 @@ export interface ApplierOptions<Result> {
   /** Reports applied entries with one result each, which is `undefined` for non-commands. */
   applied(
     entries: readonly Entry[],
-    results: readonly (Result | typeof SESSION_EXPIRED | undefined)[],
+    results: readonly (CommandResult<Result> | undefined)[],
   ): void;
   /** Reports that a snapshot was restored. */
   readonly restored: (meta: SnapshotMeta) => void;
@@ -55,8 +63,10 @@ export interface ApplierOptions<Result> {
   sessionApplied(
     session: CommandSession,
     index: Index,
-    result: Result | typeof SESSION_EXPIRED,
+    result: CommandResult<Result>,
   ): void;
+  /** Reports that the codec failed, so a duplicate of the command will get no result. */
+  readonly unencodable: (error: unknown) => void;
   /** The state machine failed, so its state is undefined. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -87,11 +97,14 @@ export class Applier<Result> {
   readonly restoreDurations: Durations = new Durations();
   readonly #options: ApplierOptions<Result>;
   readonly #sessions: Sessions<Result>;
+  readonly #appliedOnDisk: Index;
   #jobs: Job[] = [];
   /** The queue's head index, since the backlog may be too long to shift. */
   #head = 0;
   #captures: ((captured: Captured) => void)[] = [];
   #busy = false;
+  /** The latest asynchronous apply or restore. */
+  #write: Promise<void> | undefined;
   #scheduled = false;
   #closed = false;
   #position: AppliedPosition = { index: 0, term: 0 };
@@ -102,9 +115,10 @@ export class Applier<Result> {
    */
   #spentMs = Infinity;
 
-  /** The state machine must be in its initial state. */
+  /** The state machine must be in its initial state, or at `appliedOnDisk`. */
   constructor(options: ApplierOptions<Result>) {
     this.#options = options;
+    this.#appliedOnDisk = options.appliedOnDisk ?? 0;
     this.#sessions = new Sessions(
       options.stateMachine.results ?? jsonResults(),
       options.sessionLimits,
@@ -131,9 +145,11 @@ export class Applier<Result> {
     const startedAt = clock.now();
     const source = await open();
     try {
-      const { head, rest } = await split(source);
-      await this.#options.stateMachine.restore(rest);
-      this.#sessions.restore(head);
+      const { sessions, rest } = await splitSnapshot(source);
+      if (meta.index > this.#appliedOnDisk) {
+        await this.#options.stateMachine.restore(rest, { index: meta.index });
+      }
+      this.#sessions.restore(sessions);
     } finally {
       await source.close?.(); // a state machine need not read to the end
     }
@@ -167,6 +183,16 @@ export class Applier<Result> {
     this.#captures = [];
   }
 
+  /** Waits at most `timeoutMs` for an apply or restore that is in progress. Never rejects. */
+  async settled(timeoutMs: number): Promise<void> {
+    if (this.#write === undefined) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancel = this.#options.clock.setTimer(timeoutMs, resolve);
+    this.#write.then(resolve, () => resolve());
+    await promise;
+    cancel();
+  }
+
   /** Runs after the protocol work of this turn. */
   #schedule(): void {
     if (this.#busy || this.#scheduled) return;
@@ -179,7 +205,9 @@ export class Applier<Result> {
 
   #run(): void {
     while (!this.#busy && !this.#closed) {
-      const capture = this.#captures.shift();
+      // During a replay the state is ahead of the position and the session table.
+      const isReplaying = this.#position.index < this.#appliedOnDisk;
+      const capture = isReplaying ? undefined : this.#captures.shift();
       const job = this.#jobs[this.#head];
       try {
         if (capture !== undefined) this.#capture(capture);
@@ -188,7 +216,8 @@ export class Applier<Result> {
         else if (job.type === "apply") this.#apply(this.#batch());
         else {
           this.#advance();
-          this.#pauseFor(this.#restore(job.meta, job.chunks));
+          this.#write = this.#restore(job.meta, job.chunks);
+          this.#pauseFor(this.#write);
         }
       } catch (error) {
         this.#fail(error);
@@ -222,7 +251,7 @@ export class Applier<Result> {
 
   #apply(entries: readonly Entry[]): void {
     const commands: AppliedCommand[] = [];
-    const results: (Result | typeof SESSION_EXPIRED | undefined)[] = new Array(entries.length);
+    const results: (CommandResult<Result> | undefined)[] = new Array(entries.length);
     /** The position in `results` of each command. */
     const positions: number[] = [];
     let sessions: SessionCommand[] | undefined;
@@ -231,7 +260,9 @@ export class Applier<Result> {
     for (let at = 0; at < entries.length; at++) {
       const { kind, data, index, term } = entries[at]!;
       if (kind !== "command") continue;
+      const isOnDisk = index <= this.#appliedOnDisk;
       if (data[0] === 0) {
+        if (isOnDisk) continue;
         positions.push(at);
         commands.push({ index, term, command: data.subarray(1) });
         continue;
@@ -243,6 +274,11 @@ export class Applier<Result> {
       const lookup = this.#sessions.lookUp(session, index);
       switch (lookup.type) {
         case "new":
+          if (isOnDisk) {
+            results[at] = lookup.slot.result = LostResult.SKIPPED;
+            sessions.push({ session, at });
+            break;
+          }
           slots.set(lookup.slot, at);
           sessions.push({ session, at, slot: lookup.slot });
           positions.push(at);
@@ -280,23 +316,25 @@ export class Applier<Result> {
     if (commands.length === 0) return finish([]);
     const outcome = stateMachine.apply(commands);
     if (!isPromise(outcome)) return finish(outcome);
-    this.#pauseFor(outcome.then((results) => {
+    this.#write = outcome.then((results) => {
       if (!this.#closed) finish(results);
-    }));
+    });
+    this.#pauseFor(this.#write);
   }
 
   #reportSessionResults(
     sessions: readonly SessionCommand[],
     entries: readonly Entry[],
-    results: (Result | typeof SESSION_EXPIRED | undefined)[],
+    results: (CommandResult<Result> | undefined)[],
   ): void {
     for (const { session, at, sameAs, slot } of sessions) {
       if (sameAs !== undefined) results[at] = results[sameAs];
-      if (slot !== undefined) this.#sessions.storeResult(slot, results[at] as Result);
+      const lost = slot && this.#sessions.storeResult(slot, results[at] as Result);
+      if (lost !== undefined) this.#options.unencodable(lost.cause);
       this.#options.sessionApplied(
         session,
         entries[at]!.index,
-        results[at] as Result | typeof SESSION_EXPIRED,
+        results[at] as CommandResult<Result>,
       );
     }
   }
@@ -310,11 +348,13 @@ export class Applier<Result> {
   }
 
   #capture(done: (captured: Captured) => void): void {
-    const sessions = this.#sessions.encode();
-    const head = new Uint8Array(4 + sessions.length);
-    writeU32(head, 0, sessions.length);
-    head.set(sessions, 4);
-    done({ ...this.#position, head, chunks: this.#options.stateMachine.snapshot() });
+    const { stateMachine } = this.#options;
+    const head = snapshotHead(this.#sessions.encode());
+    const chunks = stateMachine.snapshot();
+    const { promise: released, resolve: release } = Promise.withResolvers<void>();
+    // A generator has captured nothing yet: it reads the live state for each chunk.
+    if (isGeneratorFunction(stateMachine.snapshot)) this.#pauseFor(released);
+    done({ ...this.#position, head, chunks, release });
   }
 
   #yield(): void {
@@ -347,50 +387,9 @@ interface SessionCommand {
   readonly slot?: SessionSlot;
 }
 
-/** Splits a snapshot into the session table and the state machine's data. */
-async function split(
-  chunks: AsyncIterable<Uint8Array>,
-): Promise<{ head: Uint8Array; rest: AsyncIterable<Uint8Array> }> {
-  const iterator = chunks[Symbol.asyncIterator]();
-  let bytes = new Uint8Array(0);
-  let length = 0;
-  const readAtLeast = async (needed: number) => {
-    while (length < needed) {
-      const { done, value } = await iterator.next();
-      if (done) {
-        throw new SyntaxError("Cannot restore a snapshot as it ends inside its session table");
-      }
-      if (length + value.length > bytes.length) {
-        const grown = new Uint8Array(Math.max(2 * bytes.length, length + value.length));
-        grown.set(bytes.subarray(0, length));
-        bytes = grown;
-      }
-      bytes.set(value, length);
-      length += value.length;
-    }
-  };
-  await readAtLeast(4);
-  const end = 4 + readU32(bytes, 0);
-  await readAtLeast(end);
-  const head = bytes.slice(4, end);
-  const first = bytes.subarray(end, length);
-  return {
-    head,
-    rest: {
-      async *[Symbol.asyncIterator]() {
-        try {
-          if (first.length > 0) yield first;
-          for (;;) {
-            const { done, value } = await iterator.next();
-            if (done) return;
-            yield value;
-          }
-        } finally {
-          await iterator.return?.();
-        }
-      },
-    },
-  };
+/** Whether a function's body first runs when its result is iterated. Works across realms. */
+function isGeneratorFunction(method: unknown): boolean {
+  return Object.prototype.toString.call(method).endsWith("GeneratorFunction]");
 }
 
 function isPromise<T>(value: T | Promise<T>): value is Promise<T> {

@@ -54,6 +54,7 @@ function setUp(maxBatchCommands = 100, sessionLimits?: SessionLimits) {
       next();
     },
     restored: () => next(),
+    unencodable: () => {},
     sessionApplied: ({ sequence }, index, result) => {
       sessionApplied.push(`${sequence}@${index}=${String(result)}`);
     },

@@ -29,6 +29,7 @@ import {
 } from "./change_check.ts";
 import { BARRIER_DATA, CommandEncoder, encodeCommand } from "./command.ts";
 import type { Engine, PendingTransfer } from "./engine.ts";
+import { LostResult } from "./lost_result.ts";
 import type { Committed, Pending, ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
 import type { PendingRead } from "./reads.ts";
@@ -269,6 +270,9 @@ export class Calls<Result> {
         if ((result as unknown) === SESSION_EXPIRED) {
           return reject(this.#error("unknown", "sessionExpired", ""));
         }
+        if (result instanceof LostResult) {
+          return reject(this.#error("unknown", "resultLost", result.detail, result.cause));
+        }
         this.committed++;
         resolve({ index, result });
       },
@@ -280,10 +284,14 @@ export class Calls<Result> {
     return sink;
   }
 
-  #error(outcome: ProposalOutcome, reason: ProposalFailure, detail: string): ProposalError {
+  #error(
+    outcome: ProposalOutcome,
+    reason: ProposalFailure,
+    detail: string,
+    cause: Error | undefined = this.#engine.failure,
+  ): ProposalError {
     this.failures.add(reason);
-    const { view, failure } = this.#engine;
-    return new ProposalError({ outcome, reason, detail, leader: view.hint, cause: failure });
+    return new ProposalError({ outcome, reason, detail, leader: this.#engine.view.hint, cause });
   }
 
   #abortable(

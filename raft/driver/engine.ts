@@ -16,7 +16,8 @@ import { USES_DENO_FETCH } from "../transport/held_appends.ts";
 import { RaftTransport } from "../transport/raft_transport.ts";
 import type { Forwarded } from "../wire/proposal_codec.ts";
 import { Announcer } from "./announcer.ts";
-import { Applier, type SESSION_EXPIRED } from "./applier.ts";
+import { readAppliedOnDisk } from "./applied_on_disk.ts";
+import { Applier, type CommandResult } from "./applier.ts";
 import { bootstrapChecksumOf, bootstrapLog, createCore } from "./core_adapter.ts";
 import { Forwarding } from "./forwarding.ts";
 import { GroupView } from "./group_view.ts";
@@ -159,12 +160,16 @@ export class Engine<Result> {
     const { log, snapshots, stateMachine, maxBatchCommands } = options;
     let engine: Engine<Result> | undefined;
     try {
-      const opened = await bootstrapLog(options, await log.open(() => snapshots.open()));
+      const recovered = await log.open(() => snapshots.open());
+      const appliedOnDisk = await readAppliedOnDisk(stateMachine, recovered);
+      const opened = await bootstrapLog(options, recovered);
       const applier = new Applier<Result>({
         clock: options.clock,
         defer: options.defer,
         stateMachine,
+        appliedOnDisk,
         maxBatchCommands,
+        unencodable: (error) => engine!.announcer.unencodable(error),
         applied: (entries, results) => engine!.#appliedEntries(entries, results),
         restored: (meta) => engine!.#restored(meta),
         sessionApplied: (session, index, result) =>
@@ -201,6 +206,9 @@ export class Engine<Result> {
     if (this.#state === "running") this.#stop("closed");
     this.view.end("closed");
     this.announcer.end();
+    const { stateMachine, timeoutMs } = this.options;
+    // A write that outlived this node would be missing from the index that the next one reads.
+    if (stateMachine.appliedIndexOnDisk !== undefined) await this.applier.settled(timeoutMs);
     const results = await closeResources({ ...this.options, transport: this.transport });
     if (this.failure !== undefined) return; // the store would only repeat its earlier error
     for (const result of results) if (result.status === "rejected") throw result.reason;
@@ -360,7 +368,7 @@ export class Engine<Result> {
 
   #appliedEntries(
     entries: readonly Entry[],
-    results: readonly (Result | typeof SESSION_EXPIRED | undefined)[],
+    results: readonly (CommandResult<Result> | undefined)[],
   ): void {
     if (this.#state !== "running") return;
     const last = entries[entries.length - 1]!.index;

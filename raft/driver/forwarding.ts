@@ -7,7 +7,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Index, NodeId } from "../core/entry.ts";
 import type { ProposalFailure } from "../errors.ts";
-import { SESSION_EXPIRED } from "./applier.ts";
+import { type CommandResult, SESSION_EXPIRED } from "./applier.ts";
 import { type CommandSession, decodeCommand, encodeCommand } from "./command.ts";
 import { Deadlines, type Pending, type ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
@@ -156,7 +156,7 @@ export class Forwarding<Result> {
   sessionApplied(
     session: CommandSession,
     index: Index,
-    result: Result | typeof SESSION_EXPIRED,
+    result: CommandResult<Result>,
   ): void {
     const expired = result === SESSION_EXPIRED;
     if (session.client === this.#client && !expired) this.#isRegistered = true;

@@ -1,7 +1,8 @@
 /**
  * The deduplication table (thesis §6.3): a repeated command gets its stored result. The table is
  * replicated state, so it depends only on the log and not on batch boundaries, which vary by
- * member.
+ * member. Only a result may be lost on one member and known on another, which never changes whether
+ * a command is applied.
  *
  * @module
  */
@@ -10,6 +11,7 @@ import type { ResultCodec } from "../state_machine.ts";
 import { ByteReader } from "../wire/byte_reader.ts";
 import { ByteWriter } from "../wire/byte_writer.ts";
 import type { LoggedSession } from "./command.ts";
+import { LostResult } from "./lost_result.ts";
 
 /** Table limits. They must match on all members, so they are not node options. */
 export interface SessionLimits {
@@ -24,7 +26,7 @@ const LIMITS: SessionLimits = { maxClients: 4_096, maxResults: 1_024 };
 /** Holds a command's result. */
 export interface SessionSlot {
   /** The encoded result, or `undefined` until the batch is applied. */
-  result: Uint8Array | undefined;
+  result: Uint8Array | LostResult | undefined;
 }
 
 interface Session {
@@ -45,7 +47,7 @@ export type SessionLookup<Result> =
   /** A duplicate within the batch, whose slot has no result yet. */
   | { readonly type: "pending"; readonly slot: SessionSlot }
   /** A duplicate of an applied command. */
-  | { readonly type: "repeated"; readonly result: Result }
+  | { readonly type: "repeated"; readonly result: Result | LostResult }
   /** The command may have been applied before an eviction, so it must be skipped. */
   | { readonly type: "expired" };
 
@@ -114,7 +116,7 @@ export class Sessions<Result> {
     }
     const known = session.results.get(sequence);
     if (known?.result !== undefined) {
-      return { type: "repeated", result: this.#codec.decode(known.result) };
+      return { type: "repeated", result: this.#decode(known.result) };
     }
     if (known !== undefined) return { type: "pending", slot: known };
     if (sequence < session.lowest) return EXPIRED;
@@ -129,14 +131,48 @@ export class Sessions<Result> {
     return { type: "new", slot };
   }
 
-  /** Stores a new command's result. Harmless if the slot was evicted. */
-  storeResult(slot: SessionSlot, result: Result): void {
-    slot.result = this.#codec.encode(result);
+  /**
+   * Stores a new command's result. Harmless if the slot was evicted.
+   *
+   * @returns The record that was stored instead, if the codec failed.
+   */
+  storeResult(slot: SessionSlot, result: Result): LostResult | undefined {
+    try {
+      const bytes = this.#codec.encode(result);
+      if (!ArrayBuffer.isView(bytes)) {
+        throw new TypeError(
+          `Cannot store a result as 'results.encode' must return a Uint8Array: current value is of type ${typeof bytes}`,
+        );
+      }
+      slot.result = bytes;
+      return undefined;
+    } catch (error) {
+      return slot.result = LostResult.of(error);
+    }
   }
 
-  /** Serializes the table. Call it only between batches. */
+  #decode(stored: Uint8Array | LostResult): Result | LostResult {
+    if (stored instanceof LostResult) return stored;
+    try {
+      return this.#codec.decode(stored);
+    } catch (error) {
+      return LostResult.of(error);
+    }
+  }
+
+  /**
+   * Serializes the table. Call it only between batches.
+   *
+   * A lost result is two records with one sequence number: the cause, then an empty result.
+   * Releases before 0.5 keep the second, so they too skip a duplicate of the command.
+   */
   encode(): Uint8Array {
     const writer = new ByteWriter(1_024);
+    const writeRecord = (sequence: number, bytes: Uint8Array) => {
+      writer.u64(sequence);
+      writer.u32(bytes.length);
+      writer.raw(bytes);
+    };
     writer.u64(this.#evictedThrough);
     writer.u32(this.#clients.size);
     for (const [client, { lowest, usedAt, evictedThrough, results }] of this.#clients) {
@@ -144,11 +180,14 @@ export class Sessions<Result> {
       writer.u64(lowest);
       writer.u64(usedAt);
       writer.u64(evictedThrough);
-      writer.u32(results.size);
+      let records = results.size;
+      for (const { result } of results.values()) if (result instanceof LostResult) records++;
+      writer.u32(records);
       for (const [sequence, { result = EMPTY }] of results) {
-        writer.u64(sequence);
-        writer.u32(result.length);
-        writer.raw(result);
+        if (result instanceof LostResult) {
+          writeRecord(sequence, result.encode());
+          writeRecord(sequence, EMPTY);
+        } else writeRecord(sequence, result);
       }
     }
     return writer.finish();
@@ -172,7 +211,10 @@ export class Sessions<Result> {
       };
       for (let results = reader.u32(); results > 0; results--) {
         const sequence = reader.u64();
-        session.results.set(sequence, { result: reader.raw(reader.u32()).slice() });
+        const bytes = reader.raw(reader.u32()).slice();
+        const first = session.results.get(sequence)?.result;
+        const result = first instanceof Uint8Array ? LostResult.decode(first) : bytes;
+        session.results.set(sequence, { result });
       }
       clients.set(client, session);
     }

@@ -241,19 +241,24 @@ export class Snapshots {
     );
     this.#entries = 0;
     this.#bytes = 0;
-    if (this.#latest?.index === meta.index) return this.#latest;
+    if (this.#latest?.index === meta.index) {
+      captured.release();
+      return this.#latest;
+    }
     const startedAt = clock.now();
     try {
       const sink = await store.create(meta);
       try {
         await sink.write(captured.head);
         for await (const chunk of captured.chunks) await sink.write(chunk);
+        captured.release(); // commands need not wait for the sync
         await sink.commit();
       } catch (error) {
         await sink.abort();
         throw error;
       }
     } catch (error) {
+      captured.release();
       this.#counts.failed++;
       if (!this.#closed) failed("could not take a snapshot", error);
       throw error;

@@ -48,7 +48,7 @@ export interface RaftNodeOptions<Result = unknown> extends SecretOptions {
   readonly log: LogStore;
   /** The snapshot store. Opened and closed by the node. */
   readonly snapshots: SnapshotStore;
-  /** The replicated state machine: new, or as {@link StateMachine.restore} leaves it. */
+  /** The replicated state machine. It must be empty, unless it has {@link StateMachine.appliedIndexOnDisk}. */
   readonly stateMachine: StateMachine<Result>;
   /**
    * The initial voters, including this node. Pass the same list on each of them. Existing storage

@@ -82,7 +82,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * and the transport.
    *
    * @throws {TypeError} When an option is unknown or has the wrong type.
-   * @throws {RangeError} When an option is out of range.
+   * @throws {RangeError} When an option is out of range, or the state machine is ahead of the log.
    * @throws {AlreadyBootstrappedError} When storage has other initial voters. Nothing changed.
    * @throws {Error} When storage is corrupt, locked, or belongs to another node.
    */
