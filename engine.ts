@@ -10,8 +10,9 @@ import { Cluster } from "./cluster/cluster.ts";
 import { ADMIN } from "./cluster/admin_endpoint.ts";
 import type { EngineData } from "./cluster/thread/application/thread.ts";
 import { EngineHost } from "./cluster/thread/engine/engine_host.ts";
+import { isEnvelope } from "./cluster/thread/protocol.ts";
 import { CACHE_SOURCE } from "./cluster/thread/read_cache.ts";
-import { SharedMemory } from "./cluster/thread/shared_memory.ts";
+import { COUNTER, SharedMemory } from "./cluster/thread/shared_memory.ts";
 import type { Coordination } from "./coordination/coordination.ts";
 import { gossip, raft } from "./coordination/embedded.ts";
 import type { Endpoint } from "./coordination/engine.ts";
@@ -19,6 +20,7 @@ import { etcd } from "./coordination/etcd/etcd.ts";
 import { postgres } from "./coordination/postgres/postgres.ts";
 import { JOB_CALLS } from "./jobs/endpoint.ts";
 import { QUEUES } from "./jobs/queue/endpoint.ts";
+import { ignoreMemberVariables } from "./kit/environment.ts";
 import { nextTurn } from "./kit/next_turn.ts";
 import { CHANNELS } from "./messaging/channel/broker.ts";
 import { WORKERS } from "./messaging/queue/workers.ts";
@@ -66,21 +68,28 @@ export function runEngine(): void {
       "Cannot run the engine as Cluster.join() did not start this thread: pass this file as 'engineFile'",
     );
   }
-  const { release, buffer, strategy, strategyOptions, argv } = workerData.ckEngine as EngineData;
+  const { release, buffer, strategy, strategyOptions, argv, env } = workerData
+    .ckEngine as EngineData;
   if (release !== RELEASE) {
     throw new Error(`its file is of release ${RELEASE}, and the application's of ${release}`);
   }
   process.argv = [...argv];
+  if (env !== undefined) process.env = env;
+  ignoreMemberVariables();
+  const shared = new SharedMemory(buffer);
+  shared.raise(COUNTER.loaded);
 
   const { bridge } = new EngineHost({
-    shared: new SharedMemory(buffer),
-    send: (message) => parentPort!.postMessage(message),
+    shared,
+    send: (message) => parentPort!.postMessage({ ckEngine: message }),
     defer: nextTurn,
     endpointOf: (name) => ENDPOINTS.find((endpoint) => endpoint.name === name)!,
     join: (options) =>
       Cluster.join({ ...options, coordination: STRATEGIES[strategy]!(strategyOptions as never) }),
   });
-  parentPort!.on("message", (batch) => bridge.receive(unpackBatch(batch)));
+  parentPort!.on("message", (message) => {
+    if (isEnvelope<unknown[] | string>(message)) bridge.receive(unpackBatch(message.ckEngine));
+  });
 }
 
 if (workerData?.ckEngine?.isDefaultFile) runEngine();

@@ -52,7 +52,8 @@ export function createRuntime(
 ): MemberRuntime {
   const { advertiseAddr: _, coordination, member: __, ...rest } = options();
   const { hooks, provide, secret, logger } = rest;
-  if (simulatedHost === undefined) warnAboutEnvironment(options(), seeds);
+  const ownsProcess = simulatedHost === undefined && application === undefined;
+  if (ownsProcess) warnAboutEnvironment(options(), seeds);
   const name = simulatedHost?.name ?? rest.name ?? addr;
   const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment(keepAlive);
   // Shared by the disk and the network, so that the writes of one turn are synced and sent together.
@@ -121,7 +122,7 @@ export function createRuntime(
   }
   serveOperators(cluster, runtime);
   serveExits(runtime);
-  if (simulatedHost === undefined && application === undefined) {
+  if (ownsProcess) {
     runtime.calls.onStop(onProcessExit((isCertain) => {
       if (isCertain) runtime.calls.stop();
       announceExit(runtime);

@@ -30,6 +30,8 @@ export interface Engine extends
     | "until"
     | "services"
   > {
+  /** The application's `Date.now()`, if that can differ from `wallMs`: a test's mock does not reach another thread. */
+  readonly dateMs?: (() => number) | undefined;
   readonly local: Omit<LocalMember, "holdsReadLease">;
   readonly leaderships: {
     of(partition: number, tier: "application"): Held | undefined;

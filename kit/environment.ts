@@ -13,6 +13,15 @@ export function readVariable(name: string): string | null | undefined {
   }
 }
 
+/** A copy of all variables; `undefined` if Deno denies access to any. Deno does not prompt for them. */
+export function readVariables(): Record<string, string | undefined> | undefined {
+  try {
+    return isGranted({ name: "env" }) ? { ...globalThis.process.env } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The variables that configure a member. Options take precedence over them. */
 export type MemberVariable =
   | "CK_LISTEN"
@@ -35,13 +44,22 @@ export function isGranted(permission: Readonly<Record<string, string>>): boolean
   return Deno === undefined || Deno.permissions.querySync(permission).state === "granted";
 }
 
+let ignoresMemberVariables = false;
+
+/** Hides the members' variables from this thread. An engine gets options that are already resolved. */
+export function ignoreMemberVariables(): void {
+  ignoresMemberVariables = true;
+}
+
 /** The value of a member's variable; `undefined` if it is unset, empty or unreadable. Deno does not prompt for it. */
 export function memberVariable(name: MemberVariable): string | undefined {
+  if (ignoresMemberVariables) return undefined;
   return isGranted({ name: "env", variable: name }) && readVariable(name) || undefined;
 }
 
 /** `CK_SECRET` or `CK_SEEDS`, or else the variable's `CLUSTER_` name, as {@link readVariable} returns it. */
 export function aliasedVariable(suffix: "SECRET" | "SEEDS"): string | null | undefined {
+  if (ignoresMemberVariables) return undefined;
   // Read first, since the answer to Deno's prompt may grant both.
   const alias = readVariable(`CLUSTER_${suffix}`);
   return memberVariable(`CK_${suffix}`) ?? alias;

@@ -25,7 +25,7 @@ const SLOW: readonly RegExp[] = [
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
   /^tests\/security\//,
-  /^cluster\/inventory\//,
+  /^cluster\/(inventory\/|thread\/surroundings_test)/,
   /^kit\/lock\//,
   /^(adapters\/socket\.io|messaging\/channel\/(channel|sockets))_test/,
   /^messaging\/queue\/failures_test/,

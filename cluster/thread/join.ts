@@ -6,12 +6,13 @@
 import { backendOf } from "../../coordination/coordination.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { memberVariable } from "../../kit/environment.ts";
-import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 import { checkClientTls } from "../../transport/tls/credentials.ts";
 import type { Closable } from "../facade.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
+import { warnAboutEnvironment } from "../start/environment_warnings.ts";
+import { seedsOf } from "../start/option_checks.ts";
 import { closeOnSignals } from "../start/signals.ts";
 import { ThreadLifecycle } from "./application/lifecycle.ts";
 import { startWorker } from "./application/thread.ts";
@@ -64,30 +65,48 @@ export async function joinWithThread<C extends Startable>(
   facade: Facade<C>,
   options: JoinSettings,
 ): Promise<C> {
-  const { coordination, listen = memberVariable("CK_LISTEN") ?? DEFAULT_LISTEN, signal } = options;
+  options.signal?.throwIfAborted();
+  const isSimulated = backendOf(options.coordination!)?.simulatedHost !== undefined;
+  const settings = isSimulated ? options : withAddresses(options);
+  const { listen = DEFAULT_LISTEN, seeds, signal } = settings;
   const undo: (() => void)[] = [];
   const onClosed = (): void => undo.splice(0).forEach((act) => act());
-  signal?.throwIfAborted();
-  const cluster = new facade(withThread(facade, options, onClosed));
-  if (backendOf(coordination!)?.simulatedHost === undefined) {
-    const logger = options.logger === false
-      ? SILENT
-      : harmless(options.logger ?? defaultLogger(false));
-    undo.push(await replaceMemberAt(listen, () => cluster.close({}), logger));
+  let resolved!: ResolvedOptions;
+  const threaded = withThread(facade, settings, onClosed);
+  const create: CreateLifecycle = (cluster, options) =>
+    threaded[CREATE_LIFECYCLE](cluster, resolved = options);
+  const cluster = new facade({ ...threaded, ...{ [CREATE_LIFECYCLE]: create } });
+  if (!isSimulated) {
+    warnAboutEnvironment(resolved, seeds!);
+    undo.push(await replaceMemberAt(listen, () => cluster.close({}), resolved.logger));
     if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster));
   }
-  await cluster.start(options.seeds, signal ? { signal } : {}).catch((error) => {
+  await cluster.start(seeds, signal ? { signal } : {}).catch((error) => {
     onClosed(); // the thread may have failed before all of it was registered
     throw error;
   });
   return cluster;
 }
 
+/** Completes the addresses from the environment, which the engine does not read. */
+function withAddresses(options: JoinSettings): JoinSettings {
+  const { listen = memberVariable("CK_LISTEN"), advertiseAddr = memberVariable("CK_ADVERTISE") } =
+    options;
+  return {
+    ...options,
+    ...(listen !== undefined && { listen }),
+    ...(advertiseAddr !== undefined && { advertiseAddr }),
+    seeds: seedsOf(options.seeds),
+  };
+}
+
 function configOf(
   options: JoinSettings,
-  { hooks, provide, discovery, tls }: ResolvedOptions,
+  resolved: ResolvedOptions,
   maxBlockMs: number,
 ): EngineConfig {
+  const { hooks, provide, discovery, tls } = resolved;
+  const { name, clusterName, secret, acceptedSecrets, encryption } = resolved;
   const local = [
     "coordination",
     "hooks",
@@ -103,6 +122,7 @@ function configOf(
   return {
     plain: {
       ...Object.fromEntries(Object.entries(options).filter(([name]) => !local.includes(name))),
+      ...{ name, clusterName, secret, acceptedSecrets, encryption },
       ...(options.logger === false && { logger: false }),
     },
     hooks: (["partitionAssigned", "partitionUnassigned", "leaderElected"] as const).filter((name) =>

@@ -27,6 +27,15 @@ import type { Coordination } from "../../coordination/coordination.ts";
 /** How often each side renews what it shows in shared memory. */
 export const HEARTBEAT_MS = 50;
 
+/** Wraps each message between the threads, since `node --watch` and instrumentation use the same port. */
+export interface Envelope<T> {
+  readonly ckEngine: T;
+}
+
+export function isEnvelope<T>(message: unknown): message is Envelope<T> {
+  return (message as Partial<Envelope<T>> | null | undefined)?.ckEngine !== undefined;
+}
+
 /** The engine's properties that the application side mirrors. */
 export interface EngineStatus {
   readonly name: string;

@@ -22,6 +22,8 @@ export const COUNTER = Object.freeze({
   clockAgrees: 4,
   /** 1 once the engine has announced the process's exit. */
   exited: 5,
+  /** 1 once the engine's file has loaded. */
+  loaded: 6,
 });
 const COUNTERS = 8;
 

@@ -14,7 +14,7 @@ const BLOCKED_MS = 1_000;
 
 type Context = Pick<
   Engine,
-  "clock" | "wallMs" | "defer" | "logger" | "state" | "local" | "monitor" | "services"
+  "clock" | "wallMs" | "dateMs" | "defer" | "logger" | "state" | "local" | "monitor" | "services"
 >;
 
 /** Time, logging and counters, shared by all objects on a member. */
@@ -39,7 +39,7 @@ export class OwnerServices {
     this.#context = context;
     this.readers = context;
     this.clock = context.clock;
-    this.wallMs = context.wallMs;
+    this.wallMs = context.dateMs ?? context.wallMs; // alarms are dates of the application
     this.defer = context.defer;
     this.logger = context.logger;
     this.loads = loadsOf(context);

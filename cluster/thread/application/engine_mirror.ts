@@ -40,6 +40,7 @@ const UNRESPONSIVE: ClusterHealth = Object.freeze({
 /** Options of {@link EngineMirror}. */
 export interface EngineMirrorOptions {
   readonly environment: Environment;
+  readonly dateMs: Engine["dateMs"];
   readonly options: ResolvedOptions;
   readonly bridge: Bridge;
   readonly control: Control;
@@ -52,6 +53,7 @@ export interface EngineMirrorOptions {
 export class EngineMirror implements MemberEngine {
   readonly clock: Clock;
   readonly wallMs: Engine["wallMs"];
+  readonly dateMs: Engine["dateMs"];
   readonly random: Engine["random"];
   readonly defer: Engine["defer"];
   readonly logger: Logger;
@@ -92,6 +94,7 @@ export class EngineMirror implements MemberEngine {
     ({ clock: this.clock, wallMs: this.wallMs, random: this.random, defer: this.defer } =
       environment);
     ({ logger: this.logger, coordination: this.coordination } = this.options = options.options);
+    this.dateMs = options.dateMs;
     this.status = status;
     this.#id = `${status.name} ${Math.floor(this.random() * 2 ** 52).toString(36)}`;
     this.#views = new Views(status.name);

@@ -245,9 +245,10 @@ export class ThreadLifecycle implements MemberLifecycle {
   }
 
   #attach(status: EngineStatus): void {
-    const { environment, register = () => {} } = this.#thread;
+    const { environment, dateMs, register = () => {} } = this.#thread;
     const runtime = this.runtime = new EngineMirror({
       environment,
+      dateMs,
       register,
       options: this.options,
       bridge: this.#bridge,

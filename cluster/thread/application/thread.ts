@@ -5,6 +5,7 @@
  */
 import { RELEASE } from "../../../dashboard/software.ts";
 import process from "node:process";
+import { runInNewContext } from "node:vm";
 import { Worker } from "node:worker_threads";
 import {
   backendOf,
@@ -14,23 +15,27 @@ import {
 import type { Endpoint } from "../../../coordination/engine.ts";
 import { systemEnvironment } from "../../../coordination/environment.ts";
 import type { Environment } from "../../../coordination/strategy.ts";
+import { readVariables } from "../../../kit/environment.ts";
+import { callGuarded } from "../../../kit/guard.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";
 import { isClusterWorker } from "../../start/cluster_worker.ts";
-import type { EngineMessage } from "../protocol.ts";
-import type { SharedMemory } from "../shared_memory.ts";
+import { type EngineMessage, type Envelope, isEnvelope } from "../protocol.ts";
+import { COUNTER, type SharedMemory } from "../shared_memory.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import { packBatch } from "../bridge/packing.ts";
+import { type Flag, flagSets, withoutRefused } from "./preloads.ts";
 
 /** The npm build replaces it. */
 const PACKAGE_ROOT = "../../../";
+const IS_NODE = !("Deno" in globalThis || "Bun" in globalThis);
 /** Node would let a second young generation grow by about 100 MB under load. */
-const LIMITS = "Deno" in globalThis || "Bun" in globalThis
-  ? {}
-  : { resourceLimits: { maxYoungGenerationSizeMb: 24 } };
+const LIMITS = IS_NODE ? { resourceLimits: { maxYoungGenerationSizeMb: 24 } } : {};
 
 /** The application's end of the engine's thread, real or simulated. */
 export interface EngineThread {
   readonly environment: Environment;
+  /** Set for a real one. See `Engine.dateMs`. */
+  readonly dateMs?: () => number;
   /** Set for a simulated one. */
   readonly simulatedHost?: SimulatedHost;
   readonly inner?: () => object | undefined;
@@ -60,6 +65,8 @@ export interface EngineData {
   readonly strategyOptions: object;
   /** Copies of a program find each other by its entry file. */
   readonly argv: readonly string[];
+  /** The application may have replaced `process.env`, which has `POD_IP` and the `PG` variables. */
+  readonly env: typeof process.env | undefined;
 }
 
 /** @throws {TypeError} When an option of the coordination cannot cross threads. */
@@ -75,23 +82,71 @@ export function startWorker(
     strategy: coordination.name,
     strategyOptions: backendOf(coordination)!.plainOptions?.() ?? {},
     argv: [...process.argv],
+    env: readVariables(),
+  };
+  const [flags, ...fallbacks] = IS_NODE ? flagSets(process.execArgv, process.env.NODE_OPTIONS) : [];
+  /** The messages so far, while a thread with other options may still need them. */
+  let sent: Envelope<unknown>[] | undefined = fallbacks.length > 0 ? [] : undefined;
+  let firstFailure: unknown;
+  const start = (flags: readonly Flag[] | undefined): Worker => {
+    const started = newWorker(file ?? defaultFile(), ckEngine, flags);
+    const untrack = keepAlive.add(started);
+    const ended = (cause: unknown): void => {
+      if (started !== worker) return;
+      if (shared.count(COUNTER.loaded) > 0) return died(cause);
+      firstFailure ??= cause;
+      if (sent === undefined || fallbacks.length === 0) return died(firstFailure);
+      untrack();
+      callGuarded(() => {
+        worker = start(fallbacks.shift());
+        for (const message of sent!) worker.postMessage(message);
+      }, died);
+    };
+    return started.on("error", ended).on("messageerror", died)
+      .on("exit", (code) => ended(new Error(`it exited with code ${code}`)))
+      .on("message", (message) => {
+        if (!isEnvelope<EngineMessage>(message)) return;
+        sent = undefined;
+        receive(message.ckEngine);
+      });
   };
   let worker: Worker;
   try {
-    worker = new Worker(file ?? defaultFile(), { workerData: { ckEngine }, ...LIMITS });
+    worker = start(flags);
   } catch (cause) {
     throw startFailure(cause);
   }
-  worker.on("message", receive).on("error", died).on("messageerror", died).on(
-    "exit",
-    (code) => died(new Error(`it exited with code ${code}`)),
-  );
-  keepAlive.add(worker);
   return {
-    environment: systemEnvironment(keepAlive),
-    send: (batch) => worker.postMessage(packBatch(batch)),
-    terminate: () => worker.terminate(),
+    // A context of its own has the engine's wall clock, even if a test has replaced `Date`.
+    environment: { ...systemEnvironment(keepAlive), wallMs: runInNewContext("Date.now") },
+    dateMs: () => Date.now(),
+    send(batch) {
+      const message = { ckEngine: packBatch(batch) };
+      worker.postMessage(message);
+      sent?.push(message);
+    },
+    terminate: () => (sent = undefined, worker.terminate()),
   };
+}
+
+/** @param flags Replace the process's options and `NODE_OPTIONS`. */
+function newWorker(
+  file: string | URL,
+  ckEngine: EngineData,
+  flags: readonly Flag[] | undefined,
+): Worker {
+  const options = { workerData: { ckEngine }, ...LIMITS };
+  if (flags === undefined) return new Worker(file, options);
+  const { NODE_OPTIONS: _, ...env } = process.env;
+  try {
+    return new Worker(file, { ...options, env, execArgv: flags.flat() });
+  } catch (error) {
+    const accepted = Object(error).code === "ERR_WORKER_INVALID_EXEC_ARGV"
+      ? withoutRefused(flags, (error as Error).message)
+      : flags;
+    if (accepted.length === flags.length) throw error;
+    return newWorker(file, ckEngine, accepted);
+  }
 }
 
 export function startFailure(cause: unknown): Error {
