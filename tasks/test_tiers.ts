@@ -22,7 +22,7 @@ const SLOW: readonly RegExp[] = [
   /^cluster\/acceptance\/(events|membership|moves|partial_failures|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
   /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps|lock_failover))_test/,
-  /^coordination\/(etcd\/manual|etcd\/client\/gateway|placement\/plan_laws)_test/,
+  /^coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
   /^tests\/security\//,
   /^cluster\/(inventory\/|thread\/surroundings_test)/,

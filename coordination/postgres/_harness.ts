@@ -19,6 +19,8 @@ const PGBOUNCER = "/usr/sbin/pgbouncer";
 /** Neither program runs as root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
+type TlsFiles = readonly [certificate: string, key: string];
+
 function program(name: string): string {
   return `${spawnSync("pg_config", ["--bindir"], { encoding: "utf8" }).stdout?.trim()}/${name}`;
 }
@@ -34,13 +36,15 @@ export function needsPostgres(): { readonly skip: string | false } {
 }
 
 /** Resolves when both accept connections. The superuser is `app`, with the password `hunter2`. */
-export async function startPostgres({ fsync = false } = {}): Promise<TestPostgres> {
+export async function startPostgres(
+  { fsync = false, tls }: { readonly fsync?: boolean; readonly tls?: TlsFiles } = {},
+): Promise<TestPostgres> {
   const [port, bouncerPort] = await listenablePorts(2);
   const directory = await mkdtemp(`${tmpdir()}/ck-postgres-`);
   const server = new TestPostgres(directory, port!, bouncerPort!);
   server.fsync = fsync;
   try {
-    await server.create();
+    await server.create(tls);
     return server;
   } catch (error) {
     await server.close();
@@ -98,7 +102,7 @@ export class TestPostgres {
     process.on("exit", this.#atExit);
   }
 
-  async create(): Promise<void> {
+  async create(tls?: TlsFiles): Promise<void> {
     const directory = this.#directory;
     if (this.#user) await chown(directory, NOBODY.uid, NOBODY.gid);
     await writeFile(`${directory}/password`, "hunter2");
@@ -113,6 +117,12 @@ export class TestPostgres {
       ].join("\n"),
     );
     await this.#run("initdb", "-Ddata", "-Uapp", "-Amd5", "--pwfile=password", "-N", "-EUTF8");
+    for (const [index, source] of tls?.entries() ?? []) {
+      const file = `${directory}/data/server.${index === 0 ? "crt" : "key"}`;
+      await writeFile(file, readFileSync(source), { mode: 0o600 });
+      if (this.#user) await chown(file, NOBODY.uid, NOBODY.gid);
+    }
+    if (tls) await writeFile(`${directory}/data/postgresql.auto.conf`, "ssl = on\n");
     await this.start();
     this.#bouncer = this.#spawn([PGBOUNCER, "pgbouncer.ini"]);
     await this.#bouncer.writes("err", "process up");

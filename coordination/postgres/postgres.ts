@@ -15,7 +15,8 @@ import { assertRange } from "../../kit/pure/arguments.ts";
 export interface PostgresUrlOptions extends Omit<PostgresOptions, "pool"> {
   /**
    * The URL of the primary, such as `postgres://app:password@db/shop`, in the syntax of the package
-   * `pg`, which must be installed. It is never shown. `undefined`, as from an unset variable, throws.
+   * `pg`, which must be installed, and with libpq's `sslrootcert=system`. It is never shown.
+   * `undefined`, as from an unset variable, throws.
    */
   readonly connectionString: string | undefined;
 }
@@ -77,7 +78,7 @@ const TABLE = /^([a-z_]\w{0,62}\.)?[a-z_]\w{0,62}$/i;
  * Coordinates through a PostgreSQL table, also behind PgBouncer in transaction mode. Members discover
  * each other there and need no majority, so one of two can fail. `clusterName` is required, since
  * the database may be shared. Startup waits while the database is unavailable, and fails with the
- * reason `postgresRefused` if it denies access.
+ * reason `postgresRefused` if it denies access, or if the settings can never work.
  *
  * @example Usage
  * ```ts
@@ -145,7 +146,7 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
     leaseMs,
     servers: remoteServersOf(isUrl ? { connectionString: source } : source.options),
     load: async () => {
-      const { ExternalStrategy, keysOf, PostgresKeyValue, PostgresStorage } = await import(
+      const { ExternalStrategy, keysOf, poolOf, PostgresKeyValue, PostgresStorage } = await import(
         "./mod.ts"
       );
       const pool = isUrl ? await poolOf(source) : source;
@@ -205,17 +206,6 @@ function hasMisplacedHost(text: string): boolean {
   if (!/^postgres/i.test(text) || !URL.canParse(text)) return false;
   const { pathname, search, hash } = new URL(text);
   return [pathname, search.split("=")[0]!, hash].some((part) => /@[^/@]+\//.test(part));
-}
-
-/** The pool only carries the configuration, and never opens a connection itself. */
-async function poolOf(connectionString: string): Promise<PostgresPool> {
-  let pg;
-  try { // bundlers take an import in a `try` block as optional
-    ({ default: pg } = await import("pg"));
-  } catch (cause) {
-    throw new Error(`Cannot ${ACTION} as a package is missing: npm install pg`, { cause });
-  }
-  return new pg.Pool({ connectionString, fallback_application_name: "@ck/cluster" });
 }
 
 /** Only a remote database implies that members are remote too, and on which network. */

@@ -252,7 +252,8 @@ export class PostgresKeyValue implements KeyValue {
           timeoutMs,
         ).catch(() => {});
       }
-      throw postgresError(error, isData ? this.dataTable : table);
+      const hasUrl = this.#options.pool.options?.connectionString !== undefined;
+      throw postgresError(error, isData ? this.dataTable : table, hasUrl);
     } finally {
       if (!this.operations.has(op)) this.operations.set(op, new Durations());
       this.operations.get(op)!.add(clock.now() - beganMs);

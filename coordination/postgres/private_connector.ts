@@ -7,6 +7,7 @@
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import type { Connector, OpenClient } from "./connector.ts";
+import { ConfigurationError } from "./failures.ts";
 import { hasWireProtocol } from "./pipeline.ts";
 import type { PgClient, PgPool } from "./pool.ts";
 
@@ -73,7 +74,11 @@ class PrivateClient implements OpenClient {
     this.#pool = pool;
     // The password is not enumerable, and the `pipeline` mode of `pg` refuses custom queries.
     const { pipeline: _, ...options } = Object.getOwnPropertyDescriptors(pool.options);
-    this.client = new pool.Client(Object.defineProperties({}, options));
+    try {
+      this.client = new pool.Client(Object.defineProperties({}, options));
+    } catch (cause) {
+      throw new ConfigurationError("pg refuses its options", { cause });
+    }
     this.client.on("error", () => {});
     // Listeners rarely await their queries, and those fail if the member closes the connection.
     const query = this.client.query.bind(this.client);
