@@ -12,6 +12,7 @@ import "../cli/reading_test.ts";
 import "../client/data/queue_calls_test.ts";
 import "../client/data/worker_test.ts";
 import "../client/topology_test.ts";
+import "../cluster/acceptance/assertions_test.ts";
 import "../cluster/acceptance/bad_input_test.ts";
 import "../cluster/acceptance/callbacks_test.ts";
 import "../cluster/acceptance/exits_test.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertMatch } from "@std/assert";
 import { assert } from "../../kit/pure/assert.ts";
