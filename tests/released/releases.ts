@@ -14,6 +14,7 @@ export const RELEASES: readonly Release[] = [
   { name: "0.1.0", commit: "e1b86b38afb942de58c874d1f95b7306b59d437f", protocol: 1 },
   { name: "0.2.0", commit: "7b41f67c6d4c37c699b2ed0ba976c2b3873bb81d", protocol: 2 },
   { name: "0.3.0", commit: "faa91c39971514e47f059ac67a6c9065b2b60d81", protocol: 3 },
+  { name: "0.4.0", commit: "10ed04e139972176d50ae3f1f35421427ccfe457", protocol: 4 },
 ];
 
 /** The fixtures in `stored/`, each with the lowest protocol that can write it. */
