@@ -1,10 +1,11 @@
 // @ts-nocheck: test code
 import { test } from "node:test";
 import { assertNotStrictEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import { needs } from "../tests/_needs.ts";
 import { internalsOf } from "./internals.ts";
 import { Cluster, memory } from "./mod.ts";
 
-test("a second copy of the accessor reaches the same internals", async () => {
+test("a second copy of the accessor reaches the same internals", needs("read"), async () => {
   const path = "./internals.ts?copy";
   const copy = await import(path);
   assertNotStrictEquals(copy.internalsOf, internalsOf);

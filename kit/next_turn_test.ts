@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { describe, it } from "node:test";
+import { needs } from "../tests/_needs.ts";
 import { nextTurn } from "./next_turn.ts";
 
 describe("nextTurn", () => {
@@ -19,7 +20,7 @@ describe("nextTurn", () => {
     assertEquals(order, ["first", "microtask", "second", "nested"]);
   });
 
-  it("serves sockets while long turns follow each other", async () => {
+  it("serves sockets while long turns follow each other", needs("net"), async () => {
     const server = createServer((peer) => peer.on("error", () => {}).pipe(peer));
     await once(server.listen(0, "127.0.0.1"), "listening");
     const socket = connect(server.address().port, "127.0.0.1");

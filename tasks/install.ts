@@ -2,15 +2,17 @@
  * `deno task install:check` installs the npm package into empty folders outside the repository,
  * from the `npm pack` tarball and from a git URL. In each it runs the README's cron job, an import
  * of every export, the CLI and a strict type check. It also checks the JSR package, as `deno pack`
- * emulates it; `--jsr` checks only that. `--hosts` checks only a linked clone, the oldest
- * runtimes, Elysia and `@hono/node-server` 1.x.
+ * emulates it; `--jsr` checks only that. `--hosts` checks only a linked copy, the oldest
+ * runtimes, Elysia and `@hono/node-server` 1.x; `--linked` only the first of those.
  *
  * @module
  */
 import { dirname } from "node:path";
 import { startCommand } from "../cli/_harness.ts";
-import { withLinkedClone, withOtherHosts } from "./install_hosts.ts";
-import { manifest, packAsJsr } from "./publish.ts";
+import { withOtherHosts } from "./install_hosts.ts";
+import { withLinkedCopy } from "./install_linked.ts";
+import { manifest } from "./package_copy.ts";
+import { packAsJsr } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
 
@@ -319,6 +321,7 @@ function recordError(error: unknown): void {
 }
 
 async function check(): Promise<void> {
+  if (Deno.args.includes("--linked")) return await withLinkedCopy({ step, project }, rootFolder);
   const tools = `${tempDir}/tools`;
   await Deno.mkdir(tools);
   await run("npm", ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7"], tools);
@@ -331,7 +334,7 @@ async function check(): Promise<void> {
     : [withNpm, withPnpm, withBun, withDeno, withJsr];
   const installs = [
     ...installers.map((install) => install(packages)),
-    withLinkedClone({ step, project }, `${tempDir}/repository`),
+    withLinkedCopy({ step, project }, `${tempDir}/repository`),
     withOtherHosts({ step, project }, packages.file),
   ];
   for (const ended of await Promise.allSettled(installs)) {

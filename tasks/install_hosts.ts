@@ -1,5 +1,5 @@
 /**
- * The parts of `install:check` about the user's own runtime, server and compiler options.
+ * The parts of `install:check` about the user's own runtime and server.
  *
  * @module
  */
@@ -51,27 +51,4 @@ export async function withOtherHosts({ step, project }: Steps, tarball: string):
   }
   const measures = [await runtime("node"), "--expose-gc", "mounted.mjs", "Node", "--heap"];
   await step("@hono/node-server 1: a flat heap", measures, folder, /it works/);
-}
-
-/** A project that links a clone checks its sources with the project's compiler options. */
-export async function withLinkedClone({ step, project }: Steps, clone: string): Promise<void> {
-  const readme = await Deno.readTextFile(`${rootFolder}README.md`);
-  const programs = [...readme.matchAll(/^```ts.*\n([^]*?)^```/gm)].map(([, code], i) =>
-    [`app${i}.mts`, code!] as const
-  );
-  // The stand-ins spare the check a connection to JSR.
-  const std = ["assert", "async", "encoding"].map((name) => `${clone}/tasks/links/${name}`);
-  const folder = await project("deno linked", {
-    ...Object.fromEntries(programs),
-    "deno.json": JSON.stringify({ links: [clone, ...std], imports: { hono: "npm:hono@4" } }),
-    "user_test.ts": `import { Cluster } from "@ck/cluster";
-      Deno.test("counts", { sanitizeOps: true, sanitizeResources: true }, async () => {
-        await using cluster = await Cluster.join({ listen: "127.0.0.1:0" });
-        await cluster.store<number>("visits").increment("all");
-      });`,
-  });
-  await Deno.remove(`${folder}/package.json`);
-  const check = [Deno.execPath(), "check", "all.ts", ...programs.map(([name]) => name)];
-  await step("Deno, linked: deno check", check, folder);
-  await step("Deno, linked: deno test", [Deno.execPath(), "test", "-A"], folder, /1 passed/);
 }

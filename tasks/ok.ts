@@ -8,7 +8,8 @@
  */
 import { parseArgs } from "node:util";
 import { goTool } from "../tests/interop/kinds.ts";
-import { manifest, publish } from "./publish.ts";
+import { manifest } from "./package_copy.ts";
+import { publish } from "./publish.ts";
 import { exitCode, rootFolder } from "./runtimes.ts";
 import { readCode, TEST_INDEX, typeCheckedFiles } from "./test_index.ts";
 import { choice, help, parseOrExit } from "./usage.ts";
@@ -87,6 +88,7 @@ const groups: Readonly<Record<string, readonly Step[]>> = {
     ["check", command("check", ...typeCheckedFiles(readCode()))],
     ["doc lint", command("doc", "--lint", ...Object.values(exports))],
     ["publish --dry-run", () => publish({ dryRun: true })],
+    ["plain commands select the right files", command("task", "plain:check", "--selection")],
   ],
   examples: [["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`, ".")]],
   tests: flags.tested ? [] : [["tests", command("task", "test", "deno")]],

@@ -1,32 +1,15 @@
 /**
  * `deno task release [--dry-run]` publishes from a temporary copy of the files that the exports
  * import, in which `jsr:@std/…` resolves to the real modules. With `--dry-run` the copy links to
- * the repository's stand-ins, so that only an npm registry is needed. The copy is necessary because
- * an unpublished linked module inside the package root fails the dry run.
+ * the repository's stand-ins, so that only an npm registry is needed. A plain `deno publish` would
+ * include the stand-ins.
  *
  * It publishes only sources that have passed `deno task release:check`, unless given `--unchecked`.
  *
  * @module
  */
-import { dirname } from "node:path";
-import { pathToFileURL } from "node:url";
-import { rootFolder } from "./runtimes.ts";
+import { copyPackage } from "./package_copy.ts";
 import { help, usage } from "./usage.ts";
-
-const root = pathToFileURL(rootFolder);
-
-/** The fields of `deno.json` that the tasks use. */
-export interface Manifest {
-  readonly version: string;
-  readonly exports: Readonly<Record<string, string>>;
-  readonly links: readonly string[];
-  readonly [key: string]: unknown;
-}
-
-/** The package's manifest. */
-export async function manifest(): Promise<Manifest> {
-  return JSON.parse(await Deno.readTextFile(`${rootFolder}deno.json`));
-}
 
 /** Publishes or performs a dry run, and returns whether it succeeded. */
 export function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boolean> {
@@ -43,29 +26,12 @@ async function inPublishedCopy(
   args: readonly string[],
   options: { readonly dryRun: boolean; readonly skipsTypeCheck?: boolean },
 ): Promise<boolean> {
-  const { tasks: _tasks, lint: _lint, fmt: _fmt, test: _test, nodeModulesDir: _modules, ...kept } =
-    await manifest();
-  const links = options.dryRun ? kept.links.map((link) => rootFolder + link.slice(2)) : [];
   const copy = await Deno.makeTempDir();
   try {
-    await Deno.writeTextFile(`${copy}/deno.json`, JSON.stringify({ ...kept, links }, null, 2));
-    for (
-      const path of [
-        "LICENSE",
-        "README.md",
-        "CHANGELOG.md",
-        "migrate/migration.proto",
-        ...await reached(kept.exports),
-      ]
-    ) {
-      await Deno.mkdir(dirname(`${copy}/${path}`), { recursive: true });
-      // `deno pack` has no --no-check.
-      const header = options.skipsTypeCheck && path.endsWith(".ts") ? "// @ts-nocheck\n" : "";
-      await Deno.writeTextFile(
-        `${copy}/${path}`,
-        header + await Deno.readTextFile(rootFolder + path),
-      );
-    }
+    await copyPackage(copy, {
+      std: options.dryRun ? "linked" : "jsr",
+      header: options.skipsTypeCheck ? "// @ts-nocheck\n" : "", // `deno pack` has no --no-check
+    });
     const { code } = await new Deno.Command(Deno.execPath(), {
       args: [...args, "--allow-dirty"],
       cwd: copy,
@@ -76,27 +42,6 @@ async function inPublishedCopy(
     return code === 0;
   } finally {
     await Deno.remove(copy, { recursive: true });
-  }
-}
-
-/** The repository's files that the exports import, relative to the root. */
-async function reached(exports: Manifest["exports"]): Promise<readonly string[]> {
-  const entry = await Deno.makeTempFile({ suffix: ".ts" });
-  try {
-    const modules = Object.values(exports).map((path) => new URL(path, root).href);
-    await Deno.writeTextFile(entry, modules.map((url) => `import "${url}";\n`).join(""));
-    const { stdout } = await new Deno.Command(Deno.execPath(), {
-      args: ["info", "--json", `--config=${rootFolder}deno.json`, entry],
-      stderr: "inherit",
-    }).output();
-    const graph: { modules: { specifier: string }[] } = JSON.parse(
-      new TextDecoder().decode(stdout),
-    );
-    return graph.modules.map(({ specifier }) => specifier)
-      .filter((specifier) => specifier.startsWith(root.href))
-      .map((specifier) => decodeURI(specifier.slice(root.href.length)));
-  } finally {
-    await Deno.remove(entry);
   }
 }
 

@@ -42,6 +42,20 @@ const SLOW: readonly RegExp[] = [
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits))_test/,
 ];
 
+/** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */
+const LONG: readonly RegExp[] = [
+  /^cluster\/(thread\/blocked|http\/(api|\w+_metrics)|acceptance\/secret_rotation|backup\/format)_test/,
+  /^store\/(wal\/(batch_body|hung_disk|journal)|server\/distant_join|table\/table)_test/,
+  /^(coordination\/core\/bootstrap\/bootstrap|raft\/snapshot\/(order|file_snapshot_store))_test/,
+  /^(transport\/memory\/memory_conn|gossip\/swim\/tests\/core_exchanges)_test/,
+  /^(jobs\/loads|objects\/jobs\/exclusive|messaging\/queue\/suspects)_test/,
+];
+
+/** Whether a plain `deno test` runs a test file. */
+export function runsInPlainTest(file: string): boolean {
+  return isQuick(file) && !LONG.some((pattern) => pattern.test(file));
+}
+
 /** Test files whose processes need both cores of a small machine. */
 export function needsQuietMachine(file: string): boolean {
   return file.endsWith("examples/without-redis/deploy_test.ts");

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { needs } from "../tests/_needs.ts";
 import { descriptionOf, tasksOf } from "./usage.ts";
@@ -11,8 +11,6 @@ const reading = needs("read");
 const { tasks } = JSON.parse(
   reading.skip ? '{"tasks":{}}' : readFileSync(new URL("deno.json", root), "utf8"),
 ) as { tasks: Readonly<Record<string, string>> };
-const benches = (reading.skip ? [] : readdirSync(new URL("bench/", root)))
-  .filter((name) => name.endsWith("_bench.ts"));
 
 describe("--help", () => {
   it("descriptionOf() extracts the leading doc comment", () => {
@@ -34,17 +32,6 @@ describe("--help", () => {
       const source = readFileSync(new URL(file, root), "utf8");
       assert(descriptionOf(source).includes(`deno task ${task}`), descriptionOf(source));
       assert(/help\(import\.meta\.url[,)]|flags\.help/.test(source), "it does not ask for --help");
-    });
-  }
-});
-
-describe("deno bench", reading, () => {
-  // `deno bench` imports these files without permissions, so a top-level program would abort the
-  // run.
-  for (const file of benches) {
-    it(`bench/${file} only registers benchmarks when imported`, () => {
-      const source = readFileSync(new URL(`bench/${file}`, root), "utf8");
-      assert(/Deno\.bench\(|^if \(import\.meta\.main\)/m.test(source), "it is a program");
     });
   }
 });

@@ -17,8 +17,6 @@ import "../cluster/acceptance/bad_input_test.ts";
 import "../cluster/acceptance/callbacks_test.ts";
 import "../cluster/acceptance/exits_test.ts";
 import "../cluster/acceptance/hooks_test.ts";
-import "../cluster/acceptance/secret_rotation_test.ts";
-import "../cluster/backup/format_test.ts";
 import "../cluster/backup/gzip_test.ts";
 import "../cluster/backup/serve_test.ts";
 import "../cluster/cluster_test.ts";
@@ -26,9 +24,6 @@ import "../cluster/core/hook_queue_test.ts";
 import "../cluster/handoff/assignments_test.ts";
 import "../cluster/handoff/entries_test.ts";
 import "../cluster/handoff/write_back_test.ts";
-import "../cluster/http/api_test.ts";
-import "../cluster/http/cluster_metrics_test.ts";
-import "../cluster/http/data_metrics_test.ts";
 import "../cluster/http/streams_test.ts";
 import "../cluster/internals_test.ts";
 import "../cluster/observe/events_test.ts";
@@ -36,14 +31,12 @@ import "../cluster/start/early_calls_test.ts";
 import "../cluster/start/listen_host_test.ts";
 import "../cluster/start/mount_errors_test.ts";
 import "../cluster/start/port_test.ts";
-import "../cluster/thread/blocked_test.ts";
 import "../cluster/thread/bridge/bridge_test.ts";
 import "../cluster/thread/edge_cases_test.ts";
 import "../cluster/thread/read_cache_test.ts";
 import "../cluster/thread/state_patch_test.ts";
 import "../coordination/codec_test.ts";
 import "../coordination/coordination_test.ts";
-import "../coordination/core/bootstrap/bootstrap_test.ts";
 import "../coordination/core/bootstrap/evidence_test.ts";
 import "../coordination/core/controller_term_test.ts";
 import "../coordination/core/health/event_loop_lag_test.ts";
@@ -112,7 +105,6 @@ import "../gossip/swim/members/peer_view_test.ts";
 import "../gossip/swim/options_test.ts";
 import "../gossip/swim/tests/core_conformance_test.ts";
 import "../gossip/swim/tests/core_dissemination_test.ts";
-import "../gossip/swim/tests/core_exchanges_test.ts";
 import "../gossip/swim/tests/core_hostile_test.ts";
 import "../gossip/swim/tests/core_identity_test.ts";
 import "../gossip/swim/tests/core_lag_test.ts";
@@ -134,7 +126,6 @@ import "../jobs/core/locks_test.ts";
 import "../jobs/core/schedule_test.ts";
 import "../jobs/cron_test.ts";
 import "../jobs/database_load_test.ts";
-import "../jobs/loads_test.ts";
 import "../jobs/queue/core/claim_leases_test.ts";
 import "../jobs/queue/core/commands_test.ts";
 import "../jobs/queue/core/controls_test.ts";
@@ -193,7 +184,6 @@ import "../messaging/queue/controls_test.ts";
 import "../messaging/queue/keys_test.ts";
 import "../messaging/queue/queue_test.ts";
 import "../messaging/queue/silent_workers_test.ts";
-import "../messaging/queue/suspects_test.ts";
 import "../metrics/docs_test.ts";
 import "../metrics/event_loop_lag_test.ts";
 import "../metrics/node_metrics_test.ts";
@@ -201,7 +191,6 @@ import "../metrics/routes_test.ts";
 import "../migrate/migrate_test.ts";
 import "../objects/jobs/coordinator_test.ts";
 import "../objects/jobs/elect_test.ts";
-import "../objects/jobs/exclusive_test.ts";
 import "../objects/jobs/if_available_test.ts";
 import "../objects/jobs/redeclare_test.ts";
 import "../objects/jobs/standby_test.ts";
@@ -261,9 +250,7 @@ import "../raft/node/raft_node_streams_test.ts";
 import "../raft/node/raft_node_test.ts";
 import "../raft/raft_metrics_test.ts";
 import "../raft/recover_cluster_test.ts";
-import "../raft/snapshot/file_snapshot_store_test.ts";
 import "../raft/snapshot/memory_snapshot_store_test.ts";
-import "../raft/snapshot/order_test.ts";
 import "../raft/transport/held_appends_test.ts";
 import "../raft/transport/hostile_test.ts";
 import "../raft/transport/lane_test.ts";
@@ -319,7 +306,6 @@ import "../store/limits_test.ts";
 import "../store/local_reads_test.ts";
 import "../store/memory/cgroup_test.ts";
 import "../store/operations_test.ts";
-import "../store/server/distant_join_test.ts";
 import "../store/server/drain_test.ts";
 import "../store/server/expiry_clock_test.ts";
 import "../store/server/follower_test.ts";
@@ -331,11 +317,7 @@ import "../store/server/snapshot_transfer_test.ts";
 import "../store/server/transfer_links_test.ts";
 import "../store/server/transfer_share_test.ts";
 import "../store/store_test.ts";
-import "../store/table/table_test.ts";
 import "../store/values_test.ts";
-import "../store/wal/batch_body_test.ts";
-import "../store/wal/hung_disk_test.ts";
-import "../store/wal/journal_test.ts";
 import "../store/wire/methods_test.ts";
 import "../tasks/checks/execute_test.ts";
 import "../tasks/checks/plans_test.ts";
@@ -344,6 +326,7 @@ import "../tasks/network/checkers_test.ts";
 import "../tasks/network/recovery_test.ts";
 import "../tasks/network/schedule_test.ts";
 import "../tasks/purity_test.ts";
+import "../tasks/test_index_test.ts";
 import "../tests/abortable_test.ts";
 import "../tests/cluster_stored_test.ts";
 import "../tests/control_plane_test.ts";
@@ -368,7 +351,6 @@ import "../transport/http2/options_test.ts";
 import "../transport/http2/resets_test.ts";
 import "../transport/http2/session_pool_test.ts";
 import "../transport/liveness/core/stall_detector_test.ts";
-import "../transport/memory/memory_conn_test.ts";
 import "../transport/memory/memory_test.ts";
 import "../transport/protocols/raft_reopen_test.ts";
 import "../transport/rpc/json/json_rpc_test.ts";
@@ -419,18 +401,25 @@ for (
     "cluster/acceptance/process_test.ts",
     "cluster/acceptance/protocol_test.ts",
     "cluster/acceptance/rebalance_delay_test.ts",
+    "cluster/acceptance/secret_rotation_test.ts",
     "cluster/acceptance/survivors_test.ts",
     "cluster/backup/backup_test.ts",
+    "cluster/backup/format_test.ts",
     "cluster/handoff/durable_test.ts",
     "cluster/handoff/provide_test.ts",
     "cluster/handoff/successors_test.ts",
+    "cluster/http/api_test.ts",
+    "cluster/http/cluster_metrics_test.ts",
+    "cluster/http/data_metrics_test.ts",
     "cluster/http/forward_test.ts",
     "cluster/inventory/inventory_test.ts",
     "cluster/start/environment_test.ts",
     "cluster/start/processes_test.ts",
     "cluster/status/status_test.ts",
     "cluster/strategies_test.ts",
+    "cluster/thread/blocked_test.ts",
     "cluster/thread/processes_test.ts",
+    "coordination/core/bootstrap/bootstrap_test.ts",
     "coordination/etcd/client/gateway_test.ts",
     "coordination/etcd/etcd_test.ts",
     "coordination/etcd/manual_test.ts",
@@ -455,10 +444,12 @@ for (
     "gossip/scuttlebutt/tests/lifecycle_test.ts",
     "gossip/scuttlebutt/tests/scale_test.ts",
     "gossip/scuttlebutt/wire/codec_test.ts",
+    "gossip/swim/tests/core_exchanges_test.ts",
     "gossip/swim/tests/faults_test.ts",
     "gossip/swim/tests/scenarios_test.ts",
     "gossip/swim/wire/fuzz_test.ts",
     "gossip/swim/wire/msgpack_test.ts",
+    "jobs/loads_test.ts",
     "kit/lock/directory_lock_test.ts",
     "membership/tests/node_interleavings_test.ts",
     "messaging/channel/channel_test.ts",
@@ -466,7 +457,9 @@ for (
     "messaging/channel/sockets_test.ts",
     "messaging/queue/failures_test.ts",
     "messaging/queue/postgres_test.ts",
+    "messaging/queue/suspects_test.ts",
     "objects/jobs/cron_test.ts",
+    "objects/jobs/exclusive_test.ts",
     "objects/jobs/gaps_test.ts",
     "objects/jobs/guarantees_test.ts",
     "objects/jobs/lock_failover_test.ts",
@@ -483,6 +476,8 @@ for (
     "raft/node/raft_node_disk_test.ts",
     "raft/node/raft_node_http2_test.ts",
     "raft/node/raft_node_tls_test.ts",
+    "raft/snapshot/file_snapshot_store_test.ts",
+    "raft/snapshot/order_test.ts",
     "raft/wal/crash_test.ts",
     "raft/wal/damage_test.ts",
     "raft/wal/kill_test.ts",
@@ -512,6 +507,11 @@ for (
     "store/guarantees_test.ts",
     "store/memory/budget_test.ts",
     "store/processes_test.ts",
+    "store/server/distant_join_test.ts",
+    "store/table/table_test.ts",
+    "store/wal/batch_body_test.ts",
+    "store/wal/hung_disk_test.ts",
+    "store/wal/journal_test.ts",
     "store/wal/restart_test.ts",
     "store/wal/rollback_test.ts",
     "tasks/runtimes_test.ts",
@@ -535,6 +535,7 @@ for (
     "transport/http1/conformance_test.ts",
     "transport/http1/faults_test.ts",
     "transport/liveness/faults_test.ts",
+    "transport/memory/memory_conn_test.ts",
     "transport/protocols/protocols_test.ts",
     "transport/server/limits_test.ts",
     "transport/server/listen_faults_test.ts",

@@ -96,6 +96,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
     // The jobs of `install` rewrite `dist/`, so the build must not overlap them.
     static: [...staticJobs("exclusive"), task("exclusive", "ok --only go", ONLINE)],
     install: ["install:check", "tools:check"].map((args) => task("exclusive", args, ONLINE)),
+    plain: [task("exclusive", "plain:check", ONLINE)],
     demos: [
       ...["demo", "demo:registry", "demo:raft", "demo:page"].map((name) => `${name} --once`),
       "demo:data --small",

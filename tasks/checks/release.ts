@@ -1,7 +1,7 @@
 /**
  * `deno task release:check [PART]…` runs everything that must pass before a release. It leaves out
  * the jobs that have passed on these sources, so it can be interrupted. The parts are `released`,
- * `static`, `install`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`,
+ * `static`, `install`, `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`,
  * `security`, `simulation` and `planted`.
  *
  *     --list         prints the jobs that would run

@@ -1,0 +1,104 @@
+/**
+ * Copies the package without its tests and development tools. This module and its imports use no
+ * dependency, so that they run with `--no-config`.
+ *
+ * @module
+ */
+import { dirname } from "node:path";
+import { pathToFileURL } from "node:url";
+import { rootFolder } from "./runtimes.ts";
+
+const root = pathToFileURL(rootFolder);
+/** The files of the package that no export imports. */
+const OTHER_FILES = ["LICENSE", "README.md", "CHANGELOG.md", "migrate/migration.proto"];
+
+/** The fields of `deno.json` that the tasks use. */
+export interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  readonly exports: Readonly<Record<string, string>>;
+  readonly imports: Readonly<Record<string, string>>;
+  readonly links: readonly string[];
+  readonly [key: string]: unknown;
+}
+
+/** The package's manifest. */
+export async function manifest(): Promise<Manifest> {
+  return JSON.parse(await Deno.readTextFile(`${rootFolder}deno.json`));
+}
+
+export interface CopyOptions {
+  /** The source of `@std/…`: JSR, links to the repository's stand-ins, or copies of those. */
+  readonly std: "jsr" | "linked" | "copied";
+  /** Text to put before each module. */
+  readonly header?: string;
+}
+
+/** Writes the files that the exports import, and a `deno.json` with only their dependencies. */
+export async function copyPackage(
+  folder: string,
+  { std, header = "" }: CopyOptions,
+): Promise<void> {
+  const { name, version, license, exports, imports, links, compilerOptions } = await manifest();
+  const standIns = Object.fromEntries(
+    std === "copied"
+      ? links.map((link) => [`@std/${link.split("/").at(-1)}`, `${link}/mod.ts`])
+      : [],
+  );
+  const graph = await graphOf([...Object.values(exports), ...Object.values(standIns)]);
+  const used = Object.entries({ ...imports, ...standIns }).filter(([key]) =>
+    graph.packages.has(packageOf(key))
+  );
+  for (const path of [...OTHER_FILES, ...graph.files]) {
+    await Deno.mkdir(dirname(`${folder}/${path}`), { recursive: true });
+    const text = await Deno.readTextFile(rootFolder + path);
+    await Deno.writeTextFile(`${folder}/${path}`, path.endsWith(".ts") ? header + text : text);
+  }
+  const config = {
+    name,
+    version,
+    license,
+    exports,
+    imports: Object.fromEntries(used),
+    ...std === "linked" && { links: links.map((link) => rootFolder + link.slice(2)) },
+    ...std !== "copied" && { compilerOptions },
+  };
+  await Deno.writeTextFile(`${folder}/deno.json`, `${JSON.stringify(config, null, 2)}\n`);
+}
+
+/** The files of the published package, relative to the root. */
+export async function packageFiles(): Promise<readonly string[]> {
+  const { files } = await graphOf(Object.values((await manifest()).exports));
+  return ["deno.json", ...OTHER_FILES, ...files];
+}
+
+function packageOf(specifier: string): string {
+  return specifier.split("/").slice(0, specifier.startsWith("@") ? 2 : 1).join("/");
+}
+
+interface ModuleInfo {
+  readonly specifier: string;
+  readonly dependencies?: readonly { readonly specifier: string }[];
+}
+
+/** The files that `entries` import, relative to the root, and the packages that those name. */
+async function graphOf(
+  entries: readonly string[],
+): Promise<{ files: readonly string[]; packages: ReadonlySet<string> }> {
+  const imports = entries.map((path) => `import "${new URL(path, root)}";\n`).join("");
+  // Without the import map, bare specifiers stay unresolved, so nothing is downloaded.
+  const { stdout, success } = await new Deno.Command(Deno.execPath(), {
+    args: ["info", "--json", "--no-config", `data:text/javascript;base64,${btoa(imports)}`],
+    stderr: "inherit",
+  }).output();
+  if (!success) throw new Error("Cannot list the package's files as 'deno info' failed");
+  const modules = (JSON.parse(new TextDecoder().decode(stdout)).modules as ModuleInfo[])
+    .filter(({ specifier }) => specifier.startsWith(root.href));
+  return {
+    files: modules.map(({ specifier }) => decodeURI(specifier.slice(root.href.length))),
+    packages: new Set(
+      modules.flatMap(({ dependencies = [] }) => dependencies)
+        .map(({ specifier }) => packageOf(specifier)),
+    ),
+  };
+}
