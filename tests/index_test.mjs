@@ -31,6 +31,7 @@ import "../cluster/start/early_calls_test.ts";
 import "../cluster/start/listen_host_test.ts";
 import "../cluster/start/mount_errors_test.ts";
 import "../cluster/start/port_test.ts";
+import "../cluster/thread/application/preloads_test.ts";
 import "../cluster/thread/bridge/bridge_test.ts";
 import "../cluster/thread/edge_cases_test.ts";
 import "../cluster/thread/read_cache_test.ts";
@@ -238,6 +239,7 @@ import "../raft/driver/forwarding_test.ts";
 import "../raft/driver/member_storages_test.ts";
 import "../raft/driver/proposals_test.ts";
 import "../raft/driver/reads_test.ts";
+import "../raft/driver/sessions_test.ts";
 import "../raft/lost_leader_test.ts";
 import "../raft/node/node_options_test.ts";
 import "../raft/node/raft_node_addresses_test.ts";
@@ -245,6 +247,7 @@ import "../raft/node/raft_node_failures_test.ts";
 import "../raft/node/raft_node_lease_test.ts";
 import "../raft/node/raft_node_members_test.ts";
 import "../raft/node/raft_node_snapshots_test.ts";
+import "../raft/node/raft_node_state_machine_test.ts";
 import "../raft/node/raft_node_storage_test.ts";
 import "../raft/node/raft_node_streams_test.ts";
 import "../raft/node/raft_node_test.ts";
@@ -419,6 +422,7 @@ for (
     "cluster/strategies_test.ts",
     "cluster/thread/blocked_test.ts",
     "cluster/thread/processes_test.ts",
+    "cluster/thread/surroundings_test.ts",
     "coordination/core/bootstrap/bootstrap_test.ts",
     "coordination/etcd/client/gateway_test.ts",
     "coordination/etcd/etcd_test.ts",
@@ -427,6 +431,7 @@ for (
     "coordination/placement/plan_laws_test.ts",
     "coordination/postgres/faults_test.ts",
     "coordination/postgres/postgres_test.ts",
+    "coordination/postgres/url_pool_test.ts",
     "coordination/raft/original_test.ts",
     "dashboard/browser_test.ts",
     "examples/cluster/settings_test.ts",
@@ -435,6 +440,7 @@ for (
     "examples/objects/examples_test.ts",
     "examples/outbox/postgres_test.ts",
     "examples/raft-kv/kv_test.ts",
+    "examples/raft-sqlite/kills_test.ts",
     "examples/webhooks/processes_test.ts",
     "examples/without-redis/app_test.ts",
     "examples/without-redis/deploy_test.ts",

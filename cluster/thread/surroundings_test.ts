@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { existsSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // Joins through the database of its argument, and prints the outcome.
 import process from "node:process";
 import { Cluster, postgres } from "../../mod.ts";

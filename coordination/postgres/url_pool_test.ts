@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { readFileSync } from "node:fs";
 import process from "node:process";

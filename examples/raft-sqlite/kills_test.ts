@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { SILENT } from "../../kit/logger.ts";
