@@ -81,6 +81,15 @@ export class StoreCalls<V> {
     return this.#context?.wallMs() ?? Date.now();
   }
 
+  /** Converts a time of the member's clock for a library, which compares it with `Date.now()`. */
+  onSystemClock(time: Date): Date {
+    const beforeMs = Date.now();
+    const wallMs = this.wallMs();
+    const nowMs = Date.now();
+    const isSameClock = wallMs >= beforeMs && wallMs <= nowMs;
+    return isSameClock ? time : new Date(nowMs + (time.getTime() - wallMs));
+  }
+
   /** Calls `work` synchronously if the member has joined, so that the store sees calls in order. */
   run<T>(work: Work<V, T>): Promise<T> {
     return this.#deadlines.run((signal) => this.#start(work, signal));

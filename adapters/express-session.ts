@@ -6,10 +6,11 @@
 // deno-lint-ignore-file no-explicit-any -- Each library has its own session type, and users need neither's declarations.
 import type { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
-import process from "node:process";
+import { promisify } from "node:util";
 import session from "express-session";
 import type { Cluster } from "../cluster/mod.ts";
 import { callGuarded } from "../kit/guard.ts";
+import { type Callback, settle, warn } from "./_callbacks.ts";
 import { Entries } from "./_entries.ts";
 import { type AdapterOptions, checkArguments, checkDuration } from "./_options.ts";
 import { saveBeforeRedirect } from "./_redirects.ts";
@@ -30,13 +31,22 @@ export interface SessionStoreOptions extends AdapterOptions {
   readonly touchAfterMs?: number;
 }
 
-/** The store contract of express-session, with all optional methods. Callbacks take an error first. */
+/**
+ * The store contract of express-session, with all optional methods. Callbacks take an error first.
+ * Without a callback a method returns a promise; its failure is a process warning if nobody awaits it.
+ */
 export interface SessionStore extends EventEmitter {
   /** Reads a session; `null` if there is none. */
+  get(id: string): Promise<any>;
+  /** The same with a callback. */
   get(id: string, callback: (error: any, session?: any) => void): void;
   /** Writes a session, and restarts its idle time. One that has ended since it was read is not written back. */
+  set(id: string, session: any): Promise<void>;
+  /** The same with a callback. */
   set(id: string, session: any, callback?: (error?: any) => void): void;
   /** For `@fastify/session`: replaces a session of this generation, or fails with the `code` `ENOENT`. */
+  compareAndSet(id: string, generation: string, session: any): Promise<void>;
+  /** The same with a callback. */
   compareAndSet(
     id: string,
     generation: string,
@@ -44,24 +54,36 @@ export interface SessionStore extends EventEmitter {
     callback: (error?: any) => void,
   ): void;
   /** Restarts the idle time. It does not bring back a destroyed session. */
+  touch(id: string, session: any): Promise<void>;
+  /** The same with a callback. */
   touch(id: string, session: any, callback?: (error?: any) => void): void;
   /** Deletes a session. */
+  destroy(id: string): Promise<void>;
+  /** The same with a callback. */
   destroy(id: string, callback?: (error?: any) => void): void;
   /** Reads all sessions of the cluster, by id. */
+  all(): Promise<Record<string, any>>;
+  /** The same with a callback. */
   all(callback: (error: any, sessions?: Record<string, any>) => void): void;
   /** Counts the sessions by reading them all. */
+  length(): Promise<number>;
+  /** The same with a callback. */
   length(callback: (error: any, length?: number) => void): void;
   /** Deletes all sessions. */
+  clear(): Promise<void>;
+  /** The same with a callback. */
   clear(callback?: (error?: any) => void): void;
-  /** Inherited from express-session. */
+  /** Destroys a request's session, and gives it a new one. */
+  regenerate(request: any): Promise<void>;
+  /** The same with a callback. */
   regenerate(request: any, callback: (error?: any) => void): void;
-  /** Inherited from express-session. */
+  /** Reads a session as a `Session` of express-session; `undefined` if there is none. */
+  load(id: string): Promise<any>;
+  /** The same with a callback. */
   load(id: string, callback: (error: any, session?: any) => void): void;
   /** Inherited from express-session. */
   createSession(request: any, session: any): any;
 }
-
-type Callback<T> = (error: unknown, result?: T) => void;
 
 interface SessionData {
   /** Only the session of a request has this method. */
@@ -86,7 +108,12 @@ interface Origin {
   readonly expiresAt?: Date | undefined;
 }
 
-interface Inherited extends EventEmitter, Pick<SessionStore, "regenerate" | "load"> {
+/** A promise if no callback was given. The overloads of {@link SessionStore} have the exact types. */
+type Settled = any;
+
+interface Inherited extends EventEmitter {
+  regenerate(request: unknown, callback: Callback<void>): void;
+  load(id: string, callback: Callback<object>): void;
   createSession(request: unknown, data: SessionData): object;
 }
 
@@ -159,8 +186,8 @@ class ClusterSessionStore extends BaseStore {
     };
   }
 
-  get(id: string, callback: Callback<SessionData | null>): void {
-    settle(callback, async () => {
+  get(id: string, callback?: Callback<SessionData | null>): Settled {
+    return settle(callback, async () => {
       // express-session sends a response's headers before its write has been committed, so the
       // leader confirms a miss.
       const entry = await this.#entries.entry(id, { awaitsPendingWrites: true });
@@ -178,12 +205,17 @@ class ClusterSessionStore extends BaseStore {
     return created;
   }
 
-  set(id: string, data: SessionData, callback?: Callback<void>): void {
-    settle(callback, () => this.#finishedWrites.get(data) ?? this.#write(id, data));
+  set(id: string, data: SessionData, callback?: Callback<void>): Settled {
+    return settle(callback, () => this.#finishedWrites.get(data) ?? this.#write(id, data));
   }
 
-  compareAndSet(id: string, generation: string, data: SessionData, callback: Callback<void>): void {
-    settle(callback, async () => {
+  compareAndSet(
+    id: string,
+    generation: string,
+    data: SessionData,
+    callback?: Callback<void>,
+  ): Settled {
+    return settle(callback, async () => {
       const [json, ttlMs] = [JSON.stringify(data), this.#withSlack(this.#ttlMs(data))];
       const matches = (old: string) =>
         (JSON.parse(old).__fastifySessionMetadata?.generation ?? id) === generation;
@@ -193,8 +225,8 @@ class ClusterSessionStore extends BaseStore {
     });
   }
 
-  touch(id: string, data: SessionData, callback?: Callback<void>): void {
-    settle(callback, () => {
+  touch(id: string, data: SessionData, callback?: Callback<void>): Settled {
+    return settle(callback, () => {
       const ttlMs = this.#ttlMs(data);
       const expiresAt = this.#origins.get(data)?.expiresAt;
       const leftMs = expiresAt === undefined ? NaN : this.#entries.remainingMs(expiresAt);
@@ -204,28 +236,38 @@ class ClusterSessionStore extends BaseStore {
     });
   }
 
-  destroy(id: string, callback?: Callback<void>): void {
-    settle(callback, () => this.#entries.delete(id));
+  destroy(id: string, callback?: Callback<void>): Settled {
+    return settle(callback, () => this.#entries.delete(id));
   }
 
-  all(callback: Callback<Record<string, SessionData>>): void {
-    settle(callback, async () => {
+  all(callback?: Callback<Record<string, SessionData>>): Settled {
+    return settle(callback, async () => {
       const sessions = Object.create(null);
       for await (const [id, json] of this.#entries.list()) sessions[id] = JSON.parse(json);
       return sessions;
     });
   }
 
-  length(callback: Callback<number>): void {
-    settle(callback, async () => {
+  length(callback?: Callback<number>): Settled {
+    return settle(callback, async () => {
       let count = 0;
       for await (const _ of this.#entries.list()) count++;
       return count;
     });
   }
 
-  clear(callback?: Callback<void>): void {
-    settle(callback, () => this.#entries.clear());
+  clear(callback?: Callback<void>): Settled {
+    return settle(callback, () => this.#entries.clear());
+  }
+
+  override regenerate(request: unknown, callback?: Callback<void>): Settled {
+    if (typeof callback === "function") return super.regenerate(request, callback);
+    return settle(undefined, () => promisify(super.regenerate).call(this, request));
+  }
+
+  override load(id: string, callback?: Callback<object>): Settled {
+    if (typeof callback === "function") return super.load(id, callback);
+    return settle(undefined, () => promisify(super.load).call(this, id));
   }
 
   async #write(id: string, data: SessionData): Promise<void> {
@@ -280,15 +322,4 @@ class ClusterSessionStore extends BaseStore {
   #withSlack(ttlMs: number): number {
     return ttlMs + Math.min(this.#touchAfterMs, ttlMs / 10);
   }
-}
-
-function warn(error: unknown): void {
-  process.emitWarning(error instanceof Error ? error : String(error));
-}
-
-/** Calls back once. An error that no callback takes, or that one throws, becomes a process warning. */
-function settle<T>(callback: Callback<T> | undefined, work: () => Promise<T> | undefined): void {
-  const succeed = (result?: T) => callGuarded(() => callback?.(null, result), warn);
-  const fail = (error: unknown) => callGuarded(() => (callback ?? warn)(error), warn);
-  callGuarded(() => work()?.then(succeed) ?? succeed(), fail);
 }

@@ -446,6 +446,33 @@ describe("sessionStore", () => {
     }
   });
 
+  it("returns promises without a callback", async () => {
+    const store = sessionStore((await fiveMembers()).members[0]);
+    session({ store, secret: "s", resave: false, saveUninitialized: false });
+    await Promise.all(["a", "b", "c"].map((id) => store.set(id, data)));
+    await store.compareAndSet("a", "a", { ...data, user: "bob" });
+    await store.touch("a", data);
+    assertEquals([(await store.get("a")).user, (await store.load("a")).user], ["bob", "bob"]);
+    await store.destroy("a");
+    const request = { sessionID: "b" };
+    await store.regenerate(request);
+    assert(request.session.id !== "b");
+    assertEquals([await store.get("a"), await store.load("a")], [null, undefined]);
+    assertEquals([Object.keys(await store.all()), await store.length()], [["c"], 1]);
+    await store.clear();
+    assertEquals(await store.length(), 0);
+  });
+
+  it("rejects without a callback, and warns only if nobody awaits", async () => {
+    const store = sessionStore((await fiveMembers()).members[0]);
+    const warning = once(process, "warning");
+    await assertRejects(async () => await store.set("id", { ...data, count: 1n }), TypeError);
+    await store.set("id", { ...data, count: 1n }).catch(() => {});
+    await assertRejects(() => Promise.all([store.compareAndSet("id", "id", data)]), Error, "ended");
+    store.set("id", { toJSON: () => assert(false, "unawaited") });
+    assertEquals((await warning)[0].message, "unawaited");
+  });
+
   it("passes errors to the callback, and turns the rest into warnings", async () => {
     const [member] = (await fiveMembers()).members;
     const store = sessionStore(member);

@@ -34,7 +34,7 @@ export interface RateLimitStoreOptions extends AdapterOptions {
 export interface RateLimitInfo {
   /** Requests on all members. */
   readonly totalHits: number;
-  /** When the window ends. */
+  /** When the window ends, by `Date.now()` even if the member runs in virtual time. */
   readonly resetTime: Date;
 }
 
@@ -115,13 +115,13 @@ export function rateLimitStore(
       const entry = await counters().run((store, signal) =>
         store.entry(keyOf(key), { signal, ...exact })
       );
-      return entry && infoOf(entry, 0);
+      return entry && infoOf(counters(), entry, 0);
     },
     async increment(key) {
       const entry = await counters().run((store, signal) =>
         store.increment(keyOf(key), 1, { ttlMs, confirm, signal })
       );
-      return infoOf(entry, 1);
+      return infoOf(counters(), entry, 1);
     },
     decrement: async (key) => await decrement(counters(), keyOf(key), ttlMs, confirm),
     resetKey: async (key) =>
@@ -156,8 +156,12 @@ function keyOf(key: unknown): string {
   return storeKey(String(key));
 }
 
-function infoOf({ value, expiresAt }: StoreEntry<number>, minHits: number): RateLimitInfo {
-  return { totalHits: Math.max(minHits, value), resetTime: expiresAt! };
+function infoOf(
+  calls: StoreCalls<number>,
+  { value, expiresAt }: StoreEntry<number>,
+  minHits: number,
+): RateLimitInfo {
+  return { totalHits: Math.max(minHits, value), resetTime: calls.onSystemClock(expiresAt!) };
 }
 
 function defaultName(cluster: Cluster, settings: string): string {

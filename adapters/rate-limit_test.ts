@@ -5,6 +5,7 @@ import { rateLimit } from "express-rate-limit";
 import { Hono } from "hono";
 import { rateLimiter } from "hono-rate-limiter";
 import { describe, it } from "node:test";
+import { Cluster } from "../cluster/mod.ts";
 import { range } from "../store/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
@@ -50,6 +51,27 @@ describe("rateLimitStore with the libraries", needs("net", "env", "read"), () =>
     assertEquals(errors, []);
   });
 
+  it("tells a client to retry within the window, also in virtual time", async () => {
+    const { world, members: [member] } = await fiveMembers();
+    const options = () => ({ windowMs, limit: 1, store: rateLimitStore(member) });
+    const hono = new Hono().use(rateLimiter({ ...options(), keyGenerator: () => "ada" }));
+    await using server = await serve(express().use(rateLimit(options())));
+    for (const send of [() => hono.request("/"), () => fetch(server.url)]) {
+      await (await send()).text();
+      await world.advance(20_000);
+      const response = await send();
+      await response.text();
+      const seconds = Number(response.headers.get("retry-after"));
+      assert(response.status === 429 && seconds > 30 && seconds <= 40, `${seconds}`);
+    }
+  });
+
+  it("reports the exact end of a window on the system's clock", async () => {
+    await using member = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
+    const { resetTime } = await initialized(member, { name: "api" }).increment("ada");
+    assertEquals(resetTime, (await member.store("api").entry("ada")).expiresAt);
+  });
+
   it("lets exactly the limit pass Hono while the key's leader crashes", async () => {
     const { world, members } = await fiveMembers();
     const { name } = members[0].leader("ada");
@@ -78,11 +100,14 @@ describe("rateLimitStore", () => {
   it("keeps the window's end, takes hits back down to 0, and frees the counter", async () => {
     const { world, members } = await fiveMembers();
     const [a, b] = members.map((member) => initialized(member, { name: "api" }));
-    const { resetTime } = await a.increment("ada");
+    const shown = (
+      { totalHits, resetTime },
+    ) => [totalHits, Math.round((resetTime - Date.now()) / 5_000) * 5_000];
+    assertEquals(shown(await a.increment("ada")), [1, windowMs]);
     await world.advance(windowMs / 2);
-    assertEquals(await b.increment("ada"), { totalHits: 2, resetTime });
+    assertEquals(shown(await b.increment("ada")), [2, windowMs / 2]);
     await Promise.all([a, b, a].map((store) => store.decrement("ada")));
-    assertEquals(await b.get("ada"), { totalHits: 0, resetTime });
+    assertEquals(shown(await b.get("ada")), [0, windowMs / 2]);
     await world.advance(windowMs / 2 + 2_000);
     await a.decrement("ada");
     assertEquals(await b.get("ada"), undefined);
