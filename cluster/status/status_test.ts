@@ -64,6 +64,29 @@ describe("GET /status", () => {
     assertEquals(events.filter(({ text }) => text === "c is down").length, 1);
   });
 
+  it("leads the dashboard with the partitions that are served", async () => {
+    const { world, a } = await three();
+    const figures = async () => {
+      const page = await (await a.api().request("/", accepting("text/html"))).text();
+      const found = page.matchAll(/<dt>([\w ]+)<\/dt><dd><b class="(\w*)">(\d+)<\/b> of (\d+)/g);
+      return [...found].map(([, label, tone, count, of]) =>
+        `${label} ${count}/${of} ${tone}`.trim()
+      );
+    };
+    assertEquals((await figures()).at(-1), "Fully replicated 12/12");
+    world.pause("c", 60_000);
+    await world.advance(10_000);
+    assertEquals(await figures(), [
+      "Partitions served 12/12",
+      "Members up 2/3 warn",
+      "Views in sync 2/2",
+      "Fully replicated 0/12 warn",
+    ]);
+    world.pause("b", 60_000);
+    await world.advance(10_000);
+    assertEquals((await figures())[0], "Partitions served 0/12 bad");
+  });
+
   it("every member reports the one whose view is stuck", async () => {
     const { world, join, a, c } = await three();
     const runtime = engineInternalsOf(c, "test").running("test");

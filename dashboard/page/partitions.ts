@@ -8,9 +8,9 @@ import type { Status } from "../status.ts";
 import { legend, type Markup, markup } from "./markup.ts";
 
 const MEANINGS: Readonly<Record<Condition, string>> = {
-  whole: "in place",
+  whole: "fully replicated",
   moving: "moving",
-  short: "too few replicas",
+  short: "served, with too few replicas",
   leaderless: "no leader",
 };
 /** With more partitions the map has no numbers. */

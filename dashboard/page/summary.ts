@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { conditionsOf, findingsOf, type Tone, toneOf } from "../core/reading.ts";
+import { conditionsOf, findingsOf, hasAllReplicas, type Tone, toneOf } from "../core/reading.ts";
 import { isFailing, queueNoticesOf } from "../core/inventory_words.ts";
 import { counted, duration } from "../core/words.ts";
 import type { Status } from "../status.ts";
@@ -34,17 +34,15 @@ export function summary(status: Status): Markup {
   const up = members.filter(({ state }) => state !== "down");
   const withView = members.filter(({ says }) => says !== undefined && says.version !== 0);
   const agreeing = withView.filter(({ differs }) => differs === undefined);
-  const conditions = conditionsOf(status);
-  const led = conditions.filter((condition) => condition !== "leaderless");
-  const whole = conditions.filter((condition) => condition === "whole");
+  const served = conditionsOf(status).filter((condition) => condition !== "leaderless");
+  const replicated = partitions.filter(hasAllReplicas(status));
+  const hasPartitions = partitions.length > 0;
   const figures = [
+    hasPartitions && figure("Partitions served", served.length, partitions.length, "bad"),
     figure("Members up", up.length, members.length, "warn"),
     withView.length > 1 && figure("Views in sync", agreeing.length, withView.length, "bad"),
-    partitions.length > 0 && [
-      figure("Partitions led", led.length, partitions.length, "bad"),
-      figure("Partitions in place", whole.length, partitions.length, "warn"),
-    ],
-  ].flat();
+    hasPartitions && figure("Fully replicated", replicated.length, partitions.length, "warn"),
+  ];
   return markup`<div class="card verdict ${toneOf(health.status)}">
 <h2 class="dot" aria-live="polite">${health.status}</h2>
 <ul>${reasons.map((line) => markup`<li>${line}</li>`)}</ul></div>
