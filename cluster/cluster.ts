@@ -214,7 +214,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       partition: (key) => this.partition(key),
       waiting: (promise) => this.#lifecycle.waiting(promise),
     });
-    return this.#lifecycle.early.wrap(store, STORE_METHODS);
+    return this.#lifecycle.early.wrap(store, STORE_METHODS, ["set", "add"]);
   }
 
   /**

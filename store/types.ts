@@ -72,7 +72,8 @@ export interface StoreEntry<V> {
  * A replicated map. Every method works on every member, and operations on one key are linearizable.
  * One member's calls on one key take effect in the order in which they were made, awaited or not.
  * A value is JSON data, which may contain `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` and `bigint`,
- * of at most 1 MiB when encoded. A key is a string of at most 4,096 characters.
+ * of at most 1 MiB when encoded. A class instance is stored as the result of its `toJSON()`, or else
+ * as a plain object. Promises, functions and non-finite numbers are refused. A key is a string of at most 4,096 characters.
  *
  * Invalid arguments reject with a `TypeError` or `RangeError`. A call is retried for 30 s, and
  * then rejects with a `ClusterError` whose `reason` names the cause and whose `outcome` says
@@ -134,7 +135,7 @@ export interface Store<V> {
    * Reads a value, or computes and stores it. Concurrent misses in the whole cluster call `compute`
    * once, unless it throws, takes over 60 s, or its member fails. The value is returned without being
    * stored if it is `undefined` or too large, if the store is full, or if the key was deleted or
-   * cleared meanwhile.
+   * cleared meanwhile. Every caller gets class instances in their stored form.
    */
   getOrSet(key: string, compute: () => V | PromiseLike<V>, options?: GetOrSetOptions): Promise<V>;
   /** Yields the entries of the whole cluster in no order: exactly once each key that exists throughout. */

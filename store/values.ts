@@ -10,19 +10,24 @@ import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { upgradePending } from "../coordination/protocol.ts";
+import {
+  type Convert,
+  type Fields,
+  isPlainObject,
+  MAX_DEPTH,
+  storedFormOf,
+  typeOf,
+} from "./value_forms.ts";
 
 /** Of a store's value or a task's data, as JSON. */
 export const MAX_VALUE_LENGTH: number = 1024 * 1024;
 const TAG = "$bytes";
-const MAX_DEPTH = 500;
 const PARTS_PER_CHUNK = 4_096;
 /** A value that grows beyond this length is measured, which refuses it much sooner than writing would. */
 const MEASURE_AFTER_LENGTH = 128 * 1024;
 const MIN_TAGGED_LENGTH = `{"${TAG}":{"Set":[]}}`.length;
 /** Decodes to `undefined`, from protocol level 3 on. */
 export const NO_VALUE: string = `{"${TAG}":{"Undefined":""}}`;
-const TAGGED_TYPES: readonly string[] = ["Uint8Array", "Map", "Set", "Date"];
-const BOXED_TYPES: readonly string[] = ["String", "Number", "Boolean", "BigInt"];
 
 /** Decides which types may be encoded: all members must be able to read them. */
 export interface Readers {
@@ -32,7 +37,7 @@ export interface Readers {
 /**
  * Encodes a value. Without `readers` only the types of protocol 1 are accepted.
  *
- * @param convert Replaces each part of a value that is not plain JSON, as {@link jsonFormOf} does.
+ * @param convert Replaces each part of a value that is not plain JSON, as {@link storedFormOf} does.
  * @throws {TypeError} When a part is not plain data, such as a function or a class instance. The message names it.
  * @throws {ClusterError} `tooLarge`, without encoding the rest; `upgradePending`.
  */
@@ -49,27 +54,9 @@ export function encodeValue(
   return text;
 }
 
-type Convert = (part: unknown) => unknown;
-
-/** Converts a part that {@link encodeValue} would refuse as `JSON.stringify` does, and leaves all others alone. */
-export function jsonFormOf(part: unknown): unknown {
-  const hasForm = typeof part === "object" && typeof (part as Date | null)?.toJSON === "function" &&
-    !isBuiltIn(part) && (!isPlainObject(part) || Object.keys(part).includes("toJSON"));
-  let form: unknown = hasForm ? (part as Date).toJSON() : part;
-  if (typeof form === "object" && BOXED_TYPES.includes(typeOf(form))) form = form!.valueOf();
-  if (typeof form === "number") return Number.isFinite(form) ? form : null;
-  if (typeof form === "function" || typeof form === "symbol") return undefined;
-  const isInstance = typeof form === "object" && form !== null && !isPlainObject(form) &&
-    !isBuiltIn(form);
-  return isInstance ? { ...form as object } : form;
-}
-
-function isBuiltIn(value: unknown): boolean {
-  return Array.isArray(value) || TAGGED_TYPES.includes(typeOf(value));
-}
-
-function typeOf(value: unknown): string {
-  return Object.prototype.toString.call(value).slice(8, -1);
+/** Encodes a store's value or a channel's message, which may contain class instances. */
+export function encodeStored(value: unknown, readers: Readers, maxLength: number): string {
+  return encodeValue(value, readers, maxLength, storedFormOf);
 }
 
 function checkLength(length: number, maxLength: number): void {
@@ -131,8 +118,6 @@ function minLength(value: unknown, depth: number, maxLength: number): number {
   return length;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /**
  * Writes one value as JSON with tags, and stops at the limit. Types are recognized by their tags, so
  * values of another realm count.
@@ -142,6 +127,7 @@ class ValueWriter {
   readonly #maxLength: number;
   readonly #convert: Convert | undefined;
   readonly #ancestors: unknown[] = [];
+  #root: unknown;
   /** Joined into `#text` in chunks, since a short string takes many times its length. */
   #parts: string[] = [];
   #text = "";
@@ -156,12 +142,14 @@ class ValueWriter {
 
   encode(value: unknown): string {
     const form = this.#convert?.(value);
-    this.#value(form === undefined ? value : form, "the value", 0);
+    this.#root = form === undefined ? value : form;
+    this.#value(this.#root, value, "the value", 0);
     return this.#text + this.#parts.join("");
   }
 
-  #value(value: unknown, path: string, depth: number): void {
-    if (depth > MAX_DEPTH || (typeof value === "object" && this.#ancestors.includes(value))) {
+  /** @param source The part before its conversion. Only its identity reveals a cycle. */
+  #value(value: unknown, source: unknown, path: string, depth: number): void {
+    if (depth > MAX_DEPTH || (typeof value === "object" && this.#ancestors.includes(source))) {
       throw new TypeError(
         `Cannot encode a value as it must not contain itself, or be more than ${MAX_DEPTH} levels deep: ${
           path.slice(0, 60)
@@ -172,7 +160,7 @@ class ValueWriter {
     if (value === null || typeof value === "boolean" || Number.isFinite(value)) {
       return this.#write(String(value));
     }
-    this.#ancestors.push(value);
+    this.#ancestors.push(source);
     if (Array.isArray(value)) this.#list(value, value.length, path, depth);
     else if (isPlainObject(value)) this.#object(value, path, depth);
     else this.#tagged(value, path, depth);
@@ -186,8 +174,8 @@ class ValueWriter {
     for (const item of items) {
       if (index > 0) this.#write(",");
       const isHole = item === undefined && Array.isArray(items) && !(index in items);
-      const form = this.#convert ? this.#convert(item) ?? null : item;
-      this.#value(isHole ? null : form, `${path}[${index++}]`, depth + 1);
+      const form = this.#convert ? this.#convert(item, true) : item;
+      this.#value(isHole ? null : form, item, `${path}[${index++}]`, depth + 1);
     }
     this.#write("]");
   }
@@ -198,12 +186,13 @@ class ValueWriter {
     this.#write(isEscaped ? `{"${TAG}":[{` : "{");
     let count = 0;
     for (const name of names) {
-      const item = this.#convert ? this.#convert(fields[name]) : fields[name];
+      const field = fields[name];
+      const item = this.#convert ? this.#convert(field) : field;
       if (item === undefined) continue;
       if (count++ > 0) this.#write(",");
       this.#string(name);
       this.#write(":");
-      this.#value(item, `${path}.${name}`, depth + 1);
+      this.#value(item, field, `${path}.${name}`, depth + 1);
     }
     this.#write(isEscaped ? "}]}" : "}");
   }
@@ -254,14 +243,8 @@ class ValueWriter {
     this.#parts = [];
     if (this.#isMeasured || this.#length < MEASURE_AFTER_LENGTH) return;
     this.#isMeasured = true;
-    checkLength(minLength(this.#ancestors[0], 0, this.#maxLength), this.#maxLength);
+    checkLength(minLength(this.#root, 0, this.#maxLength), this.#maxLength);
   }
-}
-
-function isPlainObject(value: unknown): value is Fields {
-  if (typeof value !== "object") return false;
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /** Decodes a value. Objects and arrays are frozen; the other types are copies. */

@@ -100,6 +100,16 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     assertEquals(a.members.length, 2);
   });
 
+  it("stores class instances in their JSON form, but no promise", async () => {
+    const [store, url] = [client.store("rows"), new URL("http://localhost/")];
+    await store.set("set", { url });
+    await store.add("add", { url });
+    assertEquals(await store.update("update", () => ({ url })), { url: url.href });
+    for (const key of ["set", "add"]) assertEquals(await store.get(key), { url: url.href });
+    await assertRejects(() => store.set("key", [Promise.resolve()]), TypeError, "is a Promise");
+    await assertRejects(() => store.update("key", () => NaN), TypeError, "is NaN");
+  });
+
   it("applies the handle's TTL unless a call has its own", async () => {
     const store = client.store("codes", { ttlMs: 60_000 });
     await store.set("key", 1);

@@ -2,6 +2,7 @@ import { abortable } from "@std/async";
 import {
   type ClientPage,
   pack,
+  packStored,
   type STORE_METHODS,
   unpack,
 } from "../../cluster/clients/protocol.ts";
@@ -61,7 +62,12 @@ export function clientStore<V>(
   async function write<T>(method: StoreMethod, args: unknown[], options: WriteOptions = {}) {
     checkKey(args[0]);
     const [sent, own] = split(options);
-    const request = { type: "store", store, method, args: [...args, sent].map(pack) } as const;
+    const request = {
+      type: "store",
+      store,
+      method,
+      args: [...args.map(packStored), pack(sent)],
+    } as const;
     return unpack((await session.request(request, own)).value) as T;
   }
 
@@ -74,7 +80,7 @@ export function clientStore<V>(
     const untilMs = performance.now() + timeoutMs;
     let expected = await read("get", key, own.signal ? { signal: own.signal } : {});
     do {
-      const value = pack(change(unpack(expected) as V));
+      const value = packStored(change(unpack(expected) as V));
       const request = { type: "swap", store, key, expected, value, options } as const;
       const response = await session.request(request, own);
       if (response.type === "result") return unpack(response.value) as V;

@@ -8,7 +8,7 @@ import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
 import type { FailedPage } from "../../jobs/queue/core/commands.ts";
 import type { RelayRequest } from "../../jobs/queue/relay.ts";
-import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
+import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 
 /** The name of the stream's protocol. */
@@ -133,6 +133,11 @@ const MAX_LENGTH = 32 * 1024 * 1024;
 /** Encodes a value or `undefined`. @throws {TypeError | ClusterError} As `encodeValue` does. */
 export function pack(value: unknown): string {
   return value === undefined ? "" : encodeValue(value, READERS, MAX_LENGTH);
+}
+
+/** Like {@link pack} for a store's value, which may contain class instances. */
+export function packStored(value: unknown): string {
+  return value === undefined ? "" : encodeStored(value, READERS, MAX_LENGTH);
 }
 
 /** Encodes the arguments of one call, which share the limit. */

@@ -1,3 +1,5 @@
+import { deepStoredFormOf } from "../../store/value_forms.ts";
+
 /**
  * Copies the arguments of a call that runs later, as the caller may change them meanwhile. Unlike
  * `structuredClone`, it keeps functions and class instances, for the call to accept or reject.
@@ -7,6 +9,15 @@ export function copyData<T>(data: T): T {
     return copy(data, new Set()) as T;
   } catch {
     return data; // too deep, or a getter threw: the call reports it
+  }
+}
+
+/** Like {@link copyData}, but first converts the class instances in the argument at `valueAt`. */
+export function copyArguments<T>(args: readonly T[], valueAt: number): readonly T[] {
+  try {
+    return copyData(args.map((one, at) => at === valueAt ? deepStoredFormOf(one) as T : one));
+  } catch {
+    return args; // toJSON() or a getter threw: the call reports it
   }
 }
 

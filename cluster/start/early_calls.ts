@@ -7,7 +7,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { captureContext } from "../../kit/context.ts";
-import { copyData } from "./copy_data.ts";
+import { copyArguments } from "./copy_data.ts";
 
 const MAX_CALLS = 10_000;
 const TIMEOUT_MS = 30_000;
@@ -114,15 +114,22 @@ export class EarlyCalls {
     };
   }
 
-  /** Makes a handle's methods wait. After the start it returns the handle itself, so calls cost nothing more. */
-  wrap<T extends object>(handle: T, methods: Methods<T>): T {
+  /**
+   * Makes a handle's methods wait. After the start it returns the handle itself, so calls cost nothing more.
+   *
+   * @param converting The methods that accept class instances in the argument before their options.
+   */
+  wrap<T extends object>(handle: T, methods: Methods<T>, converting: readonly (keyof T)[] = []): T {
     if (this.#phase === "ended") return handle;
     const properties: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(handle);
     for (const [name, kind] of Object.entries(methods)) {
       const method = properties[name]!.value;
       properties[name]!.value = (...args: CallOptions[]): unknown => {
         if (!this.isHolding) return method(...args);
-        const copies = copyData(args);
+        const copies = copyArguments(
+          args,
+          converting.includes(name as keyof T) ? Number(kind) - 1 : -1,
+        );
         const call = () => method(...copies);
         if (typeof kind === "number") return this.hold(call, args[kind]);
         return this.holdIterator(call, args[0], kind === "scan" ? TIMEOUT_MS : Infinity);

@@ -35,6 +35,31 @@ describe("calls while a member starts", () => {
     await started;
   });
 
+  it("take class instances as they were", async () => {
+    await using member = create();
+    const started = member.start();
+    const row = new class {
+      id = 1;
+    }();
+    const [heard, worked] = [Promise.withResolvers(), Promise.withResolvers()];
+    const calls = [
+      member.store("s").set("set", row),
+      member.store("s").add("add", row),
+      channel(member, "c").subscribe(heard.resolve),
+      channel(member, "c").publish(row),
+      queue(member, "q").add(row),
+      assertRejects(() => member.store("s").set("k", { toJSON: () => row.no.field }), TypeError),
+    ];
+    row.id = 2;
+    await Promise.all([started, ...calls]);
+    queue(member, "q").work(({ data }) => worked.resolve(data));
+    const reads = ["set", "add"].map((key) => member.store("s").get(key));
+    assertEquals(
+      await Promise.all([...reads, heard.promise, worked.promise]),
+      Array(4).fill({ id: 1 }),
+    );
+  });
+
   it("wait in every service", async () => {
     await using member = create();
     const started = member.start();

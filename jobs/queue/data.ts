@@ -6,13 +6,8 @@
 import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import { wordOf } from "../../kit/pure/words.ts";
-import {
-  encodeValue,
-  jsonFormOf,
-  MAX_VALUE_LENGTH,
-  NO_VALUE,
-  type Readers,
-} from "../../store/values.ts";
+import { jsonFormOf } from "../../store/value_forms.ts";
+import { encodeValue, MAX_VALUE_LENGTH, NO_VALUE, type Readers } from "../../store/values.ts";
 import { NOT_STORED } from "./core/records.ts";
 
 /** Queues need protocol level 2, at which members read all types. */

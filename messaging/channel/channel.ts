@@ -13,7 +13,7 @@ import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
 import { misuse } from "../../kit/pure/options.ts";
-import { encodeValue } from "../../store/values.ts";
+import { encodeStored } from "../../store/values.ts";
 import { MAX_MESSAGE_LENGTH, MAX_NAME_LENGTH } from "./limits.ts";
 import { metricsOf } from "./metrics.ts";
 import type { Callbacks } from "./subscriber.ts";
@@ -73,7 +73,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
         const context = enter("publish", options, CALL_OPTIONS);
         const sent = part.channels!.publish(
           name,
-          encodeValue(message, context, MAX_MESSAGE_LENGTH),
+          encodeStored(message, context, MAX_MESSAGE_LENGTH),
         );
         return options.signal === undefined ? sent : abortable(sent, options.signal);
       } catch (error) {
@@ -92,7 +92,9 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       return await internals.waiting(part.channels!.broker.subscriberCount(name, options));
     },
   });
-  return internals.early.wrap(handle, { publish: 1, subscribe: 1, subscriberCount: 0 });
+  return internals.early.wrap(handle, { publish: 1, subscribe: 1, subscriberCount: 0 }, [
+    "publish",
+  ]);
 }
 
 /**
@@ -102,7 +104,7 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
  */
 export function enqueue(cluster: Cluster, name: string, message: unknown): void {
   const internals = internalsOf(cluster, "publish");
-  const text = encodeValue(message, readyMember(internals, "publish"), MAX_MESSAGE_LENGTH);
+  const text = encodeStored(message, readyMember(internals, "publish"), MAX_MESSAGE_LENGTH);
   internals.part("channels", channelsPart).channels!.enqueue(name, text);
 }
 

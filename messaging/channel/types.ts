@@ -24,7 +24,8 @@ export interface Channel<T> {
    * network, which does not mean that it has arrived. Waits up to 1 s for a member that lags.
    *
    * @param message JSON data, `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` or `bigint`: at most 4 MiB as JSON.
-   * @throws {TypeError} When the message has any other type.
+   * A class instance arrives as the result of its `toJSON()`, or else as a plain object.
+   * @throws {TypeError} When the message contains any other type, such as a promise or `NaN`.
    * @throws {ClusterError} `tooLarge`, `upgradePending`; `overloaded` beyond 16 MiB in one turn of the event loop.
    * @throws {Error} Before the member has started; `StoppedError` from `close()` on.
    */

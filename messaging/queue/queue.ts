@@ -71,7 +71,7 @@ export function queue<T = unknown, R = unknown>(
       resume: 0,
       isPaused: 0,
       failed: "scan",
-    }),
+    }, ["add"]),
     work: (handler: TaskHandler<T>, options: WorkOptions = {}) =>
       startWorker(internals, part, settingsOf(name, handler as TaskHandler<unknown>, options)),
   });

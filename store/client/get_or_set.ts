@@ -3,7 +3,8 @@ import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { NEW_TOKEN, NO_TOKEN } from "../core/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
-import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../values.ts";
+import { deepStoredFormOf } from "../value_forms.ts";
+import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
 import { warnOnce } from "./arguments.ts";
 import type { Served } from "./call.ts";
 import type { StoreHost } from "./member.ts";
@@ -161,11 +162,12 @@ export class SingleFlight {
     const computed = await compute();
     if (computed === undefined) return { value: () => undefined };
     try {
-      const text = encodeValue(computed, this.#context, MAX_VALUE_LENGTH);
+      const text = encodeStored(computed, this.#context, MAX_VALUE_LENGTH);
       return { text, value: () => decodeValue(text) };
     } catch (error) {
       this.#notStored(error);
-      return { value: () => computed };
+      const form = deepStoredFormOf(computed); // its size must not decide its types
+      return { value: () => form };
     }
   }
 

@@ -16,7 +16,7 @@ import { SingleFlight } from "./get_or_set.ts";
 import type { StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
-import { decodeValue, encodeValue, MAX_VALUE_LENGTH } from "../values.ts";
+import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
 import type { Engine, Returned } from "../../coordination/engine.ts";
 import {
   type ReadResult,
@@ -42,7 +42,7 @@ export const decode = <V>(text: string | null | undefined): V | undefined =>
   typeof text === "string" ? decodeValue(text) as V : undefined;
 
 function encode(context: Engine, value: unknown): string | null {
-  return value === undefined ? null : encodeValue(value, context, MAX_VALUE_LENGTH);
+  return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
 }
 
 function settingsOf({ id, confirm = "all", signal }: WriteOptions): WriteSettings | undefined {
