@@ -5,7 +5,8 @@
  * @module
  */
 import type { Cluster } from "../cluster/cluster.ts";
-import { misuse, withDefaults } from "../kit/pure/options.ts";
+import { misuse } from "../kit/pure/options.ts";
+import { optionsOf } from "../kit/pure/arguments.ts";
 import { checkDuration } from "./_options.ts";
 import { ChannelAdapter } from "./socket.io/channel_adapter.ts";
 import { Host } from "./socket.io/host.ts";
@@ -43,7 +44,7 @@ export function createAdapter(
   // deno-lint-ignore no-explicit-any -- Socket.IO's `Adapter`, which is not this package's to export.
 ): (namespace: { readonly name: string }) => any {
   const action = "create a Socket.IO adapter";
-  const { key, timeoutMs } = withDefaults(action, options, { key: "socket.io", timeoutMs: 5_000 });
+  const { key, timeoutMs } = optionsOf(action, options, { key: "socket.io", timeoutMs: 5_000 });
   if (typeof key !== "string") throw new TypeError(misuse(action, "'key' must be a string", key));
   checkDuration(action, "timeoutMs", timeoutMs);
   const host = new Host(cluster, action, key);

@@ -21,11 +21,12 @@ import type { ApiOptions } from "./http/limits.ts";
 import { assertConsensus, backendOf } from "../coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
 import type { ClusterHealth } from "./observe/health.ts";
-import { type JoinOptions, listenAndJoin } from "./join.ts";
+import { assertJoinOptions, type JoinOptions, listenAndJoin } from "./join.ts";
 import type { Held } from "../coordination/leaderships.ts";
-import { type ClusterOptions, resolveOptions } from "./options.ts";
+import { type ClusterOptions, loggerOf, resolveOptions } from "./options.ts";
 import { configOf, type MemberOptions, profileOf, unstartedMember } from "./resolved_options.ts";
 import { memberOptions } from "./start/option_checks.ts";
+import { startStep } from "./start/start_step.ts";
 import { type Setting, settingOf } from "./setting.ts";
 import { STORE_METHODS, storeOf } from "../store/store.ts";
 import type { Store, StoreOptions } from "../store/types.ts";
@@ -83,9 +84,16 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
     if (options?.thread) {
-      const loading = import("./thread/join.ts");
-      backendOf(options.coordination!)?.holdForImport?.(loading);
-      return loading.then(({ joinWithThread }) => joinWithThread(Cluster, options));
+      const load = () => import("./thread/join.ts");
+      const hold = backendOf(options.coordination!)?.holdForImport;
+      const loading = hold
+        ? load()
+        : startStep(loggerOf(options.logger, false), "loading modules", load);
+      hold?.(loading);
+      return loading.then(({ joinWithThread }) => {
+        assertJoinOptions(options);
+        return joinWithThread(Cluster, options);
+      });
     }
     return listenAndJoin(options, (own, { onClosed, direct, keepAlive }) => {
       const cluster = new Cluster(own);

@@ -63,6 +63,11 @@ export function internalsOf(cluster: object, action: string): Internals {
       `Cannot ${action} as 'cluster' comes from another version of @ck/cluster (${other}) than this import (${RELEASE}): install a single version`,
     );
   }
+  if (typeof (cluster as Partial<PromiseLike<unknown>> | undefined)?.then === "function") {
+    throw new TypeError(
+      `Cannot ${action} as 'cluster' must be a Cluster, not a promise: await Cluster.join() first`,
+    );
+  }
   throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
 }
 

@@ -7,13 +7,16 @@ import { Hono } from "hono";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/pure/ip.ts";
+import { assertKnown } from "../kit/pure/options.ts";
 import { KeepAlive } from "../kit/keep_alive.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { reachableAt } from "../coordination/environment.ts";
 import type { Cluster } from "./cluster.ts";
 import { backendOf } from "../coordination/coordination.ts";
-import { type ClusterOptions, resolveOptions } from "./options.ts";
-import { seedsOf } from "./start/option_checks.ts";
+import { type ClusterOptions, MEMBER_OPTIONS, resolveOptions } from "./options.ts";
+import { joinPlaces } from "./start/misplaced_options.ts";
+import { fail, seedsOf } from "./start/option_checks.ts";
+import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import { LocalCopies } from "./start/local_copies.ts";
 import type { Port } from "./start/port.ts";
@@ -71,6 +74,27 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   readonly signal?: AbortSignal;
 }
 
+const JOIN_OPTIONS: {
+  readonly [Option in Exclude<keyof JoinOptions, keyof ClusterOptions>]: true;
+} = {
+  seeds: true,
+  listen: true,
+  closeOnSignals: true,
+  thread: true,
+  maxBlockMs: true,
+  engineFile: true,
+  signal: true,
+};
+
+/** @throws {TypeError} Unless the options are an object with only known names. */
+export function assertJoinOptions(options: JoinOptions): void {
+  if (typeof options !== "object" || options === null) {
+    fail("options", "must be an object", options);
+  }
+  const known = Object.keys({ ...JOIN_OPTIONS, ...MEMBER_OPTIONS });
+  assertKnown("create a member", options, known, "", joinPlaces());
+}
+
 /** What was opened for a member. */
 export interface JoinResources {
   /** For the member to call once it is closed. */
@@ -85,6 +109,7 @@ export async function listenAndJoin(
   options: JoinOptions,
   make: (options: ClusterOptions, resources: JoinResources) => Cluster,
 ): Promise<Cluster> {
+  assertJoinOptions(options);
   const {
     seeds: _,
     listen: __,
@@ -105,10 +130,11 @@ export async function listenAndJoin(
   const { listen = memberVariable("CK_LISTEN"), advertiseAddr = memberVariable("CK_ADVERTISE") } =
     options;
   const member = resolveOptions({ ...own, advertiseAddr: advertiseAddr || ":1" });
+  const { logger } = member;
   const seeds = seedsOf(options.seeds);
   const closed = Promise.withResolvers<void>();
   let close = () => closed.promise;
-  const undo = [await replaceMemberAt(listen ?? DEFAULT_LISTEN, () => close(), member.logger)];
+  const undo = [await replaceMemberAt(listen ?? DEFAULT_LISTEN, () => close(), logger)];
   let port: Port | undefined;
   let copies: LocalCopies | undefined;
   const onClosed = async () => {
@@ -120,23 +146,31 @@ export async function listenAndJoin(
   try {
     let remedy = "Give each member a port of its own, in 'listen' or CK_LISTEN";
     if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
-      const { LocalCopies } = await import("./start/local_copies.ts");
-      copies = await LocalCopies.open(member.clusterName).catch(({ message }) => {
-        remedy = `Copies of this program do not find each other, as ${message}`;
-        return undefined;
+      copies = await startStep(logger, "looking for copies of this program", async () => {
+        const { LocalCopies } = await import("./start/local_copies.ts");
+        return await LocalCopies.open(member.clusterName).catch(({ message }) => {
+          remedy = `Copies of this program do not find each other, as ${message}`;
+          return undefined;
+        });
       });
     }
     const keepAlive = new KeepAlive();
-    port = await (await import("./start/port.ts")).openPort({
-      member,
-      listen: listen ?? DEFAULT_LISTEN,
-      candidates: copies?.ports(),
-      remedy,
-      advertiseAddr,
-      seeds,
-      keepAlive,
-      signal,
-    });
+    const { openPort } = await startStep(
+      logger,
+      "loading modules",
+      () => import("./start/port.ts"),
+    );
+    port = await startStep(logger, "opening its port", () =>
+      openPort({
+        member,
+        listen: listen ?? DEFAULT_LISTEN,
+        candidates: copies?.ports(),
+        remedy,
+        advertiseAddr,
+        seeds,
+        keepAlive,
+        signal,
+      }));
     const cluster = make({
       ...own,
       advertiseAddr: port.advertiseAddr,

@@ -12,7 +12,6 @@ import { assertFunction } from "../kit/pure/arguments.ts";
 import { type CloseOptions, RequestDrain } from "./handoff/request_drain.ts";
 import { Shutdown } from "./handoff/shutdown.ts";
 import type { ShutdownCause } from "./handoff/successors.ts";
-import { reachableAt } from "../coordination/environment.ts";
 import { awaitLeaders, awaitPartitionTable } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
 import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
@@ -21,6 +20,8 @@ import { defineInternals } from "./internals.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { EarlyCalls } from "./start/early_calls.ts";
 import { replaceMemberAt } from "./start/hot_reload.ts";
+import { memberAddress } from "./start/member_address.ts";
+import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { monitorOf } from "./status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
@@ -173,13 +174,24 @@ export class Lifecycle implements MemberLifecycle {
   }
 
   async #start(seeds: readonly string[], signal: AbortSignal | undefined): Promise<void> {
-    const { advertiseAddr, coordination } = this.options;
+    const { advertiseAddr, coordination, discovery, logger } = this.options;
     const simulatedHost = this.simulatedHost;
+    const step = <T>(name: string, run: () => Promise<T>): Promise<T> =>
+      simulatedHost ? run() : startStep(logger, name, run);
     if (simulatedHost === undefined && this.direct === undefined) await this.#replacePredecessor();
-    const others = [...seeds, ...backendOf(coordination)!.servers ?? []];
-    if (simulatedHost === undefined) this.addr = await reachableAt(advertiseAddr, others, signal);
     const backend = backendOf(coordination)!;
-    const loading = Promise.all([runtimeModule ?? import("./create_runtime.ts"), backend.load()]);
+    if (simulatedHost === undefined) {
+      const peers = [...seeds, ...backend.servers ?? []];
+      const onFallback = discovery === undefined ? (text: string) => logger.warn(text) : undefined;
+      this.addr = await step(
+        "detecting its address",
+        () => memberAddress({ advertiseAddr, peers, onFallback, signal }),
+      );
+    }
+    const loading = step(
+      "loading modules",
+      () => Promise.all([runtimeModule ?? import("./create_runtime.ts"), backend.load()]),
+    );
     backend.holdForImport?.(loading);
     const [module, create] = await loading;
     const { createRuntime } = runtimeModule = module;
@@ -210,8 +222,8 @@ export class Lifecycle implements MemberLifecycle {
     try {
       for (const attach of this.#startListeners.splice(0)) attach(runtime);
       awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
-      await runtime.start(signal);
-      await awaitLeaders(runtime, signal);
+      await step("joining the cluster", () => runtime.start(signal));
+      await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
       this.early.release();
     } catch (error) {
       this.#closing ??= runtime.close(false).finally(() => this.#closed());

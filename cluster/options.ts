@@ -27,6 +27,7 @@ import {
   providerOf,
   text,
 } from "./start/option_checks.ts";
+import { mountedPlaces } from "./start/misplaced_options.ts";
 import { secretOptionsOf } from "./start/secret_options.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
@@ -100,7 +101,7 @@ export interface ClusterOptions extends MemberOptions {
   readonly registry?: Registry;
 }
 
-const KNOWN: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
+export const MEMBER_OPTIONS: { readonly [Option in keyof Required<ClusterOptions>]: true } = {
   zone: true,
   weight: true,
   services: true,
@@ -147,7 +148,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       "Cannot create a mounted member with 'thread', as your server's sockets belong to its own thread: use Cluster.join(), and mount api() and metricsRoutes()",
     );
   }
-  assertKnown("create a member", options, Object.keys(KNOWN));
+  assertKnown("create a member", options, Object.keys(MEMBER_OPTIONS), "", mountedPlaces());
   const coordination = options.coordination ?? raft();
   const backend = backendOf(coordination);
   if (backend === undefined) {
@@ -259,8 +260,13 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     provide,
     ...secretOptionsOf(options),
     tls,
-    logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(isSimulated)),
+    logger: loggerOf(logger, isSimulated),
     registry: options.registry,
     member: memberOptions(options),
   };
+}
+
+/** Resolves the option `logger`. */
+export function loggerOf(logger: ClusterOptions["logger"], isSimulated: boolean): Logger {
+  return logger === false ? SILENT : harmless(logger ?? defaultLogger(isSimulated));
 }

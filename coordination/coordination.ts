@@ -7,6 +7,7 @@ import type { Transport } from "../transport/transport.ts";
 import { ClusterError } from "./errors.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { FileSystem } from "../kit/files/file_system.ts";
+import type { OptionPlaces } from "../kit/pure/options.ts";
 import type { Environment, Strategy, StrategyOptions } from "./strategy.ts";
 
 /** The implementation behind a {@link Coordination}. */
@@ -74,6 +75,12 @@ export function coordination<More extends object>(
   more: More = {} as More,
 ): Coordination & More {
   return Object.freeze({ ...more, name, [BACKEND]: backend });
+}
+
+/** The options of a member that are often given to its strategy instead. */
+export function memberPlaces(): OptionPlaces {
+  const names = ["seeds", "secret", "name", "clusterName", "listen", "replicas", "partitions"];
+  return Object.fromEntries(names.map((name) => [name, "belongs to Cluster.join()"]));
 }
 
 /** The backend, or `undefined` if this package did not create the object. */

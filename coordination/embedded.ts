@@ -7,7 +7,7 @@
 import { memberVariable } from "../kit/environment.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { assertKnown, misuse } from "../kit/pure/options.ts";
-import { type Backend, type Coordination, coordination } from "./coordination.ts";
+import { type Backend, type Coordination, coordination, memberPlaces } from "./coordination.ts";
 import type { StrategyOptions } from "./strategy.ts";
 
 /** Options of {@link raft}. */
@@ -39,7 +39,7 @@ export interface RaftCoordinationOptions {
  * @throws {RangeError} When a time is out of range.
  */
 export function raft(options: RaftCoordinationOptions = {}): Coordination {
-  assertKnown("coordinate by Raft", options, ["dir", "leaseMs"]);
+  assertKnown("coordinate by Raft", options, ["dir", "leaseMs"], "", memberPlaces());
   const { dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
     throw new TypeError(misuse("coordinate by Raft", "'dir' must be a path", dir));

@@ -1,5 +1,5 @@
-import { assertInteger, withDefaults } from "../../kit/pure/options.ts";
-import { assertBoolean } from "../../kit/pure/arguments.ts";
+import { assertInteger } from "../../kit/pure/options.ts";
+import { assertBoolean, optionsOf } from "../../kit/pure/arguments.ts";
 
 /** Options of `cluster.api()`. Each limit is an integer of 1 or more; those for headers and connections are your server's. */
 export interface ApiOptions {
@@ -22,7 +22,7 @@ export interface ApiOptions {
 export function limitsOf(options: ApiOptions): Required<ApiOptions> {
   const action = "serve the API";
   const defaults = { maxBodyBytes: 1024 * 1024, bodyTimeoutMs: 10_000, maxStreams: 10_000 };
-  const { details, ...limits } = withDefaults(action, options, { ...defaults, details: false });
+  const { details, ...limits } = optionsOf(action, options, { ...defaults, details: false });
   assertBoolean(action, "details", details);
   for (const [name, value] of Object.entries(limits)) {
     assertInteger(action, name, value, 2 ** 31 - 1);

@@ -1,4 +1,5 @@
 import type { Logger } from "../../kit/logger.ts";
+import { startStep } from "./start_step.ts";
 
 export const DEFAULT_LISTEN = ":7946";
 
@@ -25,7 +26,7 @@ export async function replaceMemberAt(
     logger.warn(
       `replacing this process's member on ${at}, as another was started there. Unless this is a hot reload, start once and share the member`,
     );
-    await before();
+    await startStep(logger, "closing the member that it replaces", before);
   }
   return () => {
     if (opened.get(at) === close) opened.delete(at);

@@ -1,17 +1,12 @@
 import { lookup } from "node:dns/promises";
 import { abortable } from "@std/async";
 import { parseIp, splitHostPort } from "../../kit/pure/ip.ts";
-import { reachableAt } from "../../coordination/environment.ts";
+import { memberAddress, type MemberAddressOptions } from "./member_address.ts";
 
 /** Options of {@link listenHost}. */
-export interface ListenHostOptions {
+export interface ListenHostOptions extends MemberAddressOptions {
   /** Whether other machines must reach the member. */
   readonly isOpen: boolean;
-  /** `host:port`, or `:port` if the host is to be detected. */
-  readonly advertiseAddr: string;
-  /** Seeds and coordination servers. */
-  readonly peers: readonly string[];
-  readonly signal?: AbortSignal | undefined;
 }
 
 const LOOKUP_TIMEOUT_MS = 2_000;
@@ -22,10 +17,16 @@ const LOOKUP_TIMEOUT_MS = 2_000;
  * @throws {NoAddressError} When no address can be detected.
  */
 export async function listenHost(
-  { isOpen, advertiseAddr, peers, signal }: ListenHostOptions,
+  options: ListenHostOptions,
 ): Promise<string> {
+  const { isOpen, advertiseAddr, peers, onFallback } = options;
   if (isOpen) {
-    return await isIpv6(await reachableAt(advertiseAddr, peers, signal)) ? "::" : "0.0.0.0";
+    let isOffline = false;
+    const addr = await memberAddress({
+      ...options,
+      onFallback: onFallback && ((warning) => (isOffline = true, onFallback(warning))),
+    });
+    if (!isOffline) return await isIpv6(addr) ? "::" : "0.0.0.0";
   }
   const local = advertiseAddr.startsWith(":") ? peers[0] : advertiseAddr;
   return local !== undefined && await isIpv6(local) ? "::1" : "127.0.0.1";

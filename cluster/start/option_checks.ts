@@ -6,6 +6,7 @@
 import { addressTexts, readAddress } from "../../kit/addresses.ts";
 import { aliasedVariable } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
+import { suggestion } from "../../kit/pure/nearest.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Backend } from "../../coordination/coordination.ts";
 import type { MemberHooks } from "../hook_calls.ts";
@@ -21,7 +22,9 @@ const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
 
 function assertCallbacks(option: string, callbacks: object, names: readonly string[]): void {
   for (const [name, callback] of Object.entries(record(option, callbacks))) {
-    if (!names.includes(name)) fail(option, `must be of ${names.join(", ")}`, name);
+    if (!names.includes(name)) {
+      fail(option, `must be of ${names.join(", ")}`, name, suggestion(name, names));
+    }
     if (callback !== undefined && typeof callback !== "function") {
       fail(`${option}.${name}`, "must be a function", callback);
     }
@@ -137,10 +140,10 @@ export function integer(option: string, value: unknown, min: number, max: number
   return value as number;
 }
 
-export function fail(option: string, rule: string, value: unknown): never {
+export function fail(option: string, rule: string, value: unknown, hint: string = ""): never {
   const Class = typeof value === "number" ? RangeError : TypeError;
   throw new Class(
-    `Cannot create a member as '${option}' ${rule}: current value is ${shown(value)}`,
+    `Cannot create a member as '${option}' ${rule}: current value is ${shown(value)}${hint}`,
   );
 }
 

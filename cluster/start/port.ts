@@ -74,6 +74,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
     isOpen,
     advertiseAddr: advertiseAddr || ":1",
     peers: [...seeds, ...servers],
+    onFallback: discovery === undefined ? (warning) => logger.warn(warning) : undefined,
     signal,
   });
   const direct = new DirectStreams(tls, keepAlive);

@@ -6,7 +6,7 @@
 import { memberVariable } from "../../kit/environment.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import type { ClientTlsOptions } from "../../transport/http2.ts";
-import { type Coordination, coordination } from "../coordination.ts";
+import { type Coordination, coordination, memberPlaces } from "../coordination.ts";
 import type { FollowOptions } from "../external/follow.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 
@@ -84,7 +84,13 @@ const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
  * @throws {RangeError} When a time is out of range.
  */
 export function etcd(options: EtcdOptions = {}): Coordination {
-  assertKnown(ACTION, options, ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs", "pinSecret"]);
+  assertKnown(
+    ACTION,
+    options,
+    ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs", "pinSecret"],
+    "",
+    memberPlaces(),
+  );
   const {
     prefix = "/clusterkit",
     username,

@@ -1,6 +1,7 @@
 import { resolveAll } from "../../discovery/resolve_all.ts";
 import { scuttlebutt } from "../../gossip/scuttlebutt/scuttlebutt.ts";
 import { abortable } from "@std/async";
+import { within } from "../../kit/pause.ts";
 import { listed } from "../../kit/pure/words.ts";
 import { JoinError } from "../../membership/errors.ts";
 import { Node } from "../../membership/node.ts";
@@ -10,7 +11,7 @@ import type { StrategyOptions } from "../strategy.ts";
 import { withPackets } from "../../transport/rpc/packets.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { UnreachableError } from "../../transport/transport.ts";
-import { Rejections } from "../seeds/rejections.ts";
+import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
 import { withPort } from "../seeds/seed_list.ts";
 
 /** A crash is detected after about twenty rounds. */
@@ -78,16 +79,13 @@ export class GossipJoin {
   /** Resolves once a peer is reached, or none is required. */
   async join(node: Node, signal: AbortSignal): Promise<void> {
     const { seeds, minClusterSize = 1 } = this.#options;
-    const heard = async () => {
-      for await (const { length } of node.watch({ signal })) if (length > 1) return;
-    };
     try {
       await node.start(seeds, { signal });
     } catch (error) {
       if (!(error instanceof JoinError)) throw error;
-      this.#refuseOtherSecret(node);
+      await this.#refuseOtherSecret(node, signal);
       // A name conflict means that this member reached itself at another address.
-      if (!error.failures.some(({ cause }) => cause === "name")) {
+      if (node.peers.length === 1 && !error.failures.some(({ cause }) => cause === "name")) {
         this.#waitFor(() =>
           this.causes !== ""
             ? `a seed${this.causes}`
@@ -95,10 +93,10 @@ export class GossipJoin {
               listed(seeds, ", ")
             }, where no member responds: start one, or continue without them with recover()`
         );
-        await abortable(Promise.race([heard(), this.#alone.promise]), signal);
+        await abortable(Promise.race([untilPeer(node, signal), this.#alone.promise]), signal);
       }
     }
-    this.#refuseOtherSecret(node);
+    await this.#refuseOtherSecret(node, signal);
     if (!node.admitted) {
       this.#waitFor(() =>
         `${minClusterSize} members (minClusterSize)${node.health.isolated ? this.causes : ""}`
@@ -113,8 +111,13 @@ export class GossipJoin {
     this.#options.logger.warn(this.waitsFor[0]!);
   }
 
-  #refuseOtherSecret(node: Node): void {
+  async #refuseOtherSecret(node: Node, signal: AbortSignal): Promise<void> {
     if (this.#denied === undefined || node.peers.length > 1) return;
-    throw new ClusterError("otherSecret", this.#denied.message);
+    await within(this.#options.clock, SECRET_GRACE_MS, untilPeer(node, signal));
+    if (node.peers.length === 1) throw new ClusterError("otherSecret", this.#denied.message);
   }
+}
+
+async function untilPeer(node: Node, signal: AbortSignal): Promise<void> {
+  for await (const { length } of node.watch({ signal })) if (length > 1) return;
 }

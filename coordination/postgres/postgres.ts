@@ -7,7 +7,7 @@ import { memberVariable } from "../../kit/environment.ts";
 import { readVariable } from "../../kit/environment.ts";
 import { hostPort, isLoopback, parseIp } from "../../kit/pure/ip.ts";
 import { assertKnown, misuse } from "../../kit/pure/options.ts";
-import { type Coordination, coordination } from "../coordination.ts";
+import { type Coordination, coordination, memberPlaces } from "../coordination.ts";
 import { isPgPool, type PostgresPool } from "./pool.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 
@@ -98,15 +98,21 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
   const source = sourceOf(options ?? {});
   const isUrl = typeof source === "string";
   const isShared = !isUrl && !isPgPool(source);
-  assertKnown(ACTION, options, [
-    "connectionString",
-    "pool",
-    "table",
-    "persist",
-    "dir",
-    "leaseMs",
-    "pinSecret",
-  ]);
+  assertKnown(
+    ACTION,
+    options,
+    [
+      "connectionString",
+      "pool",
+      "table",
+      "persist",
+      "dir",
+      "leaseMs",
+      "pinSecret",
+    ],
+    "",
+    { ...memberPlaces(), ssl: "belongs to the pool; in the URL, use sslmode and sslrootcert" },
+  );
   const { table = "ck_cluster", dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
   if (typeof table !== "string" || !TABLE.test(table)) {
     const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";

@@ -5,7 +5,7 @@
  */
 import { ClusterError } from "../errors.ts";
 import { type Candidate, Candidates } from "../seeds/candidates.ts";
-import { Rejections } from "../seeds/rejections.ts";
+import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
@@ -68,6 +68,8 @@ export class BootstrapDriver {
   /** Whether any other process has responded. */
   #answered = false;
   #nextWarningMs: number;
+  /** Set by the first refusal of the secret. */
+  #cancelGrace: (() => void) | undefined;
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
@@ -136,6 +138,7 @@ export class BootstrapDriver {
   stop(): void {
     this.#running = false;
     this.#list.stop();
+    this.#cancelGrace?.();
     this.#cancel();
   }
 
@@ -255,7 +258,9 @@ export class BootstrapDriver {
       const why = error instanceof SecretError ? error.message : undefined;
       this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
       if (error instanceof SecretError && !this.#answered) {
-        this.#options.denied(new ClusterError("otherSecret", error.message));
+        this.#cancelGrace ??= clock.setTimer(SECRET_GRACE_MS, () => {
+          if (!this.#answered) this.#options.denied(new ClusterError("otherSecret", error.message));
+        });
       }
     }
   }

@@ -3,6 +3,9 @@ import { UnreachableError } from "../../transport/transport.ts";
 
 const MAX_ADDRESSES = 64;
 
+/** After a seed has refused a starting member's secret, another has this long to accept it. The first may be the misconfigured one. */
+export const SECRET_GRACE_MS = 5_000;
+
 /** Addresses whose server runs, but responds with an HTTP error instead of opening a stream. */
 export class Rejections {
   readonly #messages = new Map<string, string>();

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertKnown, misuse } from "./options.ts";
+import { assertKnown, misuse, withDefaults } from "./options.ts";
 import { shown } from "./words.ts";
 
 /** @throws {TypeError} Unless `options` is an object with only known options. */
@@ -12,6 +12,16 @@ export function assertOptions(action: string, options: unknown, known: readonly 
     throw new TypeError(misuse(action, "'options' must be an object", shown(options)));
   }
   assertKnown(action, options, known);
+}
+
+/** `withDefaults()`, whose error also suggests the nearest name. */
+export function optionsOf<T extends object>(
+  action: string,
+  options: { readonly [K in keyof T]?: T[K] | undefined },
+  defaults: T,
+): T {
+  assertOptions(action, options, Object.keys(defaults));
+  return withDefaults(action, options, defaults);
 }
 
 /** @throws {TypeError} Unless `value` is a function. */

@@ -1,3 +1,5 @@
+import { suggestion } from "./nearest.ts";
+
 /** The message of an error for misuse. */
 export function misuse(action: string, rule: string, value: unknown): string {
   return `Cannot ${action} as ${rule}: current value is ${String(value)}`;
@@ -18,27 +20,41 @@ export function withDefaults<T extends object>(
     throw new TypeError(misuse(action, "'options' must be an object", options));
   }
   const settings = { ...defaults };
-  assertKnown(action, options, Object.keys(defaults));
+  const known = Object.keys(defaults);
   for (const name of Object.keys(options) as (keyof T & string)[]) {
+    // Not `assertKnown()`, whose suggestions would exceed the size budget of `shard/`.
+    if (!known.includes(name)) throw new TypeError(unknownOption(action, name, known));
     const value = options[name];
     if (value !== undefined) settings[name] = value;
   }
   return settings;
 }
 
-/** @param prefix The path of nested options, such as `limits.`. @throws {TypeError} For an unknown option. */
+/** For names that are options of something else: the rest of a sentence that begins with the name. */
+export type OptionPlaces = Readonly<Record<string, string>>;
+
+/**
+ * @param prefix The path of nested options, such as `limits.`.
+ * @throws {TypeError} For an unknown option, with its right place or the nearest known name.
+ */
 export function assertKnown(
   action: string,
   options: object,
   known: readonly string[],
   prefix: string = "",
+  places?: OptionPlaces,
 ): void {
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;
-    throw new TypeError(
-      `Cannot ${action} as there is no option '${prefix}${name}': known are ${known.join(", ")}`,
-    );
+    const hint = places && Object.hasOwn(places, name)
+      ? `. '${name}' ${places[name]}`
+      : suggestion(name, known, prefix);
+    throw new TypeError(unknownOption(action, prefix + name, known) + hint);
   }
+}
+
+function unknownOption(action: string, name: string, known: readonly string[]): string {
+  return `Cannot ${action} as there is no option '${name}': known are ${known.join(", ")}`;
 }
 
 /** @throws {RangeError} Unless the value is an integer from 1 to `max`. */

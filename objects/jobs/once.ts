@@ -1,7 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { assertInteger, misuse, withDefaults } from "../../kit/pure/options.ts";
+import { assertInteger, misuse } from "../../kit/pure/options.ts";
 import { declare, requestLeaderOf } from "./access.ts";
 import { cronProblem, normalizeCron, zoneProblem } from "../../jobs/core/cron_syntax.ts";
 import type { Plan } from "../../jobs/core/declarations.ts";
@@ -9,7 +9,7 @@ import type { JobStats } from "../../jobs/core/runs.ts";
 import type { RunGrant } from "../../jobs/core/grant.ts";
 import { scheduleOf } from "../../jobs/cron.ts";
 import type { Work } from "../../jobs/runner.ts";
-import { assertBoolean, assertFunction } from "../../kit/pure/arguments.ts";
+import { assertBoolean, assertFunction, optionsOf } from "../../kit/pure/arguments.ts";
 
 /** One run of a job. `signal` aborts when its member loses its lease, at `timeoutMs`, and after the run. Frozen. */
 export interface JobRun extends Held {
@@ -93,7 +93,7 @@ export function once(
   job: (run: JobRun) => unknown,
   options: OnceOptions = {},
 ): Job {
-  const { timeoutMs, ...settings } = withDefaults(ACTION, options, DEFAULTS);
+  const { timeoutMs, ...settings } = optionsOf(ACTION, options, DEFAULTS);
   if (timeoutMs !== undefined) assertInteger(ACTION, "timeoutMs", timeoutMs, 2 ** 31);
   const plan = planOf(cron, settings);
   assertFunction(ACTION, "job", job);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { suggestion } from "../../kit/pure/nearest.ts";
 import type { X509Certificate } from "node:crypto";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { reportHandshake } from "../server/guard.ts";
@@ -118,7 +119,8 @@ function checkKinds(tls: object, kinds: Readonly<Record<string, string>>): void 
   for (const [option, value] of Object.entries(tls)) {
     if (!Object.hasOwn(kinds, option)) {
       throw new ValidationError(
-        `there is no option 'tls.${option}': known are ${Object.keys(kinds).join(", ")}`,
+        `there is no option 'tls.${option}': known are ${Object.keys(kinds).join(", ")}` +
+          suggestion(option, Object.keys(kinds), "tls."),
       );
     }
     // Omit the value, which may be a private key.

@@ -20,6 +20,7 @@ import type { MemberOptions, ResolvedOptions } from "../../resolved_options.ts";
 import type { MemberEngine } from "../../runtime_context.ts";
 import { EarlyCalls } from "../../start/early_calls.ts";
 import { onProcessExit } from "../../start/process_exit.ts";
+import { startStep } from "../../start/start_step.ts";
 import { Bridge } from "../bridge/bridge.ts";
 import { methodOf, post, stubOf } from "../bridge/stubs.ts";
 import {
@@ -181,10 +182,12 @@ export class ThreadLifecycle implements MemberLifecycle {
       if (this.#terminated === undefined) {
         detached(() => this.#beat());
       }
-      await this.#control.start({
-        ...config,
-        plain: { ...config.plain, ...(seeds !== undefined && { seeds }) },
-      }, options);
+      const plain = { ...config.plain, ...(seeds !== undefined && { seeds }) };
+      const start = () => this.#control.start({ ...config, plain }, options);
+      const isReported = () => this.#shared.count(COUNTER.loaded) > 0;
+      await (this.simulatedHost
+        ? start()
+        : startStep(this.options.logger, "loading its thread", start, { isReported }));
       this.#hasJoined = true;
       this.early.release();
     } catch (error) {
