@@ -7,22 +7,21 @@ import { setMaxListeners } from "node:events";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { MIN_CLIENT_SESSION } from "../../jobs/queue/core/claim_expiry.ts";
 import { encodeCommand } from "../../jobs/queue/core/commands.ts";
-import type { RelayRequest } from "../../jobs/queue/relay.ts";
+import type { RelayRequest, WorkerIdentity } from "../../jobs/queue/relay.ts";
+import { WatchBatches } from "../../jobs/queue/watch_batches.ts";
 import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
-import { LogThrottle } from "../../kit/logger.ts";
-import { pauseAtMost, within } from "../../kit/pause.ts";
+import { within } from "../../kit/pause.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { TaskWorker, type WorkerSettings } from "../../messaging/queue/worker.ts";
 import { runnerOf } from "../../messaging/queue/task_runner.ts";
+import { Heartbeats } from "./heartbeats.ts";
 
-const HEARTBEAT_INTERVAL_MS = 1_000;
 const MIN_TIMEOUT_MS = 1_000;
 const MAX_TIMEOUT_MS = 10_000;
 /** A member retries a write for at most this long. */
 const LATE_CLAIM_MS = 60_000;
 /** How long a closing client waits for its last reports. */
 const STOP_TIMEOUT_MS = 2_000;
-const LOG_INTERVAL_MS = 30_000;
 
 /** The process of a client worker, and its way to the members. */
 export interface WorkerEnvironment
@@ -36,13 +35,35 @@ export interface WorkerEnvironment
   ): Promise<string>;
 }
 
+/** The requests that the workers of one environment share. */
+interface SharedRequests {
+  readonly heartbeats: Heartbeats;
+  readonly watches: WatchBatches;
+}
+
+const IDEMPOTENT = { timeoutMs: MAX_TIMEOUT_MS, isIdempotent: true };
+const sharedRequests = new WeakMap<WorkerEnvironment, SharedRequests>();
+
+function sharedRequestsOf(environment: WorkerEnvironment): SharedRequests {
+  const { clock, defer, logger } = environment;
+  const send = (request: RelayRequest): Promise<string> => environment.request(request, IDEMPOTENT);
+  const shared = sharedRequests.get(environment) ?? {
+    heartbeats: new Heartbeats({ clock, logger, send }),
+    watches: new WatchBatches(
+      (watch) => send({ kind: "watch", ...watch }).then(JSON.parse).catch(() => null),
+      defer,
+    ),
+  };
+  sharedRequests.set(environment, shared);
+  return shared;
+}
+
 /** See the module. */
 export class ClientWorker {
   readonly #environment: WorkerEnvironment;
-  readonly #identity: { readonly queue: string; readonly session: number };
+  readonly #identity: WorkerIdentity;
   readonly #worker: TaskWorker;
   readonly #closing = new AbortController();
-  readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
   /** Leaves time to try other members within a lease. */
   readonly #timeoutMs: number;
   #leaders: readonly number[] = [];
@@ -63,12 +84,22 @@ export class ClientWorker {
       settings,
       runnerOf(settings.handler, environment.wallMs),
     );
-    void this.#sendHeartbeats();
+    void sharedRequestsOf(environment).heartbeats.keepAlive({
+      identity: this.#identity,
+      signal: this.#closing.signal,
+      received: (leaders) => {
+        if (this.#leaders === leaders) return;
+        this.#leaders = leaders;
+        this.#worker.update();
+      },
+    });
   }
 
   /** See {@link TaskWorker.close}. */
   close(): Promise<void> {
-    if (!this.#closing.signal.aborted) this.#announce("leave").catch(() => {});
+    if (!this.#closing.signal.aborted) {
+      this.#environment.request({ kind: "leave", ...this.#identity }, IDEMPOTENT).catch(() => {});
+    }
     this.#closing.abort();
     return this.#worker.close();
   }
@@ -106,36 +137,12 @@ export class ClientWorker {
       },
       nextClaim: () => ({ session, id: ++lastClaimId, survives: "outages" }),
       coverOf: () => 0,
-      watch: (watch) =>
-        request({ kind: "watch", ...watch }, { timeoutMs: MAX_TIMEOUT_MS, isIdempotent: true })
-          .then(JSON.parse).catch(() => null),
+      watch: sharedRequestsOf(this.#environment).watches.watch,
       send: (partition, command) =>
         request({ kind: "command", partition, text: encodeCommand(command) }, {
           timeoutMs: this.#timeoutMs,
           isIdempotent: command.type !== "claim",
         }),
     };
-  }
-
-  #announce(kind: "heartbeat" | "leave"): Promise<string> {
-    const options = { timeoutMs: MAX_TIMEOUT_MS, isIdempotent: true };
-    return this.#environment.request({ kind, ...this.#identity }, options);
-  }
-
-  async #sendHeartbeats(): Promise<void> {
-    const { clock, logger } = this.#environment;
-    const { signal } = this.#closing;
-    while (!signal.aborted) {
-      try {
-        this.#leaders = JSON.parse(await this.#announce("heartbeat"));
-        this.#worker.update();
-      } catch (error) {
-        if (!signal.aborted && this.#throttle.pass("heartbeat", clock.now()) !== undefined) {
-          const { queue } = this.#identity;
-          logger.warn("no member serves this worker; trying again", { queue, error });
-        }
-      }
-      await pauseAtMost(clock, HEARTBEAT_INTERVAL_MS, signal);
-    }
   }
 }

@@ -22,23 +22,21 @@ function workerAt(member, handler, options = {}) {
   const { clock, wallMs, random, defer } = runtimeOf(member);
   const relay = new WorkerRelay(runtimeOf(member));
   const link = { send: (request) => relay.handle(request), blockedMs: 0, commands: 0 };
-  const worker = new ClientWorker(
-    {
-      clock: { ...clock, now: () => clock.now() + link.blockedMs },
-      wallMs: () => wallMs() + link.blockedMs,
-      random,
-      defer,
-      isolation: new Isolation(),
-      logger: SILENT,
-      async request(request, { timeoutMs }) {
-        if (request.kind === "command") link.commands++;
-        return await within(clock, timeoutMs, link.send(request)) ?? Promise.reject(lost());
-      },
+  const environment = {
+    clock: { ...clock, now: () => clock.now() + link.blockedMs },
+    wallMs: () => wallMs() + link.blockedMs,
+    random,
+    defer,
+    isolation: new Isolation(),
+    logger: SILENT,
+    async request(request, { timeoutMs }) {
+      if (request.kind === "command") link.commands++;
+      return await within(clock, timeoutMs, link.send(request)) ?? Promise.reject(lost());
     },
-    settingsOf("q", handler, options),
-    new AbortController().signal,
-  );
-  return { worker, link, relay, clock };
+  };
+  const work = (name) =>
+    new ClientWorker(environment, settingsOf(name, handler, options), new AbortController().signal);
+  return { worker: work("q"), work, link, relay, clock };
 }
 
 describe("a client's worker", () => {
@@ -53,6 +51,31 @@ describe("a client's worker", () => {
     await worker.close();
     assertEquals(counts(), [[0, 1_000]]);
   });
+
+  for (const isOld of [false, true]) {
+    it(`with many idle queues, ${isOld ? "works through an earlier release" : "sends few requests"}`, async () => {
+      const { world, members: [a] } = await clusterOf("ab");
+      const tasks = [];
+      const { work, link, relay } = workerAt(a, ({ data }) => void tasks.push(data));
+      let requests = 0;
+      link.send = (request) => {
+        requests++;
+        const kind = request.kind === "heartbeats" ? "unknown" : request.kind;
+        return relay.handle(isOld ? { ...request, kind, others: undefined } : request);
+      };
+      const workers = range(49).map((i) => work(`q${i}`));
+      await world.advance(10_000);
+      requests = 0;
+      await world.advance(10_000);
+      assert(isOld || requests <= 40, `${requests} requests`);
+      await workers[0].close();
+      await queue(a, "q48").add("task");
+      await world.advance(50);
+      assertEquals(tasks, ["task"]);
+      await world.advance(2_000);
+      assertEquals(localQueues(runtimeOf(a)).reduce((sum, { workers }) => sum + workers, 0), 49);
+    });
+  }
 
   it("keeps a task for many leases, and through a crash of its leader", async () => {
     const { world, members: [a, b] } = await clusterOf("abc");
@@ -173,6 +196,13 @@ describe("a client's worker", () => {
         partition: 0,
         text: JSON.stringify({ ...claim, ...change }),
       });
+    }
+    const watch = { kind: "watch", queue: "q", session: 1, version: 0 };
+    for (const others of [{}, [null], [["q", "0"]], [["", 0]], Array(128).fill(["q", 0])]) {
+      await refused({ ...watch, others });
+    }
+    for (const workers of [undefined, [null], [{ queue: "q" }]]) {
+      await refused({ kind: "heartbeats", workers });
     }
     await refused({ kind: "command", partition: 6, text: JSON.stringify(claim) });
     const [kind, any] = [fc.constantFrom("command", "watch", "other"), fc.jsonValue()];

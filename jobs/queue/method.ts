@@ -24,12 +24,19 @@ export interface Watch {
   /** Of the receiver. Its next process counts versions from 0 again. */
   readonly session: number;
   readonly version: number;
+  /** Further queues to watch. Releases up to 0.4.0 ignore them. */
+  readonly others?: readonly (readonly [queue: string, version: number])[] | undefined;
 }
+
+/** Limits the queues of one {@link Watch}, all of which are sent again when one has tasks. */
+export const MAX_BATCHED_WATCHES = 128;
 
 /** The response to a {@link Watch}. */
 export interface Ready {
   readonly version: number;
   readonly partitions: readonly (readonly [partition: number, backlog: Backlog])[];
+  /** Present only if the request's `others` were watched. Lists those with tasks, by their position. */
+  readonly others?: readonly (readonly [position: number, partitions: Ready["partitions"]])[];
 }
 
 /** From a worker to a member that leads. The response waits for a task, at most for a lease. `null`: retry later. */

@@ -14,21 +14,29 @@ import { assertName } from "./arguments.ts";
 import { MIN_CLIENT_SESSION } from "./core/claim_expiry.ts";
 import { decodeCommand } from "./core/commands.ts";
 import { queueCountersOf } from "./counters.ts";
-import type { Watch } from "./method.ts";
+import { MAX_BATCHED_WATCHES, type Watch } from "./method.ts";
 import { sendCommand } from "./send.ts";
+import { MAX_WATCH_MS } from "./watches.ts";
 import { leadersOf, sendWatch } from "./worker_host.ts";
 
 const ACTION = "serve a client's worker";
-/** Below the timeouts of the client's stream, whatever the members' lease. */
-const MAX_WATCH_MS = 5_000;
+/** Leaders of releases up to 0.4.0 wait for a whole lease, which may outlast the client's stream. */
+const WATCH_TIMEOUT_MS = MAX_WATCH_MS + 1_000;
 /** A worker counts in this member's metrics for this long after its heartbeat. */
 const PRESENCE_MS = 5_000;
 const MAX_PRESENT = 65_536;
 
+/** A client worker. */
+export interface WorkerIdentity {
+  readonly queue: string;
+  readonly session: number;
+}
+
 /** A request of a client worker. */
 export type RelayRequest =
   /** The response is the JSON of `WorkerHost.leaders`. */
-  | { readonly kind: "heartbeat" | "leave"; readonly queue: string; readonly session: number }
+  | WorkerIdentity & { readonly kind: "heartbeat" | "leave" }
+  | { readonly kind: "heartbeats"; readonly workers: readonly WorkerIdentity[] }
   | Watch & { readonly kind: "watch" }
   /** `text` is an encoded `WorkerCommand`. The response is the leader's, or empty. */
   | { readonly kind: "command"; readonly partition: number; readonly text: string };
@@ -57,20 +65,28 @@ export class WorkerRelay {
     }
     if (context.state.restore !== undefined) throw restoring(ACTION);
     if (request.kind === "command") return await this.#send(request.partition, request.text) ?? "";
-    const { queue, session } = request;
-    assertName(ACTION, "the queue's name", queue);
-    if (!Number.isSafeInteger(session)) throw malformed();
-    if (request.kind === "watch") {
-      if (!Number.isSafeInteger(request.version)) throw malformed();
-      const ready = sendWatch(context, { queue, session, version: request.version });
-      const unchanged = { version: request.version, partitions: [] };
-      const response = await within(context.clock, MAX_WATCH_MS, ready);
-      return JSON.stringify(response === undefined ? unchanged : response);
+    if (request.kind === "watch") return await this.#watch(request);
+    if (!["heartbeat", "heartbeats", "leave"].includes(request.kind)) throw malformed();
+    const workers = request.kind === "heartbeats" ? request.workers : [request];
+    if (!Array.isArray(workers)) throw malformed();
+    for (const worker of workers) assertQueue(worker?.queue, worker?.session);
+    for (const { queue, session } of workers) {
+      this.#present.get(session)?.();
+      if (request.kind !== "leave") this.#count(queue, session);
     }
-    if (request.kind !== "heartbeat" && request.kind !== "leave") throw malformed();
-    this.#present.get(session)?.();
-    if (request.kind === "heartbeat") this.#count(queue, session);
     return JSON.stringify(leadersOf(context.state));
+  }
+
+  async #watch({ queue, session, version, others }: Watch): Promise<string> {
+    assertQueue(queue, session);
+    if (!Number.isSafeInteger(version)) throw malformed();
+    if (others !== undefined) {
+      if (!Array.isArray(others) || others.length >= MAX_BATCHED_WATCHES) throw malformed();
+      for (const other of others) assertQueue(other?.[0], other?.[1]);
+    }
+    const ready = sendWatch(this.#context, { queue, session, version, others });
+    const response = await within(this.#context.clock, WATCH_TIMEOUT_MS, ready);
+    return JSON.stringify(response === undefined ? { version, partitions: [] } : response);
   }
 
   async #send(partition: number, text: string): Promise<string | null> {
@@ -109,6 +125,12 @@ export class WorkerRelay {
     this.#present.set(session, remove);
     counters.workers++;
   }
+}
+
+/** Checks a queue's name, and the session or version that goes with it. */
+function assertQueue(queue: string, integer: number): void {
+  assertName(ACTION, "the queue's name", queue);
+  if (!Number.isSafeInteger(integer)) throw malformed();
 }
 
 function malformed(): TypeError {

@@ -1,13 +1,16 @@
 import type { Clock } from "../../kit/clock.ts";
-import { Timeouts } from "../timeouts.ts";
 import type { TaskIndex } from "./core/task_index.ts";
 import type { Ready, Watch } from "./method.ts";
 
 /** If the worker that was woken has not claimed everything by then, all others are woken. */
 const WAKE_ALL_MS = 10;
 const MAX_WATCHES = 65_536;
+/** Below the timeouts of a client's stream and of its relay, whatever the members' lease. */
+export const MAX_WATCH_MS = 4_000;
 
 interface Pending {
+  readonly queue: string;
+  readonly watches: QueueWatches;
   readonly version: number;
   readonly respond: () => void;
 }
@@ -32,36 +35,55 @@ interface QueueWatches {
 /** Tells workers which of this member's partitions have tasks to claim. */
 export class Watches {
   readonly #clock: Clock;
-  readonly #timeouts: Timeouts;
   readonly #timeoutMs: number;
   readonly #queues = new Map<string, QueueWatches>();
+  /** Each responds to one request. */
+  readonly #requests = new Set<() => void>();
+  #cancelTimeout: (() => void) | undefined;
   #version = 0;
   #size = 0;
 
-  constructor(clock: Clock, timeoutMs: number) {
+  constructor(clock: Clock, leaseMs: number) {
     this.#clock = clock;
-    this.#timeouts = new Timeouts(clock);
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutMs = Math.min(leaseMs, MAX_WATCH_MS);
   }
 
-  watch({ queue, version }: Watch): Promise<Ready | null> {
-    if (this.#size >= MAX_WATCHES) return Promise.resolve(null);
-    const watches = this.#open(queue);
+  watch({ queue, version, others }: Watch): Promise<Ready | null> {
+    const wanted = [[queue, version] as const, ...others ?? []];
+    if (this.#size + wanted.length > MAX_WATCHES) return Promise.resolve(null);
     return new Promise((resolve) => {
       const respond = () => {
-        cancel();
-        this.#size--;
-        watches.pending.delete(pending);
-        resolve({ version: this.#version, partitions: newerThan(watches, version) });
-        this.#prune(queue, watches);
+        this.#requests.delete(respond);
+        this.#size -= all.length;
+        const [partitions, ...rest] = all.map((pending) => {
+          const { queue, watches, version } = pending;
+          watches.pending.delete(pending);
+          this.#prune(queue, watches);
+          return newerThan(watches, version);
+        });
+        resolve({
+          version: this.#version,
+          partitions: partitions!,
+          ...others && { others: [...rest.entries()].filter(([, { length }]) => length > 0) },
+        });
       };
-      const pending = { version, respond };
-      const cancel = this.#timeouts.add(this.#timeoutMs, respond);
-      this.#size++;
-      watches.pending.add(pending);
-      if (hasNewerThan(watches, version)) respond();
+      const all = wanted.map(([queue, version]) => {
+        const pending = { queue, watches: this.#open(queue), version, respond };
+        pending.watches.pending.add(pending);
+        return pending;
+      });
+      this.#size += all.length;
+      this.#requests.add(respond);
+      if (all.some(({ watches, version }) => hasNewerThan(watches, version))) respond();
+      else this.#cancelTimeout ??= this.#clock.setTimer(this.#timeoutMs, this.#respondToAll);
     });
   }
+
+  /** All requests time out together, so that their senders can repeat them as one. */
+  readonly #respondToAll = (): void => {
+    this.#cancelTimeout = undefined;
+    for (const respond of this.#requests) respond();
+  };
 
   /** Call after each change of a queue's tasks. `undefined`: this member leads none in that partition. */
   update(queue: string, partition: number, index: TaskIndex | undefined): void {
@@ -95,7 +117,8 @@ export class Watches {
   }
 
   close(): void {
-    this.#timeouts.close();
+    this.#cancelTimeout?.();
+    this.#respondToAll();
     for (const { cancelWakeAll } of this.#queues.values()) cancelWakeAll?.();
   }
 

@@ -40,7 +40,8 @@ export interface WorkerHost
   readonly leaders: readonly number[];
   nextClaim(): Claimant;
   coverOf(session: number): SessionCover;
-  watch(request: Watch): Promise<Ready | null>;
+  /** See `WatchBatches.watch`. */
+  watch(request: Watch, signal: AbortSignal): Promise<Ready | null>;
   /** Rejects as a call to a store does. */
   send(partition: number, command: WorkerCommand): Promise<string | null>;
 }

@@ -80,7 +80,7 @@ export class Backlogs {
     const { session, version } = leader;
     const request = { queue: this.#queue, session, version };
     leader.isWatching = true;
-    const ready = await this.#host.watch(request);
+    const ready = await this.#host.watch(request, this.#signal);
     if (ready === null) await pauseAtMost(clock, RETRY_MS, this.#signal);
     leader.isWatching = false;
     leader.version = ready?.version ?? version;

@@ -3,6 +3,7 @@ import { memberOf, type State } from "../../coordination/core/state.ts";
 import { Isolation } from "../../jobs/queue/core/isolation.ts";
 import { sendCommand } from "../../jobs/queue/send.ts";
 import { HAS_CLAIMED } from "../../jobs/queue/silent_members.ts";
+import { WatchBatches } from "../../jobs/queue/watch_batches.ts";
 import { leadersOf, sendWatch, type WorkerHost } from "../../jobs/queue/worker_host.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 
@@ -51,7 +52,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
       }
       return monitor.exits.has(session) ? "exited" : 0;
     },
-    watch: (request) => sendWatch(context, request),
+    watch: new WatchBatches((request) => sendWatch(context, request), defer).watch,
     send: (partition, command) => sendCommand(context, partition, command),
   };
 }
