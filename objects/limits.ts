@@ -20,8 +20,8 @@ export const TICK_MS = 250;
 
 /** Limits a gateway's queue for one partition, and the requests in progress in one object. */
 export const MAX_REQUESTS = 1_000;
-/** Limits the activations on one member. */
-export const MAX_OBJECTS = 50_000;
+/** However little memory a member has, it runs this many busy objects before it refuses another. */
+export const MIN_OBJECTS_BEFORE_REFUSAL = 50_000;
 /** Limits the arguments of a call, its result, and a socket message. */
 export const MAX_MESSAGE_BYTES: number = 16 * MIB;
 /** Limits a kind, a key, and the name of an entry or alarm. */

@@ -1,7 +1,7 @@
 import type { Kind } from "../kind.ts";
-import { MAX_OBJECTS } from "../limits.ts";
+import type { ActivationLimit } from "./activation_limit.ts";
 
-/** For each kind. */
+/** For each kind, and for the activations above the limit. */
 const MAX_DEACTIVATIONS_PER_TICK = 2_500;
 
 /** An activation, as a node of the idle list. */
@@ -49,6 +49,11 @@ export class ActivationPool {
 /** The pools of all kinds on a member. */
 export class ActivationPools {
   readonly #byKind = new Map<string, ActivationPool>();
+  readonly #limit: ActivationLimit;
+
+  constructor(limit: ActivationLimit) {
+    this.#limit = limit;
+  }
 
   declare(kind: Kind): void {
     this.#byKind.set(kind.name, new ActivationPool(kind));
@@ -63,20 +68,17 @@ export class ActivationPools {
   }
 
   /** Whether one more object may be activated. At the limit, evicts the one idle for longest. */
-  makeRoom(): boolean {
-    let count = 0;
-    let idlest: Pooled | undefined;
-    for (const { live, oldest } of this.values()) {
-      count += live;
-      if (oldest && oldest.idleSinceMs < (idlest?.idleSinceMs ?? Infinity)) idlest = oldest;
-    }
-    if (count < MAX_OBJECTS) return true;
-    idlest?.deactivate();
-    return idlest !== undefined;
+  makeRoom(nowMs: number): boolean {
+    const count = this.#count;
+    this.#limit.activating(count, nowMs);
+    return this.#limit.excessOf(count + 1) === 0 || this.#evict() || this.#limit.admitsBusy(count);
   }
 
-  /** Deactivates the objects that have been idle for their kind's `idleMs`. */
+  /** Deactivates the idle objects above the limit, and those idle for their kind's `idleMs`. */
   tick(nowMs: number): void {
+    this.#limit.sample(this.#count, nowMs);
+    let excess = Math.min(this.#limit.excessOf(this.#count), MAX_DEACTIVATIONS_PER_TICK);
+    while (excess > 0 && this.#evict()) excess--;
     for (const pool of this.values()) {
       for (let count = 0; count < MAX_DEACTIVATIONS_PER_TICK; count++) {
         const { oldest, kind } = pool;
@@ -84,5 +86,20 @@ export class ActivationPools {
         oldest.deactivate();
       }
     }
+  }
+
+  get #count(): number {
+    let count = 0;
+    for (const { live } of this.values()) count += live;
+    return count;
+  }
+
+  #evict(): boolean {
+    let idlest: Pooled | undefined;
+    for (const { oldest } of this.values()) {
+      if (oldest && oldest.idleSinceMs < (idlest?.idleSinceMs ?? Infinity)) idlest = oldest;
+    }
+    idlest?.deactivate();
+    return idlest !== undefined;
   }
 }

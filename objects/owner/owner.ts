@@ -4,15 +4,21 @@ import type { Link } from "../wire/link.ts";
 import { OwnerServices } from "./services.ts";
 import { SocketQuery } from "./socket_query.ts";
 import { type ConnectionOwner, GatewayConnection } from "./gateway_connection.ts";
+import { ActivationLimit } from "./activation_limit.ts";
 import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
 import { pause } from "../../kit/pause.ts";
 import type { Engine } from "../../coordination/engine.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+import { type ProcessMemory, processMemory } from "../../store/memory/default_budget.ts";
+
+/** The memory that bounds a member's activations. */
+export const PROCESS_MEMORY: ServiceKey<ProcessMemory> = { name: "process memory" };
 
 /** The part of a member that runs the objects of the partitions that it leads. */
 export class Owner implements ConnectionOwner {
   readonly services: OwnerServices;
-  readonly pools: ActivationPools = new ActivationPools();
+  readonly pools: ActivationPools;
   readonly ownedPartitions: Map<number, OwnedPartition> = new Map();
   readonly gateways: Set<GatewayConnection> = new Set();
   readonly #context: Engine;
@@ -22,6 +28,16 @@ export class Owner implements ConnectionOwner {
   constructor(context: Engine) {
     this.#context = context;
     this.services = new OwnerServices(context);
+    this.pools = new ActivationPools(
+      new ActivationLimit(
+        () => context.services.get(PROCESS_MEMORY, processMemory),
+        (limit) =>
+          this.services.warn(
+            "the heap is nearly full, so idle objects are deactivated early: give the process more memory, or keep less in each object",
+            { limit },
+          ),
+      ),
+    );
     this.#partitionOptions = {
       engine: context,
       services: this.services,

@@ -205,7 +205,9 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     if (pool === undefined || partition.phase === "starting") return;
     if (pool.kind.storage && partition.data === undefined) return partition.openData();
     if (pool.kind.storage && !this.#load(partition.data!)) return;
-    if (!this.#pools.makeRoom()) return this.refuse("overloaded", ({ event }) => event.isRequest);
+    if (!this.#pools.makeRoom(this.services.clock.now())) {
+      return this.refuse("overloaded", ({ event }) => event.isRequest);
+    }
     if (!partition.checkLease()) return;
     this.activation = new Activation(this, pool);
     if (partition.phase === "draining") this.activation.abort();

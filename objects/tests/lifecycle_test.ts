@@ -10,9 +10,16 @@ import {
 import { describe, it } from "node:test";
 import { ClusterError } from "../../cluster/mod.ts";
 import { needs } from "../../tests/_needs.ts";
+import { internalsOf } from "../../cluster/internals.ts";
+import { PROCESS_MEMORY } from "../owner/owner.ts";
 import { objects } from "../mod.ts";
 import { assertFails, never, range, TestCluster } from "./_harness.ts";
 import { Client } from "../../sim/objects/client.ts";
+
+function setMemory({ owner }, containerLimitBytes, heapUsedBytes) {
+  const memory = { heapLimitBytes: Infinity, containerLimitBytes, heapUsedBytes };
+  internalsOf(owner.cluster, "test").running("test").services.get(PROCESS_MEMORY, () => memory);
+}
 
 describe("objects: lifecycle and limits", () => {
   it("100 first calls run make once; if it throws all get the error, and it runs at most once a second", async () => {
@@ -74,7 +81,7 @@ describe("objects: lifecycle and limits", () => {
     assertEquals(await env.k.stops(), [["idle", true], ["moving", true], ["closing", true]]);
   });
 
-  it("beyond 50,000 objects the least recently used is evicted; if none is idle a new key is refused", async () => {
+  it("at the limit the least recently used object is evicted; if none is idle a new key is refused", async () => {
     const stopped: string[] = [];
     const held = Promise.withResolvers<void>();
     const env = await new TestCluster(({ key }) => ({
@@ -82,6 +89,7 @@ describe("objects: lifecycle and limits", () => {
       hold: () => held.promise,
       stop: () => stopped.push(key),
     }), { storage: false }).start(1);
+    setMemory(env, 50_000 * 2_048 * 8, () => 0);
     const { get } = env.gateway;
     for (const key of ["a", "b", "a", ...range(30).map(String)]) await get(key).run();
     const calls = range(49_999).map((index) => get(`${index}`).hold());
@@ -91,6 +99,19 @@ describe("objects: lifecycle and limits", () => {
     await assertFails(get("c").run(), "overloaded", "not-done");
     held.resolve();
     await Promise.all(calls);
+  });
+
+  it("large objects are evicted before they fill a small container", async () => {
+    let [live, peak] = [0, 0];
+    const env = await new TestCluster(() => {
+      peak = Math.max(peak, ++live);
+      return { run() {}, stop: () => live-- };
+    }, { storage: false }).start(1);
+    setMemory(env, 250e6, () => live * 100_000);
+    for (const index of range(2_000)) await env.gateway.get(`${index}`).run();
+    await env.advance(250);
+    assertLessOrEqual(peak, 1_064);
+    assert(live > 700 && live < 1_000, `${live} are active`);
   });
 
   it("a hot key refuses its 1,001st call, and its neighbours none", async () => {

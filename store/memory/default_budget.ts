@@ -8,14 +8,33 @@ interface Runtime {
   readonly Bun?: unknown;
 }
 
-let cached: number | undefined;
+/** The memory that this process has and uses. */
+export interface ProcessMemory {
+  readonly heapLimitBytes: number;
+  /** Of the container or the machine. `Infinity` if Deno may not read it. */
+  readonly containerLimitBytes: number;
+  /** Includes garbage. */
+  readonly heapUsedBytes: () => number;
+}
+
+let cached: ProcessMemory | undefined;
+
+/** Reads the limits once. */
+export function processMemory(): ProcessMemory {
+  return cached ??= {
+    heapLimitBytes: heapLimitBytes(),
+    containerLimitBytes: memoryLimitBytes(),
+    heapUsedBytes: () => process.memoryUsage().heapUsed,
+  };
+}
 
 /**
  * A quarter of the heap limit or of the container's memory, whichever is less. The rest is for the
  * application, repairs above the budget, and garbage that is not collected yet.
  */
 export function defaultMaxDataBytes(): number {
-  return cached ??= Math.floor(Math.min(heapLimitBytes(), memoryLimitBytes()) / 4);
+  const { heapLimitBytes, containerLimitBytes } = processMemory();
+  return Math.floor(Math.min(heapLimitBytes, containerLimitBytes) / 4);
 }
 
 function heapLimitBytes(): number {
