@@ -44,11 +44,15 @@ const SLOW: readonly RegExp[] = [
 
 /** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */
 const LONG: readonly RegExp[] = [
-  /^cluster\/(thread\/blocked|http\/(api|\w+_metrics)|acceptance\/secret_rotation|backup\/format)_test/,
-  /^store\/(wal\/(batch_body|hung_disk|journal)|server\/distant_join|table\/table)_test/,
-  /^(coordination\/core\/bootstrap\/bootstrap|raft\/snapshot\/(order|file_snapshot_store))_test/,
-  /^(transport\/memory\/memory_conn|gossip\/swim\/tests\/core_exchanges)_test/,
-  /^(jobs\/loads|objects\/jobs\/exclusive|messaging\/queue\/suspects)_test/,
+  /^cluster\/(thread\/blocked|http\/(api|\w+_metrics)|backup\/format)_test/,
+  /^(cluster\/acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
+  /^store\/(invalidation|operations|table\/table|wire\/methods)_test/,
+  /^store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|snapshot_transfer))_test/,
+  /^coordination\/(core\/bootstrap\/bootstrap|external\/secret_verifier)_test/,
+  /^(raft\/snapshot\/(order|file_snapshot_store)|transport\/memory\/memory_conn)_test/,
+  /^gossip\/(swim\/tests\/core_(exchanges|hostile)|scuttlebutt\/tests\/exchange)_test/,
+  /^messaging\/queue\/(batches|controls|idle|silent_workers|suspects)_test/,
+  /^(jobs\/loads|objects\/jobs\/exclusive|sim\/linearizability\/check)_test/,
 ];
 
 /** Whether a plain `deno test` runs a test file. */

@@ -11,9 +11,7 @@ import "../cli/help_test.ts";
 import "../cli/reading_test.ts";
 import "../client/data/queue_calls_test.ts";
 import "../client/data/worker_test.ts";
-import "../client/topology_test.ts";
 import "../cluster/acceptance/assertions_test.ts";
-import "../cluster/acceptance/bad_input_test.ts";
 import "../cluster/acceptance/callbacks_test.ts";
 import "../cluster/acceptance/exits_test.ts";
 import "../cluster/acceptance/hooks_test.ts";
@@ -31,6 +29,7 @@ import "../cluster/start/early_calls_test.ts";
 import "../cluster/start/listen_host_test.ts";
 import "../cluster/start/mount_errors_test.ts";
 import "../cluster/start/port_test.ts";
+import "../cluster/start/start_step_test.ts";
 import "../cluster/thread/application/preloads_test.ts";
 import "../cluster/thread/bridge/bridge_test.ts";
 import "../cluster/thread/edge_cases_test.ts";
@@ -59,7 +58,6 @@ import "../coordination/external/adaptive_timeout_test.ts";
 import "../coordination/external/core/admission_test.ts";
 import "../coordination/external/core/history_test.ts";
 import "../coordination/external/core/succession_test.ts";
-import "../coordination/external/secret_verifier_test.ts";
 import "../coordination/external/slow_reads_test.ts";
 import "../coordination/external/survey_test.ts";
 import "../coordination/gossip/core/table_test.ts";
@@ -90,7 +88,6 @@ import "../gossip/scuttlebutt/liveness/digest_coverage_test.ts";
 import "../gossip/scuttlebutt/options_test.ts";
 import "../gossip/scuttlebutt/stats_test.ts";
 import "../gossip/scuttlebutt/tests/detector_test.ts";
-import "../gossip/scuttlebutt/tests/exchange_test.ts";
 import "../gossip/scuttlebutt/tests/join_leave_test.ts";
 import "../gossip/scuttlebutt/tests/state_test.ts";
 import "../gossip/scuttlebutt/warnings_test.ts";
@@ -106,7 +103,6 @@ import "../gossip/swim/members/peer_view_test.ts";
 import "../gossip/swim/options_test.ts";
 import "../gossip/swim/tests/core_conformance_test.ts";
 import "../gossip/swim/tests/core_dissemination_test.ts";
-import "../gossip/swim/tests/core_hostile_test.ts";
 import "../gossip/swim/tests/core_identity_test.ts";
 import "../gossip/swim/tests/core_lag_test.ts";
 import "../gossip/swim/tests/core_members_test.ts";
@@ -153,6 +149,7 @@ import "../kit/pure/event_heap_test.ts";
 import "../kit/pure/heap_test.ts";
 import "../kit/pure/ip_test.ts";
 import "../kit/pure/names_test.ts";
+import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
 import "../kit/runtime_version_test.ts";
 import "../kit/watch_test.ts";
@@ -180,12 +177,8 @@ import "../memconn/fetch_test.ts";
 import "../memconn/listener_test.ts";
 import "../messaging/channel/outbox_test.ts";
 import "../messaging/channel/wire_test.ts";
-import "../messaging/queue/batches_test.ts";
-import "../messaging/queue/controls_test.ts";
-import "../messaging/queue/idle_test.ts";
 import "../messaging/queue/keys_test.ts";
 import "../messaging/queue/queue_test.ts";
-import "../messaging/queue/silent_workers_test.ts";
 import "../metrics/docs_test.ts";
 import "../metrics/event_loop_lag_test.ts";
 import "../metrics/node_metrics_test.ts";
@@ -280,7 +273,6 @@ import "../shard/vectors_test.ts";
 import "../sim/charts/charts_test.ts";
 import "../sim/disk/disk_test.ts";
 import "../sim/invariants_test.ts";
-import "../sim/linearizability/check_test.ts";
 import "../sim/linearizability/commit_order_test.ts";
 import "../sim/linearizability/history_test.ts";
 import "../sim/linearizability/search_test.ts";
@@ -306,11 +298,9 @@ import "../store/core/tests/reserve_test.ts";
 import "../store/core/tests/sequence_set_test.ts";
 import "../store/core/tests/write_order_test.ts";
 import "../store/full_disk_test.ts";
-import "../store/invalidation_test.ts";
 import "../store/limits_test.ts";
 import "../store/local_reads_test.ts";
 import "../store/memory/cgroup_test.ts";
-import "../store/operations_test.ts";
 import "../store/server/drain_test.ts";
 import "../store/server/expiry_clock_test.ts";
 import "../store/server/follower_test.ts";
@@ -318,12 +308,11 @@ import "../store/server/leaving_test.ts";
 import "../store/server/proposals_test.ts";
 import "../store/server/replicas_test.ts";
 import "../store/server/replication_rounds_test.ts";
-import "../store/server/snapshot_transfer_test.ts";
 import "../store/server/transfer_links_test.ts";
 import "../store/server/transfer_share_test.ts";
 import "../store/store_test.ts";
+import "../store/value_forms_test.ts";
 import "../store/values_test.ts";
-import "../store/wire/methods_test.ts";
 import "../tasks/checks/execute_test.ts";
 import "../tasks/checks/plans_test.ts";
 import "../tasks/checks/schedule_test.ts";
@@ -394,6 +383,8 @@ for (
     "client/data/data_test.ts",
     "client/data/processes_test.ts",
     "client/etcd_test.ts",
+    "client/topology_test.ts",
+    "cluster/acceptance/bad_input_test.ts",
     "cluster/acceptance/bootstrap_test.ts",
     "cluster/acceptance/events_test.ts",
     "cluster/acceptance/gossip_test.ts",
@@ -419,6 +410,7 @@ for (
     "cluster/http/forward_test.ts",
     "cluster/inventory/inventory_test.ts",
     "cluster/start/environment_test.ts",
+    "cluster/start/mistakes_test.ts",
     "cluster/start/processes_test.ts",
     "cluster/status/status_test.ts",
     "cluster/strategies_test.ts",
@@ -430,6 +422,7 @@ for (
     "coordination/etcd/etcd_test.ts",
     "coordination/etcd/manual_test.ts",
     "coordination/external/faults_test.ts",
+    "coordination/external/secret_verifier_test.ts",
     "coordination/placement/plan_laws_test.ts",
     "coordination/postgres/faults_test.ts",
     "coordination/postgres/postgres_test.ts",
@@ -447,12 +440,14 @@ for (
     "examples/without-redis/app_test.ts",
     "examples/without-redis/deploy_test.ts",
     "gossip/conformance_test.ts",
+    "gossip/scuttlebutt/tests/exchange_test.ts",
     "gossip/scuttlebutt/tests/faults_test.ts",
     "gossip/scuttlebutt/tests/fuzz_test.ts",
     "gossip/scuttlebutt/tests/lifecycle_test.ts",
     "gossip/scuttlebutt/tests/scale_test.ts",
     "gossip/scuttlebutt/wire/codec_test.ts",
     "gossip/swim/tests/core_exchanges_test.ts",
+    "gossip/swim/tests/core_hostile_test.ts",
     "gossip/swim/tests/faults_test.ts",
     "gossip/swim/tests/scenarios_test.ts",
     "gossip/swim/wire/fuzz_test.ts",
@@ -463,8 +458,12 @@ for (
     "messaging/channel/channel_test.ts",
     "messaging/channel/faults_test.ts",
     "messaging/channel/sockets_test.ts",
+    "messaging/queue/batches_test.ts",
+    "messaging/queue/controls_test.ts",
     "messaging/queue/failures_test.ts",
+    "messaging/queue/idle_test.ts",
     "messaging/queue/postgres_test.ts",
+    "messaging/queue/silent_workers_test.ts",
     "messaging/queue/suspects_test.ts",
     "objects/jobs/cron_test.ts",
     "objects/jobs/exclusive_test.ts",
@@ -504,6 +503,7 @@ for (
     "sim/cluster/scenarios/postgres_test.ts",
     "sim/cluster/store/history_test.ts",
     "sim/cluster/store/store_test.ts",
+    "sim/linearizability/check_test.ts",
     "sim/objects/objects_test.ts",
     "sim/planted/cluster_test.ts",
     "sim/protocols/raft/network_test.ts",
@@ -513,15 +513,19 @@ for (
     "sim/protocols/swim/wiretap_test.ts",
     "store/database/postgres_test.ts",
     "store/guarantees_test.ts",
+    "store/invalidation_test.ts",
     "store/memory/budget_test.ts",
+    "store/operations_test.ts",
     "store/processes_test.ts",
     "store/server/distant_join_test.ts",
+    "store/server/snapshot_transfer_test.ts",
     "store/table/table_test.ts",
     "store/wal/batch_body_test.ts",
     "store/wal/hung_disk_test.ts",
     "store/wal/journal_test.ts",
     "store/wal/restart_test.ts",
     "store/wal/rollback_test.ts",
+    "store/wire/methods_test.ts",
     "tasks/runtimes_test.ts",
     "tasks/sim/main_test.ts",
     "tasks/usage_test.ts",
