@@ -89,6 +89,12 @@ describe("class instances in values", () => {
     assertEquals(deepStoredFormOf(order).price, "19.90");
   });
 
+  it("are converted only to the depth that can be encoded", () => {
+    let deep = [row()];
+    for (let i = 0; i < 100_000; i++) deep = [deep];
+    assert(deepStoredFormOf(deep) === deep);
+  });
+
   it("reach every write of a store, and a channel's subscribers", async () => {
     const { members: [a, b] } = await clusterOf("ab");
     const [store, heard] = [a.store("s"), Promise.withResolvers()];

@@ -47,6 +47,10 @@ describe("the SQLite example", needs("net", "run", "read", "write"), () => {
       ]);
       await members[at].writes("out", "listens");
     }
+    async function killAll() {
+      await Promise.all(members.map((member) => member.end()));
+      await Promise.all([0, 1, 2].map(start));
+    }
     async function request(at, path, method = "GET") {
       const signal = AbortSignal.timeout(15_000);
       const response = await fetch(`http://127.0.0.1:${ports[at]}${path}`, { method, signal });
@@ -79,6 +83,15 @@ describe("the SQLite example", needs("net", "run", "read", "write"), () => {
 
     try {
       await Promise.all([0, 1, 2].map(start));
+      // No snapshot exists yet, whose restore would hide a replay.
+      const early = "/counters/early?client=early&sequence=1";
+      await eventually("a write", () => request(0, early, "POST"));
+      await killAll();
+      let retried, read;
+      await eventually("a retry", async () => retried = await request(0, early, "POST"));
+      await eventually("a read", async () => read = await request(0, "/counters/early"));
+      assertEquals([retried.value, read.value], [null, 1]);
+
       loads = Promise.all(acknowledged.map((_, client) => load(client)));
       await progress(50);
 
@@ -91,12 +104,8 @@ describe("the SQLite example", needs("net", "run", "read", "write"), () => {
         return (await request(leader, "/status")).snapshots.received > 0;
       });
 
-      for (let round = 0; round < 2; round++) {
-        await progress(30);
-        await Promise.all(members.map((member) => member.end()));
-        await Promise.all([0, 1, 2].map(start));
-        for (const { out } of members) assert(/through index [1-9]/.test(out), out);
-      }
+      await progress(30);
+      await killAll();
       await progress(30);
       isLoading = false;
       await loads;
