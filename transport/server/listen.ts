@@ -114,16 +114,31 @@ const KNOWN: readonly string[] = [
   "port",
   "tls",
   "signal",
+  "websocket",
   ...Object.keys(MAX_LIMITS),
 ];
 
 function check(options: ListenOptions): void {
   assertKnown("listen", options, KNOWN);
   assertLimits(options);
+  checkWebsocket(options);
   const kind = typeof options.fetch;
   if (kind === "function") return;
   throw new TypeError(
     `Cannot listen as 'fetch' must be a function, such as app.fetch: current value is of type ${kind}`,
+  );
+}
+
+function checkWebsocket({ websocket, tls }: ListenOptions): void {
+  if (websocket === undefined) return;
+  if (typeof Object(websocket).message !== "function") {
+    throw new TypeError(
+      "Cannot listen as 'websocket' must be Bun's handlers, with a 'message' function: Deno and Node need no option",
+    );
+  }
+  if (tls === undefined || !("Bun" in globalThis)) return;
+  throw new TypeError(
+    "Cannot listen as Bun serves 'tls' without its 'websocket' handlers: omit them, and use upgradeWebSocket of @hono/node-server",
   );
 }
 
@@ -185,7 +200,7 @@ function listenBun(
   keepAlive: KeepAlive | undefined,
 ): Listener {
   const { headersMs, idleMs } = timeoutsOf(options);
-  const fetch = deferringUpgrades(options.fetch);
+  const fetch = deferringUpgrades(options.fetch, options.websocket !== undefined);
   const server = runtime.serve({
     hostname: options.hostname,
     port: options.port ?? 0,
@@ -194,7 +209,7 @@ function listenBun(
     idleTimeout: bunSeconds(headersMs),
     // A connection between peers is one request; by default it ends after 128 MiB.
     maxRequestBodySize: Infinity,
-    websocket: websocket(),
+    websocket: websocket(options.websocket),
     fetch(request: Request, env: { timeout(request: Request, seconds: number): void }) {
       if (idleMs !== headersMs) env.timeout(request, bunSeconds(idleMs));
       return fetch(request, env);

@@ -61,6 +61,13 @@ export interface ListenOptions {
    * @default {Infinity}
    */
   readonly maxBodyBytes?: number;
+  /**
+   * On Bun, the handlers and settings of your own WebSockets, as for `Bun.serve`: for example, `websocket` of `hono/bun`.
+   * Not with `tls` there. Deno and Node need no option, and ignore it.
+   *
+   * @default {undefined} on Bun, `server.upgrade()` throws
+   */
+  readonly websocket?: object | undefined;
   /** Closes the server when aborted. */
   readonly signal?: AbortSignal;
 }

@@ -5,7 +5,7 @@
  */
 import {
   createServer as createHttp1Server,
-  type IncomingMessage,
+  IncomingMessage,
   type Server as Http1Server,
 } from "node:http";
 import {
@@ -27,7 +27,8 @@ import { respondAfterFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
 import { sniff } from "../direct/sniff.ts";
-import { upgrade } from "../websocket/node.ts";
+import { honoUpgrade } from "../websocket/hono_node.ts";
+import { upgradeListener } from "../websocket/node.ts";
 import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
 import { plainGet, realRequest } from "./node_request.ts";
@@ -130,12 +131,27 @@ function configured<S extends Http1Server | Http2SecureServer>(
  * requests.
  */
 function upgrading<S extends Server>(server: S, options: ListenOptions): S {
-  if (!("shouldUpgradeCallback" in server)) return server; // before Node 24.9
-  server.on("upgrade", upgrade((request, env) => options.fetch(request, env)));
-  return Object.assign(server, {
-    shouldUpgradeCallback: ({ headers }: IncomingMessage) =>
-      headers.upgrade?.toLowerCase() === "websocket",
-  });
+  server.on("upgrade", upgradeListener((request, env) => options.fetch(request, env), honoUpgrade));
+  return Object.assign(server, { shouldUpgradeCallback: isWebSocket });
+}
+
+function isWebSocket({ headers }: IncomingMessage): boolean {
+  return headers.upgrade?.toLowerCase() === "websocket";
+}
+
+/** Before 24.9, Node has no `shouldUpgradeCallback`, and decides by the request's `upgrade`. */
+function olderRequestClass(option: string): object {
+  if ("shouldUpgradeCallback" in createHttp1Server()) return {};
+  class OlderRequest extends IncomingMessage {
+    declare offersUpgrade: boolean;
+    get upgrade(): boolean {
+      return this.offersUpgrade && (this.method === "CONNECT" || isWebSocket(this));
+    }
+    set upgrade(offers: boolean) {
+      this.offersUpgrade = offers;
+    }
+  }
+  return { [option]: OlderRequest };
 }
 
 /** `node:http2` hangs up on HTTP/1 without TLS, so the first bytes decide which of two servers gets the socket. */
@@ -146,7 +162,7 @@ function cleartext(
 ): Server {
   const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, handle);
   const http1: Http1Server = upgrading(
-    configured(createHttp1Server(handle), options, member),
+    configured(createHttp1Server(olderRequestClass("IncomingMessage"), handle), options, member),
     options,
   );
   http2.setTimeout(timeoutsOf(options).idleMs);
@@ -166,6 +182,7 @@ function secure(handle: RequestListener, tls: ServerTlsOptions): Http2SecureServ
   const certificates = new ServerCertificates(tls);
   const server = createSecureServer({
     allowHTTP1: true,
+    ...olderRequestClass("Http1IncomingMessage"),
     maxSessionMemory: SESSION_MEMORY_MB,
     ...credentialsOf(certificates.current),
     ...clientCertOptions(tls),

@@ -32,12 +32,14 @@ const deferred = processWide(
 /**
  * Defers the upgrade until the handler responds, to include its headers. Bun sends the 101 as soon
  * as `upgrade()` is called.
+ *
+ * @param hasHandlers Whether the application has handlers for the sockets that it upgrades itself.
  */
-export function deferringUpgrades(handler: RequestHandler): RequestHandler {
+export function deferringUpgrades(handler: RequestHandler, hasHandlers: boolean): RequestHandler {
   const respond = async (request: Request, server: BunServer) => {
     const accepted: { listener?: SocketListener } = {};
     deferred.set(request, accepted);
-    const response = await handler(request, server);
+    const response = await handler(request, hasHandlers ? server : refusingUpgrades(server));
     const { listener } = accepted;
     if (listener && !(response.ok && upgrade(server, request, listener, response))) {
       listener.closed(1006, "");
@@ -46,6 +48,21 @@ export function deferringUpgrades(handler: RequestHandler): RequestHandler {
   };
   return (request, env) =>
     request.headers.has("upgrade") ? respond(request, env as BunServer) : handler(request, env);
+}
+
+/** A socket without handlers would open, and then ignore every message. */
+function refusingUpgrades(server: BunServer): BunServer {
+  const refuse = (): never => {
+    throw new TypeError(
+      "Cannot upgrade as listen() has no handlers for your WebSockets: pass them as its option 'websocket', such as websocket of hono/bun",
+    );
+  };
+  return new Proxy(server, {
+    get(target, name) {
+      const value = name === "upgrade" ? refuse : Reflect.get(target, name);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
 }
 
 function upgrade(

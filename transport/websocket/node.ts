@@ -24,7 +24,8 @@ interface WsServer {
   ): void;
 }
 
-interface WsSocket {
+/** A socket of `ws`. */
+export interface WsSocket {
   readonly bufferedAmount: number;
   send(data: string | Uint8Array): void;
   close(code: number, reason: string): void;
@@ -33,6 +34,14 @@ interface WsSocket {
   on(event: "pong", listener: () => void): void;
   on(event: "message", listener: (data: Buffer, isBinary: boolean) => void): void;
   on(event: "close" | "error", listener: (code: number, reason: Buffer) => void): void;
+}
+
+/** Another library's part in one upgrade request. */
+export interface ForeignUpgrade {
+  /** Additions to the handler's `env`. */
+  readonly env: object;
+  /** Call it once the handler has responded. @returns The receiver of the socket, if the library has accepted it. */
+  accepted(): Promise<((client: WsSocket) => void) | undefined>;
 }
 
 /** Each accepted request's additions to its 101 response. */
@@ -61,6 +70,14 @@ export function upgrade(
   if (typeof fetch !== "function") {
     throw new TypeError(misuse("upgrade", "'fetch' must be a function, such as app.fetch", fetch));
   }
+  return upgradeListener(fetch);
+}
+
+/** {@link upgrade} for a server on which another library may accept sockets too. */
+export function upgradeListener(
+  fetch: (request: Request, env: object) => Response | Promise<Response>,
+  beginForeign?: (incoming: IncomingMessage, socket: Socket) => ForeignUpgrade,
+): (request: unknown, socket: unknown, head: unknown) => void {
   let server: Promise<WsServer> | undefined;
   const handle = async (incoming: IncomingMessage, socket: Socket, head: unknown) => {
     socket.on("error", () => {});
@@ -73,7 +90,17 @@ export function upgrade(
     };
     let response: Response;
     try {
-      response = await fetch(request, { incoming, [ACCEPT]: accept });
+      const foreign = beginForeign?.(incoming, socket);
+      // The library marks its own object.
+      response = await fetch(
+        request,
+        Object.assign(foreign?.env ?? {}, { incoming, [ACCEPT]: accept }),
+      );
+      const opened = listener === undefined && response.ok ? await foreign?.accepted() : undefined;
+      if (opened !== undefined) {
+        addedHeaders.set(incoming, handshakeHeaders(request, response));
+        return (await (server ??= loadServer())).handleUpgrade(incoming, socket, head, opened);
+      }
       if (listener !== undefined && response.ok) {
         addedHeaders.set(incoming, handshakeHeaders(request, response));
         return connect(await (server ??= loadServer()), { incoming, socket, head, listener });

@@ -1,0 +1,41 @@
+/**
+ * Lets `upgradeWebSocket` of `@hono/node-server` accept a socket of `listen()`. That helper needs an
+ * `env` from its own package's `upgrade` listener, so the listener runs against a stand-in server.
+ *
+ * @module
+ */
+import { EventEmitter } from "node:events";
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
+import { createAdaptorServer } from "@hono/node-server";
+import type { ForeignUpgrade, WsSocket } from "./node.ts";
+
+/** Begins Hono's side of one upgrade request. It writes nothing to the socket. */
+export function honoUpgrade(incoming: IncomingMessage, socket: Socket): ForeignUpgrade {
+  let env: object = {};
+  let opened: ((client: WsSocket) => void) | undefined;
+  const responded = Promise.withResolvers<undefined>();
+  const sockets = Object.assign(new EventEmitter(), {
+    options: { noServer: true },
+    handleUpgrade: (...[, , , callback]: [unknown, unknown, unknown, typeof opened]) =>
+      opened = callback,
+  });
+  // With a second listener, Hono leaves the requests that it does not accept alone.
+  const server = new EventEmitter().on("upgrade", () => {});
+  createAdaptorServer({
+    fetch: (_, bindings) => (env = bindings, responded.promise),
+    createServer: (() => server) as never,
+    websocket: { server: sockets as never },
+    overrideGlobalObjects: false,
+  });
+  server.emit("upgrade", incoming, socket);
+  return {
+    env,
+    async accepted() {
+      responded.resolve(undefined);
+      await setImmediate();
+      return opened;
+    },
+  };
+}
