@@ -27,6 +27,8 @@ export interface ClusterAdmin extends ClusterReader {
   rebalance(options: CallOptions & { readonly dryRun: boolean }): Promise<Rebalance>;
   pauseRebalancing(forMs: number, options: CallOptions): Promise<void>;
   recover(options: CallOptions): Promise<void>;
+  backup(options: CallOptions): ReadableStream<Uint8Array>;
+  restore(stream: ReadableStream<Uint8Array>, options: CallOptions): Promise<void>;
 }
 
 /** A member that can be shut down. */

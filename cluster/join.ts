@@ -21,7 +21,7 @@ import type { ResolvedOptions } from "./resolved_options.ts";
 import { LocalCopies } from "./start/local_copies.ts";
 import type { Port } from "./start/port.ts";
 import { closeOnSignals } from "./start/signals.ts";
-import { DEFAULT_LISTEN, replaceMemberAt } from "./start/hot_reload.ts";
+import { AddressClaim, DEFAULT_LISTEN } from "./start/hot_reload.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
 export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
@@ -132,18 +132,18 @@ export async function listenAndJoin(
   const member = resolveOptions({ ...own, advertiseAddr: advertiseAddr || ":1" });
   const { logger } = member;
   const seeds = seedsOf(options.seeds);
-  const closed = Promise.withResolvers<void>();
-  let close = () => closed.promise;
-  const undo = [await replaceMemberAt(listen ?? DEFAULT_LISTEN, () => close(), logger)];
+  const claim = new AddressClaim(listen ?? DEFAULT_LISTEN, member);
+  let removeListeners: (() => void) | undefined;
   let port: Port | undefined;
   let copies: LocalCopies | undefined;
   const onClosed = async () => {
-    for (const act of undo) act();
+    removeListeners?.();
     await copies?.close().catch(() => {}); // what stays behind counts as dead
-    await port?.server.close().finally(closed.resolve);
-    closed.resolve();
+    await port?.server.close().finally(() => claim.release());
+    claim.release();
   };
   try {
+    await claim.take();
     let remedy = "Give each member a port of its own, in 'listen' or CK_LISTEN";
     if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
       copies = await startStep(logger, "looking for copies of this program", async () => {
@@ -186,9 +186,8 @@ export async function listenAndJoin(
     app.get("/", (c) => c.redirect("./cluster"));
     app.route("/", cluster.metricsRoutes());
     port.serve((request, env) => app.fetch(request, env as object));
-    close = () => cluster.close();
-    if (closes) undo.push(closeOnSignals(cluster));
-    await cluster.start(seeds, callOptions);
+    if (closes) removeListeners = closeOnSignals(cluster);
+    await claim.start(cluster, seeds, signal);
     return cluster;
   } catch (error) {
     port?.serve(() => new Response(null, { status: 503 }));

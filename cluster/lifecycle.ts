@@ -19,7 +19,7 @@ import type { MemberRuntime } from "./member_runtime.ts";
 import { defineInternals } from "./internals.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { EarlyCalls } from "./start/early_calls.ts";
-import { replaceMemberAt } from "./start/hot_reload.ts";
+import { AddressClaim } from "./start/hot_reload.ts";
 import { memberAddress } from "./start/member_address.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
@@ -64,7 +64,8 @@ export class Lifecycle implements MemberLifecycle {
   readonly #requests: RequestDrain;
   readonly #serverClosed = new AbortController();
   #serverWatch: Promise<() => void> | undefined;
-  #unregister: (() => void) | undefined;
+  /** Set for a mounted member. */
+  #claim: AddressClaim | undefined;
   #cause: ShutdownCause = "call";
   /** Set by {@link standBy}; closing aborts it. */
   #standby: AbortController | undefined;
@@ -221,9 +222,12 @@ export class Lifecycle implements MemberLifecycle {
     monitor.attach(runtime, this.hasConsensus, () => this.#cluster.self.name);
     try {
       for (const attach of this.#startListeners.splice(0)) attach(runtime);
-      awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
+      if (!this.#claim?.hasData) {
+        awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
+      }
       await step("joining the cluster", () => runtime.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
+      await this.#claim?.restore(signal);
       this.early.release();
     } catch (error) {
       this.#closing ??= runtime.close(false).finally(() => this.#closed());
@@ -247,16 +251,20 @@ export class Lifecycle implements MemberLifecycle {
 
   /** Closes the mounted member that an earlier load of the program has left at this address. */
   async #replacePredecessor(): Promise<void> {
-    const { advertiseAddr, clusterName, coordination, logger } = this.options;
-    const close = async () => {
+    const { advertiseAddr, clusterName, coordination } = this.options;
+    const close = async ({ drain }: CloseOptions) => {
       // The start may be unawaited, and `bun --hot` stops its timers after an unhandled rejection.
       this.#started?.catch(() => {});
       const limit = new AbortController();
       const cancel = systemClock().setTimer(REPLACED_DRAIN_MS, () => limit.abort());
-      await this.end(!backendOf(coordination)!.durable, { signal: limit.signal }).finally(cancel);
+      await this.end(!backendOf(coordination)!.durable, { signal: limit.signal, drain }).finally(
+        cancel,
+      );
     };
-    this.#unregister = await replaceMemberAt(`${advertiseAddr} in "${clusterName}"`, close, logger);
-    if (this.#closing !== undefined) this.#unregister();
+    const claim = new AddressClaim(`${advertiseAddr} in "${clusterName}"`, this.options);
+    await claim.take().finally(() => claim.occupy({ cluster: this.#cluster, close }));
+    this.#claim = claim;
+    if (this.#closing !== undefined) claim.release();
   }
 
   /** Ends a mounted member's responses once `drain` has stopped the server, which waits for them. */
@@ -280,7 +288,7 @@ export class Lifecycle implements MemberLifecycle {
   }
 
   async #closed(): Promise<void> {
-    this.#unregister?.();
+    this.#claim?.release();
     this.#requests.begin({ needsServer: false });
     if (this.#serverWatch !== undefined) (await this.#serverWatch)();
     monitorOf(this.#cluster).close();

@@ -17,7 +17,7 @@ const SLOW: readonly RegExp[] = [
   /^client\/(call|client|data\/data)_test/,
   /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
-  /^cluster\/(strategies|http\/forward|start\/(environment|mistakes)|handoff\/(durable|provide|successors)|status\/status)_test/,
+  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes)|handoff\/(durable|provide|successors)|status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|gossip|join|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|membership|moves|partial_failures|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,

@@ -2,8 +2,8 @@
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
  * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`,
- * `nitro`, `adapters`, `keyv` and `fastify`; the default is all.
- * It downloads about 500 packages and takes minutes, so CI does not run it.
+ * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv` and `fastify`; the default is all.
+ * It downloads over 1,000 packages and takes minutes, so CI does not run it.
  *
  * @module
  */
@@ -21,6 +21,7 @@ import {
 import { Project } from "./tools/project.ts";
 import { next, nitro, pm2, tutorial } from "./tools/servers.ts";
 import { threadBundles, threadPrograms, threadSources } from "./tools/thread.ts";
+import { nuxt, sveltekit } from "./tools/vite.ts";
 import { help, usage } from "./usage.ts";
 
 help(import.meta.url);
@@ -56,6 +57,15 @@ const CHECKS: Readonly<
   "thread-bundles": [threadBundles, "esbuild@0.28"],
   "thread-sources": [threadSources],
   nitro: [nitro, "nitropack@2"],
+  sveltekit: [
+    sveltekit,
+    "@sveltejs/kit@3",
+    "@sveltejs/adapter-node@6",
+    "@sveltejs/vite-plugin-svelte",
+    "svelte@5",
+    "vite@8",
+  ],
+  nuxt: [nuxt, "nuxt@4"],
   adapters: [
     adapters,
     "typescript@5",

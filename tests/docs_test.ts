@@ -49,6 +49,18 @@ const ELSEWHERE = [{
   blocks: ["next.config.mjs"],
   file: "tasks/tools/servers.ts",
 }, {
+  page: "docs/guides/vite.md",
+  blocks: [
+    "src/lib/server/cluster.ts",
+    "src/lib/server/mail.ts",
+    "src/hooks.server.ts",
+    "src/routes/visits/+server.ts",
+    "server/utils/cluster.ts",
+    "server/plugins/cluster.ts",
+    "server/api/visits.ts",
+  ],
+  file: "tasks/tools/vite.ts",
+}, {
   page: "docs/guides/embedding.md",
   blocks: ["Bun.serve(", "server.prependListener("],
   file: "tests/embedding/shutdown_test.ts",

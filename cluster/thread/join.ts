@@ -4,11 +4,9 @@
  * @module
  */
 import { backendOf } from "../../coordination/coordination.ts";
-import type { CallOptions } from "../../kit/calls.ts";
 import { memberVariable } from "../../kit/environment.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 import { checkClientTls } from "../../transport/tls/credentials.ts";
-import type { Closable } from "../facade.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
 import { warnAboutEnvironment } from "../start/environment_warnings.ts";
@@ -18,13 +16,9 @@ import { ThreadLifecycle } from "./application/lifecycle.ts";
 import { startWorker } from "./application/thread.ts";
 import type { EngineConfig, JoinSettings } from "./protocol.ts";
 import { simulateThread } from "./simulated.ts";
-import { DEFAULT_LISTEN, replaceMemberAt } from "../start/hot_reload.ts";
+import { AddressClaim, DEFAULT_LISTEN, type Joining } from "../start/hot_reload.ts";
 
 const DEFAULT_MAX_BLOCK_MS = 30_000;
-
-type Startable = Closable & {
-  start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void>;
-};
 
 /** The class `Cluster`. */
 interface Facade<C> {
@@ -61,7 +55,7 @@ export function withThread(
   return { ...own, advertiseAddr: own.advertiseAddr || ":1", [CREATE_LIFECYCLE]: create };
 }
 
-export async function joinWithThread<C extends Startable>(
+export async function joinWithThread<C extends Joining>(
   facade: Facade<C>,
   options: JoinSettings,
 ): Promise<C> {
@@ -76,15 +70,20 @@ export async function joinWithThread<C extends Startable>(
   const create: CreateLifecycle = (cluster, options) =>
     threaded[CREATE_LIFECYCLE](cluster, resolved = options);
   const cluster = new facade({ ...threaded, ...{ [CREATE_LIFECYCLE]: create } });
-  if (!isSimulated) {
-    warnAboutEnvironment(resolved, seeds!);
-    undo.push(await replaceMemberAt(listen, () => cluster.close({}), resolved.logger));
-    if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster));
-  }
-  await cluster.start(seeds, signal ? { signal } : {}).catch((error) => {
+  try {
+    if (isSimulated) await cluster.start(seeds, signal ? { signal } : {});
+    else {
+      warnAboutEnvironment(resolved, seeds!);
+      const claim = new AddressClaim(listen, resolved);
+      undo.push(() => claim.release());
+      await claim.take();
+      if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster));
+      await claim.start(cluster, seeds, signal);
+    }
+  } catch (error) {
     onClosed(); // the thread may have failed before all of it was registered
     throw error;
-  });
+  }
   return cluster;
 }
 

@@ -12,7 +12,8 @@ import { codeBlock, type Project, until } from "./project.ts";
 import { withThread } from "./thread.ts";
 import type { Program } from "../../tests/support/program.ts";
 
-async function get(port: number, path = "/"): Promise<string> {
+/** The body of a successful response. */
+export async function get(port: number, path = "/"): Promise<string> {
   const response = await fetch(`http://127.0.0.1:${port}${path}`, {
     headers: { connection: "close" },
     signal: AbortSignal.timeout(60_000),
