@@ -88,7 +88,7 @@ export type { GossipStrategy } from "./gossip/mod.ts";
 // Who owns a key.
 export { bounded, jump, maglev, multiprobe, rendezvous, ring } from "./shard/mod.ts";
 export { NotEnoughNodesError, sharder, stringKey } from "./shard/mod.ts";
-export type { Key, Operation, Peer, PeerState, Sharder } from "./shard/mod.ts";
+export type { Key, LookupKey, Operation, Peer, PeerState, Sharder, Tags } from "./shard/mod.ts";
 
 // How bytes move.
 export { http2 } from "./transport/http2.ts";

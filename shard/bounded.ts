@@ -3,7 +3,7 @@ import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { compareNames } from "../kit/pure/names.ts";
 import { Roster } from "./internal/_roster.ts";
 import { NotEnoughNodesError } from "./errors.ts";
-import { type Key, stringKey } from "./key.ts";
+import { type Key, type LookupKey, stringKey } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, Placement } from "./placement.ts";
 import { ring, ringDefaults, type RingOptions, type RingPlacement } from "./ring.ts";
@@ -31,9 +31,9 @@ export interface Choice {
 }
 
 /** The assignment of a set of keys to nodes. */
-export interface Assignment {
+export interface Assignment<K = Key | string> {
   /** The node of each key; a key given twice counts once. */
-  readonly owners: ReadonlyMap<Key | string, string>;
+  readonly owners: ReadonlyMap<K, string>;
   /** The number of keys on each node, including idle nodes. */
   readonly loads: ReadonlyMap<string, number>;
   /** Bound of each node, in keys. */
@@ -42,7 +42,7 @@ export interface Assignment {
    * Keys assigned beyond a node's bound because all were full. Frozen; empty unless `caps` are too
    * low.
    */
-  readonly relaxed: readonly (Key | string)[];
+  readonly relaxed: readonly K[];
 }
 
 /** A ring whose nodes take no more than their bound. */
@@ -63,7 +63,7 @@ export interface BoundedPlacement extends Placement {
    * @throws {NotEnoughNodesError} If there is no node.
    * @throws {RangeError} If the load of a node is negative or not a number.
    */
-  choose(key: Key | string, loads: ReadonlyMap<string, number>): Choice;
+  choose(key: LookupKey, loads: ReadonlyMap<string, number>): Choice;
   /**
    * Assigns a set of keys. The result depends on the set only, not on the order of the keys.
    *
@@ -72,6 +72,8 @@ export interface BoundedPlacement extends Placement {
    * @throws {NotEnoughNodesError} If there are keys but no node.
    */
   assign(keys: Iterable<Key | string>): Assignment;
+  /** Assigns a set of keys that includes safe integers. */
+  assign(keys: Iterable<LookupKey>): Assignment<LookupKey>;
 }
 
 /**
@@ -136,10 +138,10 @@ interface Limits {
   readonly caps: ReadonlyMap<string, number>;
 }
 
-/** Breaks hash ties: integers before strings, and strings bytewise. */
-function compareKeys(a: Key | string, b: Key | string): number {
+/** Breaks hash ties: bigints, then numbers, then strings bytewise. */
+function compareKeys(a: LookupKey, b: LookupKey): number {
   if (typeof a === "string" && typeof b === "string") return compareNames(a, b);
-  return typeof a === "string" ? 1 : -1;
+  return typeof a < typeof b ? -1 : 1;
 }
 
 class Bounded extends RosterPlacement<BoundedPlacement> implements BoundedPlacement {
@@ -163,7 +165,7 @@ class Bounded extends RosterPlacement<BoundedPlacement> implements BoundedPlacem
     return this.#ring.project(value);
   }
 
-  choose(key: Key | string, loads: ReadonlyMap<string, number>): Choice {
+  choose(key: LookupKey, loads: ReadonlyMap<string, number>): Choice {
     let keys = 1;
     for (const name of this.nodes) {
       const load = loads.get(name) ?? 0;
@@ -177,14 +179,14 @@ class Bounded extends RosterPlacement<BoundedPlacement> implements BoundedPlacem
     return Object.freeze(this.#choose(key, loads, keys));
   }
 
-  assign(keys: Iterable<Key | string>): Assignment {
+  assign<K extends LookupKey>(keys: Iterable<K>): Assignment<K> {
     const unique = [...new Set(keys)];
     const bounds = new Map(this.nodes.map((name) => [name, this.#bound(name, unique.length)]));
     const loads = new Map(this.nodes.map((name) => [name, 0]));
-    const owners = new Map<Key | string, string>();
-    const relaxed: (Key | string)[] = [];
+    const owners = new Map<K, string>();
+    const relaxed: K[] = [];
     const ordered = unique
-      .map((key) => ({ key, at: typeof key === "string" ? stringKey(key) : key }))
+      .map((key) => ({ key, at: typeof key === "bigint" ? key : stringKey(`${key}`) }))
       .sort((a, b) => a.at < b.at ? -1 : a.at > b.at ? 1 : compareKeys(a.key, b.key));
     for (const { key } of ordered) {
       const choice = this.#choose(key, loads, unique.length);
@@ -199,7 +201,7 @@ class Bounded extends RosterPlacement<BoundedPlacement> implements BoundedPlacem
     return new Bounded(this.#ring.update(roster.specs.values()), roster, this.#limits);
   }
 
-  #choose(key: Key | string, loads: ReadonlyMap<string, number>, keys: number): Choice {
+  #choose(key: LookupKey, loads: ReadonlyMap<string, number>, keys: number): Choice {
     const have = this.nodes.length;
     if (have === 0) throw new NotEnoughNodesError(1, 0);
     // Most keys fit on one of their first owners, so fetch candidates in doubling batches.

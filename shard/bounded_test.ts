@@ -9,6 +9,15 @@ const names = (count: number) => Array.from({ length: count }, (_, i) => `node-$
 const jobs = (count: number) => Array.from({ length: count }, (_, i) => `job:${i}`);
 
 describe("bounded()", () => {
+  it("bounded().assign() treats numbers like their decimal strings, in any order", () => {
+    const placement = bounded({ loadFactor: 1.01 }).place(names(5));
+    const ids = Array.from({ length: 200 }, (_, i) => i);
+    const [numbers, strings] = [placement.assign(ids), placement.assign(ids.map(String))];
+    for (const id of ids) assertEquals(numbers.owners.get(id), strings.owners.get(`${id}`));
+    const both = [...ids, ...ids.map(String)];
+    assertEquals([...placement.assign(both).owners], [...placement.assign(both.reverse()).owners]);
+  });
+
   it("bounded().assign() keeps every load within ⌈factor · keys · weight / weights⌉", () => {
     fc.assert(
       fc.property(

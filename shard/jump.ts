@@ -4,7 +4,7 @@ import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { KeySpace } from "./internal/_key_space.ts";
 import { RankedLocator } from "./internal/_ranked.ts";
 import { Roster } from "./internal/_roster.ts";
-import type { Key } from "./key.ts";
+import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, Placement } from "./placement.ts";
 import { xxh64 } from "./hash/xxh64.ts";
@@ -94,15 +94,19 @@ class Jump extends RosterPlacement {
   }
 
   project<T>(value: (node: string) => T): Locator<T> {
-    const rank = (key: Key | string, count: number) => this.#rank(key, count);
-    return new RankedLocator(this.#keys, this.#roster, rank, value);
+    return new RankedLocator(
+      this.#keys,
+      this.#roster,
+      (key, count) => this.#rank(key, count),
+      value,
+    );
   }
 
   protected override derive(roster: Roster): Placement {
     return new Jump(this.#keys, roster, this.#buckets !== undefined);
   }
 
-  #rank(key: Key | string, count: number): number[] {
+  #rank(key: LookupKey, count: number): number[] {
     const { engine } = this.#keys;
     const nodes = this.nodes.length;
     let high = this.#keys.high(key);

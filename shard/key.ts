@@ -3,10 +3,16 @@ import { engine } from "./hash/_engine.ts";
 import { xxh64 } from "./hash/xxh64.ts";
 
 /**
- * A position in the key space: an unsigned 64-bit integer. Lookups also accept a string, which they
- * hash with the placement's family.
+ * A position in the key space: a ready hash, as an unsigned 64-bit integer. It is not hashed again,
+ * so `BigInt(id)` puts all small ids on one node of a ring. Pass an id as a number or a string.
  */
 export type Key = bigint;
+
+/**
+ * The key of a lookup. A string is hashed with the placement's family, and a safe integer is placed
+ * like its decimal string. A bigint is a ready hash; see {@link Key}.
+ */
+export type LookupKey = string | number | Key;
 
 /**
  * The key of a string: XXH64 of its UTF-8 bytes, the same as ckit's.

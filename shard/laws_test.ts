@@ -279,8 +279,16 @@ describe("properties of every algorithm", () => {
         );
       }
       for (const sought of [-1n, 1n << 64n]) {
-        assertThrows(() => placement.owners(sought, 1), RangeError, "unsigned 64-bit integer");
-        assertThrows(() => placement.owners(sought, 0), RangeError, "unsigned 64-bit integer");
+        assertThrows(
+          () => placement.owners(sought, 1),
+          RangeError,
+          "ready hash (an unsigned 64-bit bigint)",
+        );
+        assertThrows(
+          () => placement.owners(sought, 0),
+          RangeError,
+          "ready hash (an unsigned 64-bit bigint)",
+        );
       }
       const error = assertThrows(() => placement.owners("k", 3), NotEnoughNodesError);
       assertInstanceOf(error, NotEnoughNodesError);

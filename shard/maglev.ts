@@ -4,7 +4,7 @@ import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { RankedLocator } from "./internal/_ranked.ts";
 import { Roster } from "./internal/_roster.ts";
 import { xxh64 } from "./hash/xxh64.ts";
-import type { Key } from "./key.ts";
+import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, Placement } from "./placement.ts";
 import type { HashOptions } from "./rendezvous.ts";
@@ -88,15 +88,19 @@ class Maglev extends RosterPlacement {
   }
 
   project<T>(value: (node: string) => T): Locator<T> {
-    const rank = (key: Key | string, count: number) => this.#rank(key, count);
-    return new RankedLocator(this.#keys, this.#roster, rank, value);
+    return new RankedLocator(
+      this.#keys,
+      this.#roster,
+      (key, count) => this.#rank(key, count),
+      value,
+    );
   }
 
   protected override derive(roster: Roster): Placement {
     return new Maglev(this.#keys, roster, this.#table.length);
   }
 
-  #rank(key: Key | string, count: number): number[] {
+  #rank(key: LookupKey, count: number): number[] {
     const table = this.#table;
     const high = this.#keys.high(key);
     let at = modulo(high, this.#keys.engine.words[0]!, table.length);

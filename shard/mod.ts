@@ -4,9 +4,9 @@
  *
  * @module
  */
-export type { Operation, Peer, PeerState } from "./peer.ts";
+export type { Operation, Peer, PeerState, Tags } from "./peer.ts";
 export { type PeerJson, peerJson } from "./peer_json.ts";
-export { type Key, type KeyBuilder, keyBuilder, stringKey } from "./key.ts";
+export { type Key, type KeyBuilder, keyBuilder, type LookupKey, stringKey } from "./key.ts";
 export type { Node, NodeSpec } from "./node.ts";
 export type { Algorithm, Locator, LookupOptions, Placement } from "./placement.ts";
 export { NotEnoughNodesError } from "./errors.ts";

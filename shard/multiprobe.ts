@@ -3,7 +3,7 @@ import { hashOption, type KeySpace, ownerCount } from "./internal/_key_space.ts"
 import { OwnerLists } from "./internal/_owner_lists.ts";
 import { Roster, spread } from "./internal/_roster.ts";
 import { RESIDENT } from "./hash/_engine.ts";
-import type { Key } from "./key.ts";
+import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, LookupOptions, Placement } from "./placement.ts";
 import type { HashOptions } from "./rendezvous.ts";
@@ -114,7 +114,7 @@ class ProbeLocator<T> implements Locator<T> {
     this.#lists = new OwnerLists(roster.names.length * 4, 65_536);
   }
 
-  lookup(key: Key | string, wanted: number, options?: LookupOptions): readonly T[] {
+  lookup(key: LookupKey, wanted: number, options?: LookupOptions): readonly T[] {
     const count = ownerCount(wanted, this.#values.length, options);
     const high = this.#keys.high(key);
     if (count === 0) return Object.freeze([]);

@@ -42,6 +42,17 @@ describe("options", () => {
       }
     });
 
+    it(`${name}() places a safe integer like its decimal string`, () => {
+      for (const hash of [shard.xxh64, shard.murmur3]) {
+        const placement = (call(name)({ hash }) as shard.Algorithm).place([..."abcdefgh"]);
+        for (const key of [0, -0, 1, 2, 42, -7, 1e15, Number.MAX_SAFE_INTEGER]) {
+          for (const options of [undefined, { spreadZones: true }]) {
+            assertEquals(placement.owners(key, 3, options), placement.owners(`${key}`, 3, options));
+          }
+        }
+      }
+    });
+
     it(`${name}() rejects nodes and keys of the wrong type`, () => {
       for (const node of [null, undefined, 5, {}, { name: 5 }]) {
         assertThrows(() => place(name, node), TypeError, "'name' must be a string");
@@ -53,8 +64,11 @@ describe("options", () => {
         assertThrows(() => place(name, { name: "a", weight }), RangeError, "'weight'");
       }
       const placement = place(name, "a") as shard.Placement;
-      for (const key of [5, null, undefined, {}]) {
-        assertThrows(() => placement.owners(key as string, 1), TypeError, "'key' must be a bigint");
+      for (const key of [true, null, undefined, {}]) {
+        assertThrows(() => placement.owners(key as string, 1), TypeError, "'key' must be a string");
+      }
+      for (const key of [1.5, NaN, Infinity, 2 ** 53]) {
+        assertThrows(() => placement.owners(key, 1), RangeError, "a safe integer or a ready hash");
       }
       for (const count of ["1", "x", null]) {
         assertThrows(

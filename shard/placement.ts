@@ -1,5 +1,5 @@
 import type { HashFamily } from "./hash/family.ts";
-import type { Key } from "./key.ts";
+import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";
 
 /** Options of one lookup. */
@@ -23,14 +23,14 @@ export interface Locator<T> {
   /**
    * Returns a key's owners in preference order.
    *
-   * @param key The key, or a string that is hashed with the placement's family.
+   * @param key A string, a safe integer or a ready hash; see {@link LookupKey}.
    * @param count The number of distinct owners, a non-negative integer.
    * @param options Lookup options.
    * @returns A frozen list of exactly `count` values, or fewer by `atMost`; lists may be shared between calls.
    * @throws {NotEnoughNodesError} If there are fewer nodes than `count`, without `atMost`.
-   * @throws {RangeError} If `count` is negative or fractional, or `key` does not fit in 64 bits.
+   * @throws {RangeError} If `count` is negative or fractional, or `key` is a number that is not a safe integer or a bigint beyond 64 bits.
    */
-  lookup(key: Key | string, count: number, options?: LookupOptions): readonly T[];
+  lookup(key: LookupKey, count: number, options?: LookupOptions): readonly T[];
 }
 
 /**
@@ -50,14 +50,14 @@ export interface Placement {
   /**
    * Returns the names of a key's owners in preference order.
    *
-   * @param key The key, or a string that is hashed with the placement's family.
+   * @param key A string, a safe integer or a ready hash; see {@link LookupKey}.
    * @param count The number of distinct owners, a non-negative integer.
    * @param options Lookup options.
    * @returns A frozen list of exactly `count` names, or fewer by `atMost`; lists may be shared between calls.
    * @throws {NotEnoughNodesError} If there are fewer nodes than `count`, without `atMost`.
-   * @throws {RangeError} If `count` is negative or fractional, or `key` does not fit in 64 bits.
+   * @throws {RangeError} If `count` is negative or fractional, or `key` is a number that is not a safe integer or a bigint beyond 64 bits.
    */
-  owners(key: Key | string, count: number, options?: LookupOptions): readonly string[];
+  owners(key: LookupKey, count: number, options?: LookupOptions): readonly string[];
   /** Returns a placement with this node added, replacing any of the same name. */
   with(node: Node): Placement;
   /** Returns a placement without the named node, or this one if the node is absent. */

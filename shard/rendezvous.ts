@@ -5,7 +5,7 @@ import { Roster } from "./internal/_roster.ts";
 import { rankWeighted } from "./internal/_weighted.ts";
 import { RESIDENT } from "./hash/_engine.ts";
 import type { HashFamily } from "./hash/family.ts";
-import type { Key } from "./key.ts";
+import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, Placement } from "./placement.ts";
 
@@ -76,13 +76,13 @@ class Rendezvous extends RosterPlacement {
     return new Rendezvous(this.#keys, roster);
   }
 
-  #rank(key: Key | string, count: number): ArrayLike<number> {
+  #rank(key: LookupKey, count: number): ArrayLike<number> {
     const { engine } = this.#keys;
     const hashes = this.#hashes;
     const nodes = hashes.length / 2;
     const high = this.#keys.high(key);
     const low = engine.words[0]!;
-    if (this.#roster.commonWeight === undefined) {
+    if (this.#roster.weighted) {
       const out = engine.load(hashes, nodes * 8);
       engine.run.scores(high, low, RESIDENT, nodes, out);
       return rankWeighted(engine.memory, { at: out / 4, count, roster: this.#roster });

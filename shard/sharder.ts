@@ -1,6 +1,6 @@
 import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { compareNames } from "../kit/pure/names.ts";
-import type { Key } from "./key.ts";
+import type { LookupKey } from "./key.ts";
 import type { Node, NodeSpec } from "./node.ts";
 import type { Operation, Peer, PeerState } from "./peer.ts";
 import type { Algorithm, Locator, LookupOptions, Placement } from "./placement.ts";
@@ -27,17 +27,17 @@ export interface Sharder {
   /**
    * Returns a key's owners in preference order.
    *
-   * @param key The key, or a string that is hashed with the algorithm's family.
+   * @param key A string, a safe integer or a ready hash; see {@link LookupKey}.
    * @param count The number of distinct owners, a non-negative integer; 0 gives an empty list.
    * @param op `read` considers participants and terminating peers, `readWrite` only participants.
    * @param options Lookup options.
    * @returns A frozen list of exactly `count` peers, or fewer by `atMost`; lists may be shared between calls.
    * @throws {NotEnoughNodesError} If fewer than `count` peers are eligible, without `atMost`.
-   * @throws {TypeError} If `op` is invalid, or `key` is neither a bigint nor a string.
-   * @throws {RangeError} If `count` is negative or fractional, or `key` does not fit in 64 bits.
+   * @throws {TypeError} If `op` is invalid, or `key` is not a string, a number or a bigint.
+   * @throws {RangeError} If `count` is negative or fractional, or `key` is a number that is not a safe integer or a bigint beyond 64 bits.
    */
   lookup(
-    key: Key | string,
+    key: LookupKey,
     count: number,
     op?: Operation,
     options?: LookupOptions,
@@ -110,19 +110,19 @@ class PeerSharder implements Sharder {
     before: Placements,
   ) {
     const byName = new Map<string, Peer>();
-    for (const { name, addr, self, state } of peers) {
+    for (const { name, addr, self, state, tags } of peers) {
       if (!states.includes(state)) {
         throw new TypeError(
           misuse("place peers", `'state' must be ${states.join(" or ")}`, state),
         );
       }
-      byName.set(name, Object.freeze({ name, addr, self, state }));
+      byName.set(name, Object.freeze({ name, addr, self, state, ...tags && { tags } }));
     }
-    for (const [name, { state }] of byName) if (state === "viewer") byName.delete(name);
-    const owners = [...byName.values()].sort((a, b) => compareNames(a.name, b.name));
-    const node = (peer: Peer): Node =>
-      options.describe === undefined ? peer.name : { ...options.describe(peer), name: peer.name };
-    const nodes = owners.map(node);
+    const owners = [...byName.values()].filter(({ state }) => state !== "viewer")
+      .sort((a, b) => compareNames(a.name, b.name));
+    const nodes = owners.map((peer): Node =>
+      options.describe === undefined ? peer.name : { ...options.describe(peer), name: peer.name }
+    );
     const writable = nodes.filter((_, i) => owners[i]!.state === "participant");
 
     const read = before.read.update(nodes);
@@ -149,7 +149,7 @@ class PeerSharder implements Sharder {
   }
 
   lookup(
-    key: Key | string,
+    key: LookupKey,
     count: number,
     op: Operation = "readWrite",
     options?: LookupOptions,

@@ -1,6 +1,6 @@
 import { Roster } from "./_roster.ts";
 import type { HashFamily } from "../hash/family.ts";
-import type { Key } from "../key.ts";
+import type { LookupKey } from "../key.ts";
 import type { Node } from "../node.ts";
 import type { Locator, LookupOptions, Placement } from "../placement.ts";
 
@@ -22,7 +22,7 @@ export abstract class RosterPlacement<P extends Placement = Placement> implement
   /** Derives the placement for a new roster. */
   protected abstract derive(roster: Roster): P;
 
-  owners(key: Key | string, count: number, options?: LookupOptions): readonly string[] {
+  owners(key: LookupKey, count: number, options?: LookupOptions): readonly string[] {
     return (this.#names ??= this.project((name) => name)).lookup(key, count, options);
   }
 

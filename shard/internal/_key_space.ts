@@ -3,7 +3,7 @@ import { type Engine, engine } from "../hash/_engine.ts";
 import type { HashFamily } from "../hash/family.ts";
 import { xxh64 } from "../hash/xxh64.ts";
 import { NotEnoughNodesError } from "../errors.ts";
-import type { Key } from "../key.ts";
+import type { LookupKey } from "../key.ts";
 import type { LookupOptions } from "../placement.ts";
 
 /**
@@ -26,22 +26,17 @@ export class KeySpace {
     this.short = family.bits === 32;
   }
 
-  /** High word of a key, or of the hash of a string. */
-  high(key: Key | string): number {
+  /** High word of a ready hash, or of the hash of a string or a number. */
+  high(key: LookupKey): number {
     if (typeof key === "string") {
       return this.native ? this.engine.hashText(key) : this.split(this.hash(key));
     }
     if (typeof key !== "bigint") {
-      throw new TypeError(
-        misuse("look up owners", "'key' must be a bigint or a string", key),
-      );
+      if (Number.isSafeInteger(key)) return this.high(`${key}`);
+      throw new (typeof key === "number" ? RangeError : TypeError)(invalidKey(key));
     }
     const high = this.split(key);
-    if (!(high >= 0 && high <= 0xffff_ffff)) {
-      throw new RangeError(
-        misuse("look up owners", "'key' must be an unsigned 64-bit integer", key),
-      );
-    }
+    if (!(high >= 0 && high <= 0xffff_ffff)) throw new RangeError(invalidKey(key));
     return high;
   }
 
@@ -49,7 +44,7 @@ export class KeySpace {
    * Like {@link high}, scaled to 64 bits for algorithms that depend on a key's magnitude. A 32-bit
    * hash becomes the high word.
    */
-  stretched(key: Key | string): number {
+  stretched(key: LookupKey): number {
     const high = this.high(key);
     if (!this.short) return high;
     const low = this.engine.words[0]!;
@@ -81,6 +76,11 @@ export class KeySpace {
     }
     return words;
   }
+}
+
+function invalidKey(key: unknown): string {
+  const rule = "'key' must be a string, a safe integer or a ready hash (an unsigned 64-bit bigint)";
+  return misuse("look up owners", rule, key);
 }
 
 /** Throws unless it is a hash family. */

@@ -1,13 +1,13 @@
 import { type KeySpace, ownerCount } from "./_key_space.ts";
 import { type Roster, spread } from "./_roster.ts";
-import type { Key } from "../key.ts";
+import type { LookupKey } from "../key.ts";
 import type { Locator, LookupOptions } from "../placement.ts";
 
 /**
  * Returns the roster indexes of a key's top `count` nodes, best first. `count` is 1 to the number
  * of nodes.
  */
-export type Rank = (key: Key | string, count: number) => ArrayLike<number>;
+export type Rank = (key: LookupKey, count: number) => ArrayLike<number>;
 
 /** Lookups for algorithms that rank the nodes per key. */
 export class RankedLocator<T> implements Locator<T> {
@@ -23,7 +23,7 @@ export class RankedLocator<T> implements Locator<T> {
     this.#values = roster.names.map((name) => value(name));
   }
 
-  lookup(key: Key | string, wanted: number, options?: LookupOptions): readonly T[] {
+  lookup(key: LookupKey, wanted: number, options?: LookupOptions): readonly T[] {
     const values = this.#values;
     const count = ownerCount(wanted, values.length, options);
     if (count === 0) {
@@ -37,7 +37,7 @@ export class RankedLocator<T> implements Locator<T> {
     return Object.freeze(list);
   }
 
-  #spread(key: Key | string, count: number): readonly T[] {
+  #spread(key: LookupKey, count: number): readonly T[] {
     const ranks = Array.from(this.#rank(key, this.#values.length));
     let i = 0;
     const chosen = spread(() => ranks[i++]!, count, this.#roster);

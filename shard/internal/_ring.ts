@@ -6,7 +6,7 @@ import { compareNames } from "../../kit/pure/names.ts";
 import { type Roster, spread } from "./_roster.ts";
 import { makeTokens, tokenCount, tokenCounts } from "./_tokens.ts";
 import type { Engine } from "../hash/_engine.ts";
-import type { Key } from "../key.ts";
+import type { LookupKey } from "../key.ts";
 import type { Node } from "../node.ts";
 import type { Locator, LookupOptions, Placement } from "../placement.ts";
 
@@ -232,7 +232,7 @@ class RingLocator<T> implements Locator<T> {
   }
 
   /** The fast path is inlined by hand: with calls it takes a third longer on V8. */
-  lookup(key: Key | string, count: number, options?: LookupOptions): readonly T[] {
+  lookup(key: LookupKey, count: number, options?: LookupOptions): readonly T[] {
     if (count >>> 0 !== count || count === 0 || count > this.#plain || options !== undefined) {
       return this.#lookUp(key, count, options);
     }
@@ -258,7 +258,7 @@ class RingLocator<T> implements Locator<T> {
       this.#lists.keep(number, tag, this.#collect(at, count));
   }
 
-  #lookUp(key: Key | string, wanted: number, options?: LookupOptions): readonly T[] {
+  #lookUp(key: LookupKey, wanted: number, options?: LookupOptions): readonly T[] {
     const count = ownerCount(wanted, this.#have, options);
     const high = this.#keys.stretched(key);
     if (count === 0) return Object.freeze([]);

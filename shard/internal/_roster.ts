@@ -6,8 +6,8 @@ import type { Node, NodeSpec } from "../node.ts";
 export class Roster {
   readonly specs: ReadonlyMap<string, NodeSpec>;
   readonly names: readonly string[];
-  /** The weight all nodes have, or `undefined` if they differ. */
-  readonly commonWeight: number | undefined;
+  /** Whether the nodes' weights differ. */
+  readonly weighted: boolean;
   #zones: ReadonlyMap<string, number> | undefined;
 
   constructor(nodes: Iterable<Node>) {
@@ -16,19 +16,13 @@ export class Roster {
       throw new TypeError(misuse("place nodes", "'nodes' must be a list", nodes));
     }
     const specs = new Map<string, NodeSpec>();
-    let common: number | undefined;
-    let mixed = false;
     for (const node of nodes) {
       const spec: NodeSpec = typeof node === "string" ? { name: node } : normalise(node);
       specs.set(spec.name, spec);
     }
-    for (const { weight = 1 } of specs.values()) {
-      if (common === undefined) common = weight;
-      else if (common !== weight) mixed = true;
-    }
     this.specs = specs;
     this.names = Object.freeze([...specs.keys()].sort(compareNames));
-    this.commonWeight = mixed ? undefined : common ?? 1;
+    this.weighted = new Set([...specs.values()].map(({ weight = 1 }) => weight)).size > 1;
   }
 
   /** Each node's zone index, by name. */
