@@ -36,6 +36,28 @@ describe("Driver outbound exchanges", () => {
     await driver.close(new Error("stopped"));
   });
 
+  it("tells a demand for a secret from a reply that begins with the same byte", async () => {
+    for (const isDemand of [true, false]) {
+      const { driver, core, transport } = setUp(opening);
+      const [near, far] = pipe();
+      transport.onDial = () => Promise.resolve(near);
+      driver.run();
+      await far.write(bytes(2));
+      await settle();
+      if (isDemand) far.abort();
+      else await far.write(bytes(8, 9));
+      await settle();
+      const reason = "UnreachableError: b needs the cluster's secret: give it as 'secret'";
+      assertEquals(
+        core.inputs.at(-1),
+        isDemand
+          ? { type: "exchangeFailed", exchange: 7, reason }
+          : { type: "response", exchange: 7, bytes: bytes(2, 8, 9) },
+      );
+      await driver.close(new Error("stopped"));
+    }
+  });
+
   it("fails once, with a reason, when the dial gets no response", async () => {
     const { driver, core, clock } = setUp(opening);
     driver.run();

@@ -5,7 +5,8 @@
  */
 import { abortable } from "@std/async";
 import type { MessageReader } from "../../gossip/strategy.ts";
-import type { Conn, Transport } from "../../transport/transport.ts";
+import { SecretError } from "../../transport/rpc/secret.ts";
+import { type Conn, ConnResetError, type Transport } from "../../transport/transport.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Streams } from "./streams.ts";
 
@@ -55,9 +56,18 @@ export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
     // Check before each step: with an aborted signal, `abortable` leaves the step's rejection
     // unhandled.
     abort.signal.throwIfAborted();
-    await abortable(streams.write(conn, bytes), abort.signal);
+    try {
+      await abortable(streams.write(conn, bytes), abort.signal);
+    } catch (error) {
+      if (!(error instanceof ConnResetError)) throw error;
+      // A peer that demands a secret resets the stream without reading a long request.
+      abort.signal.throwIfAborted();
+      const refusal = await abortable(streams.readMessage(conn, reader, to), abort.signal)
+        .catch((cause: unknown) => cause);
+      throw refusal instanceof SecretError ? refusal : error;
+    }
     abort.signal.throwIfAborted();
-    const reply = await abortable(streams.readMessage(conn, reader), abort.signal);
+    const reply = await abortable(streams.readMessage(conn, reader, to), abort.signal);
     release(conn);
     return reply;
   } catch (error) {

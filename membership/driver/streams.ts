@@ -4,6 +4,9 @@
  * @module
  */
 import type { MessageReader } from "../../gossip/strategy.ts";
+import { joined } from "../../transport/_joined.ts";
+import { SecretError } from "../../transport/rpc/secret.ts";
+import { NEEDS_SECRET } from "../../transport/secure/handshake_stream.ts";
 import type { Conn } from "../../transport/transport.ts";
 
 /** Stream read and write calls, counted as in ckit. */
@@ -35,11 +38,16 @@ export class Streams {
   /**
    * Reads one whole message.
    *
+   * @param dialled The peer's address, if the message is a reply.
    * @throws {RangeError} When the message exceeds the reader's limits, or the stream ends before it is whole.
+   * @throws {SecretError} When the dialled peer demands a secret.
    */
-  async readMessage(conn: Conn, reader: MessageReader): Promise<Uint8Array> {
+  async readMessage(conn: Conn, reader: MessageReader, dialled?: string): Promise<Uint8Array> {
     for (let first = true;; first = false) {
-      const chunk = await this.#read(conn);
+      let chunk = await this.#read(conn);
+      if (first && dialled !== undefined && chunk?.length === 1 && chunk[0] === NEEDS_SECRET) {
+        chunk = joined([chunk, await this.#readUnlessRefused(conn, dialled)]);
+      }
       if (chunk === undefined) {
         throw new RangeError(
           first
@@ -59,6 +67,16 @@ export class Streams {
     } catch (error) {
       this.#counts.connectionWritesFailed += 1;
       throw error;
+    }
+  }
+
+  /** A peer with a secret sends one status byte and resets the stream. A reply that begins alike goes on. */
+  async #readUnlessRefused(conn: Conn, dialled: string): Promise<Uint8Array> {
+    try {
+      return await this.#read(conn) ?? new Uint8Array();
+    } catch (cause) {
+      const message = `${dialled} needs the cluster's secret: give it as 'secret'`;
+      throw new SecretError(dialled, message, { cause });
     }
   }
 

@@ -57,7 +57,8 @@ for (const gossip of [swim({ compression: false }), scuttlebutt()]) {
       await a.start();
       for (const secret of [undefined, NEW]) {
         await using stranger = node(2, { secret });
-        await assertRejects(() => stranger.start([addrOf(1)]), JoinError);
+        const reason = secret === undefined ? "needs the cluster's secret" : "has another secret";
+        await assertRejects(() => stranger.start([addrOf(1)]), JoinError, `${addrOf(1)} ${reason}`);
       }
       await using raw = network.transport(addrOf(3));
       for (const length of [0, 1, 100]) raw.send(addrOf(1), new Uint8Array(length).fill(1));
