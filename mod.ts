@@ -73,6 +73,7 @@ export type {
   NodeKeys,
   NodeOptions,
   NodeStats,
+  ShardByTags,
 } from "./membership/mod.ts";
 export type { Clock, Logger, Observer } from "./membership/mod.ts";
 export { JoinError, LeaveError, StateTransitionError, StoppedError } from "./membership/mod.ts";

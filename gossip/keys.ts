@@ -12,6 +12,8 @@ export interface KeyOwningCore extends GossipCore {
   readonly localNode: NodeState;
   /** Returns the known state of any node, or `undefined` if the node is unknown. Frozen. */
   node(id: string): NodeState | undefined;
+  /** Returns the value of one live user key. If absent, a `Node` searches the entries of {@link node}. */
+  value?(id: string, key: string): string | undefined;
   /** All nodes, sorted by name, without their entries. Frozen. */
   nodes(): readonly NodeMetadata[];
   /** Sets a local key at time `now`. @throws {RangeError} If the write exceeds a limit; nothing changes. */

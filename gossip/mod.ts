@@ -22,4 +22,4 @@ export type { Entry, LocalWrite, NodeMetadata, NodeState } from "./scuttlebutt/s
 export type { Prng } from "../kit/pure/prng.ts";
 export { PhiEstimator } from "./phi.ts";
 export type { PhiOptions } from "./phi.ts";
-export type { Peer, PeerState } from "../shard/peer.ts";
+export type { Peer, PeerState, Tags } from "../shard/peer.ts";

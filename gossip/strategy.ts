@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { Peer, PeerState } from "../shard/peer.ts";
+import type { Peer, PeerState, Tags } from "../shard/peer.ts";
 import type { Prng } from "../kit/pure/prng.ts";
 
 /** An IP address with a port, as text: `10.0.0.1:8080`, `[2001:db8::1]:8080`. Host names never reach a core. */
@@ -231,6 +231,13 @@ export interface GossipCore {
   /** Processes one input. `now` must be monotonic. */
   step(input: GossipInput, now: number): readonly GossipEffect[];
   /**
+   * Replaces the local tags, which the caller has validated. A step is then due at once, and shows
+   * them in the view. Absent if the protocol carries no tags.
+   *
+   * @throws {RangeError} When the protocol's settings leave no space for them. Nothing changed.
+   */
+  setTags?(tags: Tags): void;
+  /**
    * Creates a reader for inbound requests (`request`) or for replies to outbound exchanges
    * (`response`).
    */
@@ -251,6 +258,8 @@ export interface GossipContext {
    * higher generation raises its generation above it.
    */
   readonly generation: number;
+  /** The initial tags, for a core that has {@link GossipCore.setTags}. @default {{}} */
+  readonly tags?: Tags;
   /** Randomness. */
   readonly random: Prng;
   /** The creation time, in monotonic milliseconds. */

@@ -1,4 +1,5 @@
-import type { Address, GossipCore } from "../gossip/strategy.ts";
+import { tagsField } from "../gossip/tags.ts";
+import type { Peer } from "../shard/peer.ts";
 import type { NodeMetrics } from "../metrics/node_metrics.ts";
 import type { Transport } from "../transport/transport.ts";
 import { driverHost } from "./driver/host.ts";
@@ -14,6 +15,8 @@ import { KeyValues } from "./key_values.ts";
 import type { ResolvedNodeOptions } from "./options.ts";
 import { Reachability } from "./lifecycle/reachability.ts";
 import { LocalName } from "./lifecycle/local_names.ts";
+import { LocalAddress } from "./lifecycle/local_address.ts";
+import { LocalCore } from "./driver/local_core.ts";
 import { Reports } from "./status/reports.ts";
 import { Tally } from "../kit/pure/tally.ts";
 import { View } from "./view/view.ts";
@@ -28,8 +31,8 @@ export interface NodeSelf {
 
 /** The components of a node. */
 export interface NodeParts {
-  readonly advertiseAddr: Address;
-  readonly core: GossipCore;
+  readonly address: LocalAddress;
+  readonly core: LocalCore;
   readonly driver: Driver;
   readonly joining: Joining;
   readonly admission: Admission;
@@ -45,6 +48,8 @@ export interface NodeParts {
   readonly counted: Tally;
   readonly refused: Tally;
   readonly observersFailed: Tally;
+  /** Shows the current tags of a node that has not started in its view. */
+  readonly showSelf: () => void;
 }
 
 /** The node that owns each transport. Two nodes cannot share an address. */
@@ -57,41 +62,51 @@ const owners = new WeakMap<Transport, string>();
  * @throws {RangeError} When the protocol rejects the name or address.
  */
 export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodeParts {
-  const { name, advertiseAddr, clusterName, clock, limits, logger } = options;
+  const { name, clusterName, clock, limits, logger } = options;
   const owner = owners.get(options.transport);
   if (owner !== undefined) {
     throw new TypeError(
       `Cannot create a node as 'transport' must be its own: current value is that of node ${owner}`,
     );
   }
-  const core = options.gossip.create({
-    name,
-    address: advertiseAddr,
-    clusterName,
-    generation: options.generation,
-    random: options.random,
-    now: clock.now(),
-  });
   const reports = new Reports({ name, logger, clock, usesConsole: options.usesConsole });
+  const address = new LocalAddress(options, {
+    reports,
+    resolved: (addr) => {
+      core.setAddress(addr);
+      view.take([itself(addr)]);
+    },
+  });
+  const core = new LocalCore(options, address.ofCore);
   const [counted, refused, observersFailed] = [new Tally(), new Tally(), new Tally()];
   const transport = gossipTransport(options, (from, message) => {
     refused.add("secret");
     reports.security(message, { from });
   });
-  const { state, generation = options.generation } = core;
-  const itself = Object.freeze({ name, addr: advertiseAddr, self: true, state, generation });
+  const itself = (addr = address.value): Peer => {
+    const { state, generation = options.generation } = core.current;
+    return Object.freeze({ name, addr, self: true, state, generation, ...tagsField(core.tags) });
+  };
   // Callbacks reach later components through `parts`; none runs before it is initialized.
-  const view = new View([itself], options.sharder, {
+  const view = new View([itself()], options.sharder, {
     updateStarted: () => parts.metrics.updateStarted(),
     failed: (error) => {
       observersFailed.add("");
       reports.error("error", "an observer failed", error);
     },
     sharderWarns: (detail) => reports.sharderWarning(detail),
-  });
+  }, options.shardByTags);
   const { isStopping, dispatch } = self;
   const keyValues = new KeyValues({ core, protocol: options.gossip.name, clock, reports });
-  const reachability = new Reachability({ advertiseAddr, transport, clock, reports, isStopping });
+  const reachability = new Reachability({
+    get advertiseAddr() {
+      return address.value;
+    },
+    transport,
+    clock,
+    reports,
+    isStopping,
+  });
   const host = driverHost({
     view,
     keyValues,
@@ -100,6 +115,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     metrics: () => parts.metrics,
     admission: () => parts.admission,
     isolation: () => parts.isolation,
+    joining: () => parts.joining,
     counted,
     refused,
     isStopping,
@@ -109,7 +125,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   const driver = new Driver({ core, transport, clock, host, ...limits });
   const metrics = metricsOf(options, {
     peers: () => view.peers,
-    gossip: () => core.stats,
+    gossip: () => core.current.stats,
     observers: () => view.subscribers + keyValues.watchers,
     core,
     driver: () => driver.stats,
@@ -118,6 +134,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   const joining = new Joining(options, {
     reports,
     known: () => new Set(view.peers.map((peer) => peer.addr)),
+    isOwn: (seed) => address.isOwn(seed),
     join: (addresses) => driver.join(addresses),
   });
   const admission = new Admission({
@@ -133,7 +150,9 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   const localName = new LocalName({
     name,
     clusterName,
-    advertiseAddr,
+    get advertiseAddr() {
+      return address.value;
+    },
     replaced: (by) => {
       reports.replaced(by);
       dispatch(new CustomEvent("replaced", { detail: Object.freeze({ advertiseAddr: by }) }));
@@ -146,7 +165,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     leaveTimeoutMs: limits.leaveTimeoutMs,
   });
   const parts: NodeParts = Object.freeze({
-    advertiseAddr,
+    address,
     core,
     driver,
     joining,
@@ -163,6 +182,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     counted,
     refused,
     observersFailed,
+    showSelf: () => void view.take([itself()]),
   });
   owners.set(options.transport, name);
   return parts;

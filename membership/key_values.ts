@@ -7,6 +7,8 @@ import { ownsKeys } from "../gossip/keys.ts";
 import type { KeyOwningCore } from "../gossip/keys.ts";
 import type { GossipCore } from "../gossip/strategy.ts";
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
+import { liveValue } from "../gossip/scuttlebutt/state/model.ts";
+import { shown } from "../kit/pure/words.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Reports } from "./status/reports.ts";
 import { watch, Watchers } from "../kit/watch.ts";
@@ -14,7 +16,7 @@ import type { WatchOptions } from "../kit/watch.ts";
 
 /** Dependencies of {@link KeyValues}. */
 export interface KeyValuesOptions {
-  readonly core: GossipCore;
+  readonly core: { readonly current: GossipCore };
   /** The name of the protocol, for messages. */
   readonly protocol: string;
   readonly clock: Clock;
@@ -25,13 +27,16 @@ export interface KeyValuesOptions {
 export class KeyValues {
   readonly #options: KeyValuesOptions;
   readonly #watchers = new Watchers();
-  /** The core, if its nodes own keys. */
-  readonly core: KeyOwningCore | undefined;
 
   /** Accepts cores with or without key support. */
   constructor(options: KeyValuesOptions) {
     this.#options = options;
-    this.core = ownsKeys(options.core) ? options.core : undefined;
+  }
+
+  /** The core, if its nodes own keys. */
+  get core(): KeyOwningCore | undefined {
+    const { current } = this.#options.core;
+    return ownsKeys(current) ? current : undefined;
   }
 
   get watchers(): number {
@@ -59,6 +64,20 @@ export class KeyValues {
   delete(key: string): LocalWrite {
     const now = this.#options.clock.now();
     return this.#written(this.require("delete a key").deleteLocal(key, now));
+  }
+
+  /** See `NodeKeys.get`. */
+  get(name: string, key: string): string | undefined {
+    const core = this.require("read a key");
+    if (typeof name !== "string" || typeof key !== "string") {
+      throw new TypeError(
+        `Cannot read a key as a node's name and a key must be given as strings: current values are ${
+          shown(name)
+        } and ${shown(key)}`,
+      );
+    }
+    if (core.value !== undefined) return core.value(name, key);
+    return liveValue(core.node(name)?.entries.find((entry) => entry.key === key));
   }
 
   /** See `NodeKeys.nodes`. */

@@ -20,6 +20,7 @@ export type {
   NodeEventMap,
   NodeLifeEvent,
   NodeReplacement,
+  TagsEvent,
   UpsertKeyEvent,
 } from "./view/events.ts";
 export type { DiscoveryHealth, LastError, NodeHealth } from "./status/health.ts";
@@ -41,5 +42,7 @@ export type {
 } from "../gossip/scuttlebutt/mod.ts";
 export type { AddressFailure } from "../gossip/strategy.ts";
 export type { StreamCounts } from "./driver/streams.ts";
-export type { Peer, PeerState } from "../shard/peer.ts";
+export type { Peer, PeerState, Tags } from "../shard/peer.ts";
+export type { TagsInit } from "../gossip/tags.ts";
+export type { ShardByTags } from "./view/tag_sharding.ts";
 export type { SecretOptions } from "../transport/secure/secret_options.ts";

@@ -9,10 +9,11 @@ import { type NodePageOptions, nodePageRoutes } from "./status/routes.ts";
 import type { Registry } from "../metrics/registry.ts";
 import { metricsRoutes } from "../metrics/routes.ts";
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
-import type { Peer, PeerState } from "../shard/peer.ts";
+import type { Peer, PeerState, Tags } from "../shard/peer.ts";
+import type { TagsInit } from "../gossip/tags.ts";
 import type { Sharder } from "../shard/sharder.ts";
 import type { Hono } from "../transport/http2.ts";
-import { begin, declare, end } from "./lifecycle/lifecycle.ts";
+import { begin, declare, end, resolveAddress, setTags } from "./lifecycle/lifecycle.ts";
 import { nodeParts } from "./_node_parts.ts";
 import type { NodeParts } from "./_node_parts.ts";
 import { checkJoinAddresses } from "./lifecycle/addresses.ts";
@@ -102,9 +103,9 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     return this.#options.name;
   }
 
-  /** The address at which peers reach this node. */
+  /** The address at which peers reach this node. A host name is replaced by its IP address when the node starts. */
   get advertiseAddr(): string {
-    return this.#options.advertiseAddr;
+    return this.#parts.address.value;
   }
 
   /** The cluster's name. */
@@ -114,7 +115,12 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
 
   /** The node's current state. A new node is a viewer. */
   get currentState(): PeerState {
-    return this.#parts.core.state;
+    return this.#parts.core.current.state;
+  }
+
+  /** This node's tags. Frozen. */
+  get tags(): Tags {
+    return this.#parts.core.tags;
   }
 
   /**
@@ -154,13 +160,14 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   /** A snapshot of the node's health, as plain data for a status page. */
   get health(): NodeHealth {
     return healthOf(this.#options, {
-      generation: this.#parts.core.generation ?? this.#options.generation,
+      addr: this.advertiseAddr,
+      generation: this.#parts.core.current.generation ?? this.#options.generation,
       phase: this.#phase,
-      state: this.#parts.core.state,
+      state: this.#parts.core.current.state,
       admitted: this.admitted,
       isolated: this.#parts.isolation.isIsolated,
       members: this.peers,
-      healthScore: this.#parts.core.stats.healthScore,
+      healthScore: this.#parts.core.current.stats.healthScore,
       discovery: this.#parts.joining.health,
       lastError: this.#parts.reports.lastError,
     });
@@ -227,12 +234,17 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @throws {JoinError} When `addresses` is not empty, excludes this node, and no given or discovered
    * address could be joined. The node keeps running and retrying.
    * @throws {StoppedError} When the node is stopped before or during the call.
+   * @throws {Error} When a host name in `advertiseAddr` does not resolve. The node has not started.
    * @throws {TypeError} When an address is invalid. The call has no effect.
    */
   async start(addresses: readonly string[] = [], options: CallOptions = {}): Promise<void> {
     this.#requireMember("start the node");
     options.signal?.throwIfAborted();
     const given = checkJoinAddresses(addresses);
+    if (!this.#parts.address.isResolved) {
+      await resolveAddress(this.#parts, "start the node", options);
+      this.#requireMember("start the node");
+    }
     this.#begin();
     try {
       await this.#parts.calls.run(
@@ -264,11 +276,38 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
     const before = this.#turn;
     const change = this.#parts.calls.run(action, options, async (scope) => {
       await before;
+      if (!this.#parts.address.isResolved) await this.#parts.address.resolve(action, scope);
       scope.throwIfAborted();
       await declare(this.#parts, state);
     });
     this.#turn = before.then(() => change).catch(() => {}); // a cancelled call must not let later ones overtake
     await change;
+  }
+
+  /**
+   * Replaces all of this node's tags, also before it starts. They appear in {@link Node.peers} at
+   * once, and reach the other nodes by gossip. A tag whose value is `undefined` is omitted.
+   *
+   * @example Usage
+   * ```ts
+   * import { Node } from "@ck/cluster/membership";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const tags = { role: "ingester", canary: "yes" };
+   * await using node = new Node({ name: "a", advertiseAddr: "127.0.0.1:8080", clusterName: "shop", tags });
+   * node.setTags({ ...node.tags, version: "1.4.2", canary: undefined });
+   *
+   * assertEquals(node.peers[0]!.tags, { role: "ingester", version: "1.4.2" });
+   * ```
+   *
+   * @throws {RangeError} When they exceed 512 bytes as JSON, or hold an invalid weight for
+   * `shardByTags`. Nothing changed, in all cases.
+   * @throws {TypeError} When a value is not a string, or the gossip protocol carries no tags.
+   * @throws {StoppedError} When the node is stopped.
+   */
+  setTags(tags: TagsInit): void {
+    this.#requireMember("set the tags");
+    setTags(this.#parts, this.#options, tags);
   }
 
   /**
@@ -289,7 +328,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
   }
 
   /**
-   * The keys that nodes own, with `gossip: scuttlebutt()`: {@link NodeKeys.set}, {@link NodeKeys.of}, {@link NodeKeys.watch}, and how such
+   * The keys that nodes own, with `gossip: scuttlebutt()`: {@link NodeKeys.set}, {@link NodeKeys.get}, {@link NodeKeys.watch}, and how such
    * a node joins by name and leaves without stopping.
    */
   get keys(): NodeKeys {

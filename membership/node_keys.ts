@@ -5,7 +5,7 @@
  */
 import type { LocalWrite, NodeMetadata, NodeState } from "../gossip/scuttlebutt/mod.ts";
 import type { CallOptions } from "../kit/calls.ts";
-import { leave } from "./lifecycle/lifecycle.ts";
+import { leave, resolveAddress } from "./lifecycle/lifecycle.ts";
 import type { NodeParts } from "./_node_parts.ts";
 import { joinAddresses } from "./lifecycle/addresses.ts";
 
@@ -43,7 +43,7 @@ export interface NodeKeysHost {
  * await node.keys.join([]);
  * node.keys.set("version", "1.4.2");
  *
- * assertEquals(node.keys.of("a")?.entries.map(({ key, value }) => [key, value]), [["version", "1.4.2"]]);
+ * assertEquals(node.keys.get("a", "version"), "1.4.2");
  * await node.stop();
  * ```
  */
@@ -82,6 +82,18 @@ export class NodeKeys {
   /** The node itself, with its keys. Frozen. @throws {TypeError} When the gossip protocol's nodes own no keys. */
   get own(): NodeState {
     return this.#parts.keyValues.require("read the local keys").localNode;
+  }
+
+  /**
+   * Returns the locally known value of one key of a node, in constant time. It is `undefined` if
+   * the node or the key is unknown, or the key was deleted. A node that is down or has left keeps
+   * its keys until it expires.
+   *
+   * @param name The name of the node, which may be this one.
+   * @throws {TypeError} When an argument is not a string, or the gossip protocol's nodes own no keys.
+   */
+  get(name: string, key: string): string | undefined {
+    return this.#parts.keyValues.get(name, key);
   }
 
   /**
@@ -126,6 +138,7 @@ export class NodeKeys {
    * @throws {JoinError} When every attempt failed. The node keeps running and retrying.
    * @throws {TypeError} Before any attempt, when an address is invalid or the gossip protocol has no
    * keys (use {@link Node.start} instead).
+   * @throws {Error} When a host name in `advertiseAddr` does not resolve. The node has not started.
    * @throws {DOMException} `InvalidStateError` when the node has left.
    * @throws {StoppedError} When the node is stopped, before or during the call.
    */
@@ -133,12 +146,16 @@ export class NodeKeys {
     addresses: readonly string[],
     options: CallOptions = {},
   ): Promise<readonly string[]> {
-    const { keyValues, calls, joining, advertiseAddr } = this.#parts;
+    const { keyValues, calls, joining, address } = this.#parts;
     const { requireMember, begin, startRejoin } = this.#host;
     requireMember("join");
     keyValues.require("join by name");
     options.signal?.throwIfAborted();
-    const given = joinAddresses(addresses, advertiseAddr);
+    const given = joinAddresses(addresses, address.value);
+    if (!address.isResolved) {
+      await resolveAddress(this.#parts, "join", options);
+      requireMember("join");
+    }
     begin();
     try {
       return await calls.run("join", options, (scope) => joining.join(given, scope));
@@ -161,6 +178,10 @@ export class NodeKeys {
     this.#host.requireRunning("leave");
     this.#parts.keyValues.require("leave without stopping");
     options.signal?.throwIfAborted();
+    if (!this.#parts.address.isResolved) {
+      await resolveAddress(this.#parts, "leave", options);
+      this.#host.requireRunning("leave");
+    }
     this.#host.left();
     await leave(this.#parts, options);
   }

@@ -11,13 +11,16 @@ import type { Address, GossipStrategy } from "../gossip/strategy.ts";
 import type { Prng } from "../kit/pure/prng.ts";
 import { swim } from "../gossip/swim/swim.ts";
 import type { Registry } from "../metrics/registry.ts";
-import type { PeerState } from "../shard/peer.ts";
+import { checkTags, type TagsInit } from "../gossip/tags.ts";
+import { checkLocalWeight, checkShardByTags, type ShardByTags } from "./view/tag_sharding.ts";
+import type { PeerState, Tags } from "../shard/peer.ts";
 import { ring } from "../shard/ring.ts";
 import type { Algorithm } from "../shard/placement.ts";
 import { http2 } from "../transport/http2.ts";
 import type { ClientTlsOptions, Hono } from "../transport/http2.ts";
 import { checkClientTls } from "../transport/tls/credentials.ts";
 import type { Transport } from "../transport/transport.ts";
+import { readAddress } from "../kit/addresses.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import { systemClock } from "../kit/clock.ts";
 import type { Clock } from "../kit/clock.ts";
@@ -71,8 +74,9 @@ export interface NodeOptions extends SecretOptions {
    */
   readonly name?: string;
   /**
-   * Where peers reach the node: an IP address with a port, `10.0.0.1:8080` or `[2001:db8::1]:8080`. `advertiseAddress` of
-   * `@ck/cluster/advertise` finds it.
+   * Where peers reach the node: `10.0.0.1:8080`, `[2001:db8::1]:8080` or `app-0.app:8080`. `advertiseAddress` of
+   * `@ck/cluster/advertise` finds it. A host name is resolved once, when the node starts, and peers
+   * see the IP address.
    */
   readonly advertiseAddr: Address;
   /**
@@ -84,13 +88,17 @@ export interface NodeOptions extends SecretOptions {
   readonly gossip?: GossipStrategy;
   /** The key placement algorithm, run only when {@link Node.sharder} is read. @default {ring({ tokens: 512 })} */
   readonly sharder?: Algorithm;
+  /** The initial tags: strings of at most 512 bytes together, as JSON. See {@link Node.setTags}. @default {{}} */
+  readonly tags?: TagsInit;
+  /** Makes {@link Node.sharder} select, weigh and zone peers by their tags. @default {undefined} it ignores tags */
+  readonly shardByTags?: ShardByTags;
   /** The transport. It is closed with the node and cannot serve another. @default {http2({ tls })} */
   readonly transport?: NodeTransport;
   /** TLS of the default transport towards peers; not together with `transport`. @default {undefined} cleartext */
   readonly tls?: ClientTlsOptions;
   /** Finds peers at every start and rejoin round. @default {undefined} only the addresses given to start */
   readonly discovery?: Discovery;
-  /** Resolves host names among the addresses given to {@link Node.start}. @default {systemResolver()} */
+  /** Resolves host names in `advertiseAddr` and among the addresses given to {@link Node.start}. @default {systemResolver()} */
   readonly resolver?: DnsResolver;
   /**
    * The destination of log lines; `false` disables logging.
@@ -134,9 +142,11 @@ export interface NodeOptions extends SecretOptions {
 export interface ResolvedNodeOptions extends
   Omit<
     Required<NodeOptions>,
-    "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry" | "secret"
+    "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry" | "secret" | "shardByTags"
   > {
   readonly secret: string | undefined;
+  readonly tags: Tags;
+  readonly shardByTags: ShardByTags | undefined;
   readonly limits: Required<NodeLimits>;
   readonly logger: Logger;
   readonly discovery: Discovery | undefined;
@@ -153,6 +163,8 @@ const known: { readonly [Option in keyof Required<NodeOptions>]: true } = {
   clusterName: true,
   gossip: true,
   sharder: true,
+  tags: true,
+  shardByTags: true,
   transport: true,
   tls: true,
   secret: true,
@@ -201,6 +213,11 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   const generated = options.name === undefined ? gossip.newName?.(random) : undefined;
   const name = text("name", generated ?? options.name, 1);
   const sharder = methods("sharder", options.sharder, ["place"]) ?? ring({ tokens: 512 });
+  const tags = checkTags("create a node", options.tags === undefined ? {} : options.tags);
+  const shardByTags = options.shardByTags === undefined
+    ? undefined
+    : checkShardByTags(options.shardByTags, sharder);
+  checkLocalWeight("create a node", tags, shardByTags);
   const discovery = methods("discovery", options.discovery, ["discover"]);
   const resolver = methods("resolver", options.resolver, ["resolve4", "resolve6"]);
   const logger = options.logger === false ? SILENT : harmless(
@@ -246,6 +263,8 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
     clusterName,
     gossip,
     sharder,
+    tags,
+    shardByTags,
     ...secrets,
     transport,
     discovery,
@@ -297,7 +316,7 @@ function defaultTransport(tls: ClientTlsOptions | undefined): NodeTransport {
 function checkAdvertiseAddr(value: unknown): Address {
   const split = typeof value === "string" ? splitHostPort(value) : undefined;
   if (split === undefined) {
-    fail(TypeError, "advertiseAddr", "must be an IP address with a port from 1 to 65535", value);
+    fail(TypeError, "advertiseAddr", "must be host:port with a port from 1 to 65535", value);
   }
   if (split.port === undefined) fail(TypeError, "advertiseAddr", "must have a port", value);
   if (split.host.includes("%")) {
@@ -305,7 +324,8 @@ function checkAdvertiseAddr(value: unknown): Address {
   }
   const ip = parseIp(split.host);
   if (ip === undefined) {
-    fail(TypeError, "advertiseAddr", "must be an IP address with a port, not a host name", value);
+    const read = { action: "create a node", subject: "'advertiseAddr'", hasDefaultPort: false };
+    return hostPort(readAddress(value, read).host, split.port);
   }
   if (isUnspecified(ip)) {
     fail(RangeError, "advertiseAddr", "must be an address that peers can dial", value);

@@ -33,7 +33,13 @@ const codec = new PacketCodec({ label: "sim", random: () => 0.5 });
 const streams = new StreamCodec({ label: "sim", random: () => 0.5 });
 const addr = Uint8Array.of(10, 0, 0, 1);
 const peer = (name: string, fields: Partial<Peer> = {}): Peer =>
-  Object.freeze({ name, addr: "10.0.0.0:80", self: false, state: "viewer", ...fields });
+  Object.freeze({
+    name,
+    addr: fields.self ? "10.0.0.0:80" : "10.0.0.9:80",
+    self: false,
+    state: "viewer",
+    ...fields,
+  });
 const list = (...peers: Peer[]): readonly Peer[] => Object.freeze(peers);
 
 function made(
@@ -236,6 +242,7 @@ describe("invariants on broken traces", () => {
         list(peer("b")),
         list({ ...self, state: "participant" }),
         list({ ...self, addr: "elsewhere:1" }),
+        list(self, peer("b", { addr: self.addr })),
       ]
     ) breaks("view-well-formed", () => watcher.viewed(a, { before: [], peers }));
   });

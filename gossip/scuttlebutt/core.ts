@@ -1,4 +1,4 @@
-import type { Peer, PeerState } from "../../shard/peer.ts";
+import type { Peer, PeerState, Tags } from "../../shard/peer.ts";
 import type { PhiEstimator } from "../phi.ts";
 import type {
   GossipContext,
@@ -13,14 +13,15 @@ import { StateAnnouncer } from "./liveness/state_announcer.ts";
 import { DigestPager } from "./exchange/digest.ts";
 import { Joins } from "./liveness/joins.ts";
 import { Leaving } from "./liveness/leaving.ts";
-import type { LocalWrite, NodeMetadata, NodeState } from "./state/model.ts";
+import { liveValue, type LocalWrite, type NodeMetadata, type NodeState } from "./state/model.ts";
 import type { ScuttlebuttSettings } from "./options.ts";
 import { Packets } from "./exchange/packets.ts";
 import type { Parts } from "./parts.ts";
 import { byId, type NodeRecord } from "./state/record.ts";
 import { Rotation } from "./exchange/rotation.ts";
+import { SharedAddresses } from "./liveness/shared_addresses.ts";
 import { Self } from "./state/self.ts";
-import { type Counts, counts, populationOf, type ScuttlebuttStats } from "./stats.ts";
+import { type Counts, counts, populationOf, type ScuttlebuttStats, totalsOf } from "./stats.ts";
 import { Streams } from "./exchange/streams.ts";
 import { NodeTable } from "./state/table.ts";
 import { Turn } from "./turn.ts";
@@ -45,10 +46,12 @@ export class ScuttlebuttCore implements GossipCore {
   readonly #streams: Streams;
   readonly #joins: Joins;
   readonly #leaving: Leaving;
+  readonly #sharedAddresses: SharedAddresses;
   readonly #announcer: StateAnnouncer;
   readonly #rotation: Rotation;
   readonly #warnings: Warnings;
   #started = false;
+  #hasNewTags = false;
   #shownGeneration = -1;
   #nextRound = Infinity;
   #nextSync = Infinity;
@@ -74,12 +77,14 @@ export class ScuttlebuttCore implements GossipCore {
       generation: context.generation,
       addr: context.address,
     });
+    if (context.tags !== undefined) self.setTags(context.tags);
     this.#rotation = new Rotation(turn);
     const table = this.#table = new NodeTable({
       settings,
       turn,
       self,
-      appeared: ({ id }) => {
+      appeared: ({ id, addr }) => {
+        this.#sharedAddresses.claimed(addr);
         this.#rotation.add(id);
         this.#pager.add(id);
       },
@@ -91,7 +96,9 @@ export class ScuttlebuttCore implements GossipCore {
     const packets = this.#packets = new Packets({
       ...parts,
       more: (from) => this.#streams.sync(from),
+      responded: (source, exchange) => this.#sharedAddresses.responded(source, exchange),
     });
+    this.#sharedAddresses = new SharedAddresses({ table, syn: (to) => packets.syn(to) });
     const streams = this.#streams = new Streams({
       ...parts,
       requestEntries: (to, wants) => packets.syn(to, wants),
@@ -110,7 +117,7 @@ export class ScuttlebuttCore implements GossipCore {
   /** See {@link GossipCore.deadline}. */
   get deadline(): number {
     // The first step is due immediately, to emit the initial effects.
-    return this.#started ? this.#nextRound : this.#turn.now;
+    return this.#started && !this.#hasNewTags ? this.#nextRound : this.#turn.now;
   }
 
   /** See {@link GossipCore.peers}. */
@@ -144,20 +151,6 @@ export class ScuttlebuttCore implements GossipCore {
 
   /** Statistics specific to Scuttlebutt. */
   get scuttlebuttStats(): ScuttlebuttStats {
-    const { clock } = this.#turn;
-    let stateBytes = 0;
-    let liveEntries = 0;
-    let tombstones = 0;
-    let internalEntries = 0;
-    let worstSuspicion = 0;
-    for (const record of this.#table.records) {
-      stateBytes += record.bytes;
-      liveEntries += record.liveKeys;
-      tombstones += record.tombstones;
-      internalEntries += record.size - record.liveKeys - record.tombstones;
-      if (!this.#table.isLive(record)) continue;
-      worstSuspicion = Math.max(worstSuspicion, record.detector!.suspicion(clock));
-    }
     return Object.freeze({
       ...this.#counts,
       ...populationOf(this.#table.records),
@@ -167,14 +160,10 @@ export class ScuttlebuttCore implements GossipCore {
       rounds: this.#turn.round,
       digestBytes: this.#pager.bytes,
       digestCoverage: this.#table.coverage.part,
-      stateBytes,
-      liveEntries,
-      tombstones,
-      internalEntries,
+      ...totalsOf(this.#table, this.#turn.clock),
       graves: this.#table.tombstoneCount,
       compactions: this.#self.compactions,
       backlogBytes: this.#backlogBytes,
-      worstSuspicion,
       stalledMs: this.#stalledMs,
     });
   }
@@ -187,6 +176,11 @@ export class ScuttlebuttCore implements GossipCore {
   /** A node with its entries, the node itself included; `undefined` when it is not known. Frozen. */
   node(id: string): NodeState | undefined {
     return this.#table.get(id)?.snapshot(this.#turn);
+  }
+
+  /** The value of one node's key; `undefined` if it is deleted or internal, or either is unknown. */
+  value(id: string, key: string): string | undefined {
+    return liveValue(this.#table.get(id)?.entry(key));
   }
 
   /**
@@ -235,6 +229,12 @@ export class ScuttlebuttCore implements GossipCore {
     return this.#self.delete(key);
   }
 
+  /** See {@link GossipCore.setTags}. */
+  setTags(tags: Tags): void {
+    this.#self.setTags(tags);
+    this.#hasNewTags = true;
+  }
+
   /** See {@link GossipCore.reader}. */
   reader(_kind: "request" | "response"): MessageReader {
     return new StreamReader({ maxStreamBytes: this.#settings.maxStreamBytes });
@@ -250,12 +250,15 @@ export class ScuttlebuttCore implements GossipCore {
       const { gossipIntervalMs, syncIntervalMs } = this.#settings;
       this.#nextRound = turn.now + gossipIntervalMs * (0.1 + 0.9 * turn.random());
       if (syncIntervalMs > 0) this.#nextSync = turn.now + syncIntervalMs * (1 + turn.random());
-    } else if (input.type === "timeout" && now < this.#nextRound) return NOTHING;
-    else this.#advance(now);
+    } else if (input.type === "timeout" && now < this.#nextRound && !this.#hasNewTags) {
+      return NOTHING;
+    } else this.#advance(now);
     this.#take(input);
+    this.#sharedAddresses.check();
     this.#announcer.confirm();
     const { record } = this.#self;
-    if (this.#shownGeneration !== record.generation) {
+    if (this.#shownGeneration !== record.generation || this.#hasNewTags) {
+      this.#hasNewTags = false;
       this.#shownGeneration = record.generation;
       if (!record.left) this.#table.list(record);
     }
@@ -327,6 +330,7 @@ export class ScuttlebuttCore implements GossipCore {
     this.#self.record.heartbeat++;
     this.#gossip();
     this.#joins.round();
+    this.#sharedAddresses.round();
   }
 
   #gossip(): void {

@@ -41,5 +41,5 @@ export type {
   StrategyEvent,
 } from "../strategy.ts";
 export type { Prng } from "../../kit/pure/prng.ts";
-export type { Peer, PeerState } from "../../shard/peer.ts";
+export type { Peer, PeerState, Tags } from "../../shard/peer.ts";
 export * from "./wire/mod.ts";

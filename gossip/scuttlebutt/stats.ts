@@ -1,5 +1,6 @@
 import type { DurationStats } from "../../kit/pure/durations.ts";
 import type { ScuttlebuttEvent } from "./state/model.ts";
+import type { NodeTable } from "./state/table.ts";
 
 /**
  * The result of an outbound stream exchange:
@@ -122,4 +123,28 @@ export function populationOf(
     else nodesUp++;
   }
   return { nodesUp, nodesDown, nodesLeft };
+}
+
+/** Sums the entries of all records, and finds the highest suspicion of a live peer. */
+export function totalsOf(
+  table: NodeTable,
+  clock: number,
+): Pick<
+  ScuttlebuttStats,
+  "stateBytes" | "liveEntries" | "tombstones" | "internalEntries" | "worstSuspicion"
+> {
+  let stateBytes = 0;
+  let liveEntries = 0;
+  let tombstones = 0;
+  let internalEntries = 0;
+  let worstSuspicion = 0;
+  for (const record of table.records) {
+    stateBytes += record.bytes;
+    liveEntries += record.liveKeys;
+    tombstones += record.tombstones;
+    internalEntries += record.size - record.liveKeys - record.tombstones;
+    if (!table.isLive(record)) continue;
+    worstSuspicion = Math.max(worstSuspicion, record.detector!.suspicion(clock));
+  }
+  return { stateBytes, liveEntries, tombstones, internalEntries, worstSuspicion };
 }

@@ -1,4 +1,4 @@
-import type { Peer, PeerState } from "../../shard/peer.ts";
+import type { Peer, PeerState, Tags } from "../../shard/peer.ts";
 import type {
   GossipContext,
   GossipCore,
@@ -22,6 +22,8 @@ import type { Alive, PacketMessage, User } from "./messages.ts";
 import type { SwimSettings } from "./options.ts";
 import { PeerStates } from "./members/peer_states.ts";
 import { Prober } from "./detection/probe.ts";
+import { watchedSeed } from "./detection/seed_watch.ts";
+import { SharedAddresses } from "./detection/shared_addresses.ts";
 import { Self } from "./members/self.ts";
 import type { Timer } from "./timers.ts";
 import { Turn } from "./turn.ts";
@@ -51,6 +53,7 @@ export class SwimCore implements GossipCore {
   readonly #acks = new Acks();
   readonly #responder: ProbeResponder;
   readonly #prober: Prober;
+  readonly #sharedAddresses: SharedAddresses;
   readonly #exchanges: Exchanges;
   /** State changes whose broadcast is in progress. */
   readonly #waiting = new Set<number>();
@@ -59,6 +62,7 @@ export class SwimCore implements GossipCore {
   #left = false;
   #shownGeneration = -1;
   #started = false;
+  #hasNewTags = false;
 
   /** @throws {RangeError} When the context is outside its ranges. */
   constructor(settings: SwimSettings, context: GossipContext) {
@@ -124,8 +128,14 @@ export class SwimCore implements GossipCore {
       verify: (update) => responder.verify(update, accept),
     });
     const parts = { ...shared, dissemination, refuter, events: states };
-    const alive = this.#alive = new AliveTransitions({ ...parts, admission });
     const failures = this.#failures = new FailureTransitions(parts);
+    const addresses = this.#sharedAddresses = new SharedAddresses({
+      ...shared,
+      dissemination,
+      failures,
+      acks,
+    });
+    const alive = this.#alive = new AliveTransitions({ ...parts, admission, addresses });
     this.#prober = new Prober({
       ...shared,
       dissemination,
@@ -134,6 +144,7 @@ export class SwimCore implements GossipCore {
       failures,
       acks,
       memberEvents,
+      watched: () => watchedSeed(this.peers, this.#exchanges.onlySeed),
     });
     this.#exchanges = new Exchanges({
       ...shared,
@@ -143,13 +154,14 @@ export class SwimCore implements GossipCore {
       user: (message) => this.#user(message),
     });
     alive.bootstrap();
+    if (context.tags !== undefined) states.setTags(context.tags);
     this.#emitView();
   }
 
   /** See {@link GossipCore.deadline}. */
   get deadline(): number {
     // The first step is due immediately, to emit the initial effects.
-    return this.#started ? this.#turn.timers.deadline : this.#turn.now;
+    return this.#started && !this.#hasNewTags ? this.#turn.timers.deadline : this.#turn.now;
   }
 
   /** See {@link GossipCore.peers}. */
@@ -185,20 +197,29 @@ export class SwimCore implements GossipCore {
     return this.#streams.reader({ label: kind === "request" });
   }
 
+  /** See {@link GossipCore.setTags}. */
+  setTags(tags: Tags): void {
+    this.#states.setTags(tags);
+    this.#hasNewTags = true;
+  }
+
   /** See {@link GossipCore.step}. */
   step(input: GossipInput, now: number): readonly GossipEffect[] {
     const turn = this.#turn;
     if (this.#started) {
       const late = now - turn.timers.deadline;
-      if (input.type === "timeout" && late < 0) return NOTHING;
+      if (input.type === "timeout" && late < 0 && !this.#hasNewTags) return NOTHING;
       turn.now = now;
       if (late > this.#settings.lagThresholdMs) this.#stalled(late);
     } else {
       this.#started = true;
       turn.now = now;
     }
+    this.#hasNewTags = false;
     this.#take(input);
     turn.timers.run(now);
+    this.#sharedAddresses.check();
+    this.#states.restoreTags();
     if (this.#waiting.size > 0 || this.#leaving.length > 0) this.#endWaiting();
     this.#dissemination.arm();
     this.#emitView();
@@ -247,7 +268,8 @@ export class SwimCore implements GossipCore {
   #message(message: PacketMessage): void {
     switch (message.type) {
       case "ping":
-        return this.#responder.ping(message);
+        this.#responder.ping(message);
+        return this.#exchanges.pinged(message);
       case "indirectPing":
         return this.#responder.relay(message);
       case "ack":

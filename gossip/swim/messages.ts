@@ -169,6 +169,18 @@ export interface StateMessage {
   readonly newState: number;
   /** Lamport time, uint64. */
   readonly time: bigint;
+  /** An extension, which ckit and releases before 0.5.0 skip, and drop when they relay the message. */
+  readonly tags?: DeclaredTags;
+}
+
+/** A node's tags. A relay may drop them from a declaration, so they have a time of their own. */
+export interface DeclaredTags {
+  /** The encoded tags; not yet validated. */
+  readonly json: string;
+  /** The Lamport time of the declaration that carried them. */
+  readonly time: bigint;
+  /** The generation that they belong to, unless the node announces none. */
+  readonly generation: number | undefined;
 }
 
 /** ckit's local state (a push/pull's user state). */

@@ -17,12 +17,13 @@ export type {
   Refusal,
 } from "../strategy.ts";
 export type { Prng } from "../../kit/pure/prng.ts";
-export type { Peer, PeerState } from "../../shard/peer.ts";
+export type { Peer, PeerState, Tags } from "../../shard/peer.ts";
 export type { SwimOptions, SwimPreset } from "./options.ts";
 export type {
   Ack,
   Alive,
   Dead,
+  DeclaredTags,
   IndirectPing,
   LocalState,
   Nack,

@@ -37,7 +37,7 @@ export function setUp(
   const log: string[] = transport.calls;
   const faults: unknown[] = [];
   const driver = new Driver({
-    core,
+    core: { current: core },
     transport,
     clock,
     host: {

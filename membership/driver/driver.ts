@@ -46,8 +46,8 @@ export interface DriverHost {
 
 /** Options of {@link Driver}. */
 export interface DriverOptions {
-  /** The protocol. */
-  readonly core: GossipCore;
+  /** The protocol's core, which stays the same once the driver runs. */
+  readonly core: { readonly current: GossipCore };
   /** The network. Owned by the driver from now on: closed with it. */
   readonly transport: Transport;
   readonly clock: Clock;
@@ -119,7 +119,7 @@ interface Operation {
  * packet or an observer's state change, are queued until the preceding effects are done.
  */
 export class Driver {
-  readonly #core: GossipCore;
+  readonly #core: DriverOptions["core"];
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #host: DriverHost;
@@ -167,7 +167,7 @@ export class Driver {
       requestTimeoutMs: options.requestTimeoutMs ?? 2_000,
       acceptedTimeoutMs: options.acceptedTimeoutMs ?? 10_000,
       maxAcceptedExchanges: options.maxAcceptedExchanges ?? 128,
-      reader: () => this.#core.reader("request"),
+      reader: () => this.#core.current.reader("request"),
       request: (exchange, bytes) => this.#feed({ type: "request", exchange, bytes }),
       replied: (exchange, ok) => this.#feed({ type: "replied", exchange, ok }),
       refused: (reason, error) => this.#refuse(reason, error),
@@ -201,6 +201,11 @@ export class Driver {
     });
     this.#state = "running";
     this.#feed({ type: "timeout" }); // the first step emits the initial effects
+  }
+
+  /** Steps the core after a call that made it due. */
+  wake(): void {
+    this.#feed({ type: "timeout" });
   }
 
   /** Joins through `addresses`. @throws {OperationError} When none responds. */
@@ -267,13 +272,13 @@ export class Driver {
     }
     this.#inbox = [];
     this.#stepping = false;
-    if (this.#state === "running") this.#timer.arm(this.#core.deadline);
+    if (this.#state === "running") this.#timer.arm(this.#core.current.deadline);
   }
 
   #step(input: GossipInput): void {
     let effects: readonly GossipEffect[];
     try {
-      effects = this.#core.step(input, this.#clock.now());
+      effects = this.#core.current.step(input, this.#clock.now());
     } catch (error) {
       this.#host.faulted(error);
       if ("operation" in input) this.#takeOperation(input.operation)?.reject(error);
@@ -361,7 +366,7 @@ export class Driver {
         clock: this.#clock,
         to: effect.to,
         bytes: effect.bytes,
-        reader: this.#core.reader("response"),
+        reader: this.#core.current.reader("response"),
         timeoutMs: effect.timeoutMs,
         abort,
         release: (conn) => this.#track(this.#lingering.close(conn)),

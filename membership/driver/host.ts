@@ -3,10 +3,12 @@ import type { Admission } from "../lifecycle/admission.ts";
 import type { DriverHost } from "./driver.ts";
 import type { NodeEventMap } from "../view/events.ts";
 import type { Isolation } from "../lifecycle/isolation.ts";
+import type { Joining } from "../lifecycle/joining.ts";
 import type { KeyValues } from "../key_values.ts";
 import type { Reachability } from "../lifecycle/reachability.ts";
 import type { Reports } from "../status/reports.ts";
 import { dispatchStrategyEvent } from "../view/strategy_events.ts";
+import { TagEvents } from "../view/tag_events.ts";
 import type { Tally } from "../../kit/pure/tally.ts";
 import type { View } from "../view/view.ts";
 import { difference } from "../view/peer_changes.ts";
@@ -20,6 +22,7 @@ export interface DriverHostParts {
   readonly metrics: () => NodeMetrics;
   readonly admission: () => Admission;
   readonly isolation: () => Isolation;
+  readonly joining: () => Joining;
   readonly counted: Tally;
   readonly refused: Tally;
   /** Whether the node is stopping, in which case observers are not notified. */
@@ -34,6 +37,7 @@ export function driverHost(parts: DriverHostParts): DriverHost {
   const { view, keyValues, reports, metrics, admission, counted, refused, isStopping } = parts;
   const dispatch = <Type extends keyof NodeEventMap>(type: Type, detail: NodeEventMap[Type]) =>
     parts.dispatch(new CustomEvent(type, { detail }));
+  const tagEvents = new TagEvents();
   return {
     peers(peers) {
       const before = view.peers;
@@ -48,9 +52,11 @@ export function driverHost(parts: DriverHostParts): DriverHost {
       admission().update(peers.length);
       parts.isolation().update(peers.length);
       parts.reachability.update(peers.length);
+      parts.joining().update();
       view.announce();
       keyValues.changed();
       dispatch("peers", view.peers);
+      for (const event of tagEvents.changes(peers)) if (!isStopping()) dispatch("tags", event);
     },
     conflict({ name, known, claimed }) {
       const conflict = Object.freeze({ name, known, claimed });
@@ -67,7 +73,10 @@ export function driverHost(parts: DriverHostParts): DriverHost {
     event(event) {
       if (isStopping()) return;
       keyValues.changed();
-      dispatchStrategyEvent(event, { reports, dispatch: parts.dispatch });
+      dispatchStrategyEvent(tagEvents.withTags(event, view.peers), {
+        reports,
+        dispatch: parts.dispatch,
+      });
     },
     counted(counter, by) {
       counted.add(counter, by);

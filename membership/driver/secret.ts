@@ -50,7 +50,8 @@ export function gossipTransport(
 
 /** Warns about a short secret, or about routes that admit anyone. */
 export function warnAboutSecret(
-  { transport, secret, gossip, advertiseAddr }: ResolvedNodeOptions,
+  { transport, secret, gossip }: ResolvedNodeOptions,
+  advertiseAddr: string,
   warn: (message: string) => void,
 ): void {
   if (secret !== undefined) warnIfShort(secret, warn);

@@ -43,6 +43,8 @@ export interface JoiningHost {
   readonly join: (addresses: readonly Address[]) => Promise<Outcome>;
   /** Addresses of the members that are alive, including this node. */
   readonly known: () => ReadonlySet<Address>;
+  /** Whether an address is this node's. */
+  readonly isOwn: (address: Address) => boolean;
 }
 
 const emptySearch: Search = Object.freeze({
@@ -60,6 +62,8 @@ export class Joining {
   /** Whether this node started before the other seeds, and has met no peer since. */
   #isFirst = false;
   #seeds: readonly string[] = [];
+  /** The peer addresses of the last search that found any. A stopped seed's name may have none. */
+  #found: readonly Address[] = [];
   #last:
     | (Omit<DiscoveryHealth, "ageMs"> & Pick<Search, "self"> & { readonly at: number })
     | undefined;
@@ -109,7 +113,7 @@ export class Joining {
     signal: AbortSignal,
     { discovery }: { readonly discovery: Discovery | undefined } = this.#options,
   ): Promise<Search> {
-    const { resolver, advertiseAddr, clock } = this.#options;
+    const { resolver, clock } = this.#options;
     if (given.length === 0 && discovery === undefined) return emptySearch;
     const failures: string[] = [];
     const unresolved: JoinFailure[] = [];
@@ -148,7 +152,9 @@ export class Joining {
       }),
     ]);
     const found = [...new Set(responses.flat())];
-    const addresses = found.filter((address) => address !== advertiseAddr);
+    const addresses = found.filter((address) => !this.#host.isOwn(address));
+    if (found.length > 0) this.#found = addresses;
+    this.update();
     const reasons = listed(failures, "; ");
     // Warn even if other seeds work, to expose typos, but only when the failures change.
     if (
@@ -249,6 +255,13 @@ export class Joining {
     return Object.freeze([...outcome.names ?? []]);
   }
 
+  /** Reports to the rejoin loop whether any seed is a member. Call it when the view changes. */
+  update(): void {
+    if (this.#found.length === 0) return this.#rejoin?.updateSeeds("none");
+    const known = this.#host.known();
+    this.#rejoin?.updateSeeds(this.#found.some((seed) => known.has(seed)) ? "present" : "missing");
+  }
+
   /** Starts the rejoin loop, using the seeds and discovery. Idempotent. */
   startRejoin(): void {
     this.#rejoin?.start();
@@ -262,7 +275,7 @@ export class Joining {
     return [isItself ? [] : this.#seeds, discovery?.source ?? []].flat();
   }
 
-  // A responding peer is always added to the view, unless it has this node's name.
+  // A responding peer is always added to the view, unless it has this node's name or address.
   #joined(message: string, fields: LogFields): void {
     const { reports, known } = this.#host;
     if (known().size > 1) reports.log("info", message, fields);

@@ -5,17 +5,29 @@ import { OperationError } from "../driver/driver.ts";
 import { StateTransitionError } from "../errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { ResolvedNodeOptions } from "../options.ts";
+import { checkTags, type TagsInit } from "../../gossip/tags.ts";
+import { checkLocalWeight } from "../view/tag_sharding.ts";
 import { warnAboutSecret } from "../driver/secret.ts";
+
+/** Resolves a host name in `advertiseAddr`, as the driver needs before it runs. @throws {Error} When that fails; nothing changed. */
+export function resolveAddress(
+  { address, calls }: NodeParts,
+  action: string,
+  options: CallOptions,
+): Promise<void> {
+  return calls.run(action, options, (scope) => address.resolve(action, scope));
+}
 
 /** Begins to gossip. @throws {Error} When the transport cannot serve; nothing changed. */
 export function begin(
-  { driver, reports, admission, isolation, localName }: NodeParts,
+  { driver, reports, admission, isolation, localName, address: { value: advertiseAddr } }:
+    NodeParts,
   options: ResolvedNodeOptions,
 ): void {
-  const { advertiseAddr, clusterName, minClusterSize } = options;
+  const { clusterName, minClusterSize } = options;
   driver.run();
   reports.log("info", "the node started", { advertiseAddr, clusterName });
-  warnAboutSecret(options, (message) => reports.security(message));
+  warnAboutSecret(options, advertiseAddr, (message) => reports.security(message));
   // Nodes without routes use in-memory networks, and a process may have several of those.
   if (options.transport.routes !== undefined) localName.enter();
   isolation.begin();
@@ -31,7 +43,7 @@ export async function declare(
   state: PeerState,
 ): Promise<void> {
   driver.run();
-  const from = core.state;
+  const from = core.current.state;
   const propagated = metrics.stateChangeStarted();
   try {
     await driver.changeState(state);
@@ -42,6 +54,19 @@ export async function declare(
     }
     throw error;
   }
+}
+
+/** See `Node.setTags`. */
+export function setTags(
+  { core, driver, showSelf }: NodeParts,
+  { shardByTags }: ResolvedNodeOptions,
+  given: TagsInit,
+): void {
+  const tags = checkTags("set the tags", given);
+  checkLocalWeight("set the tags", tags, shardByTags);
+  core.setTags(tags, driver.running);
+  if (driver.running) driver.wake();
+  else showSelf();
 }
 
 /** Sends the leave message and stops rejoining, but keeps serving. @throws {LeaveError} When no peer was notified. */

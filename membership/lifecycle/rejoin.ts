@@ -34,6 +34,11 @@ export interface RejoinOptions {
 
 const firstDelayMs = 1_000;
 
+/** Time for which rounds stay frequent after the last seed was lost. It may be gone permanently. */
+const seedSearchMs = 600_000;
+/** Bounds of the pause between those rounds, in a cluster of up to five members. */
+const minSeedPauseMs = 500, maxSeedPauseMs = 5_000;
+
 /**
  * Rejoins in the background. A split cluster merges as soon as any node discovers an address on the
  * other side.
@@ -44,6 +49,8 @@ export class Rejoin {
   #cancel: (() => void) | undefined;
   #round: Promise<void> | undefined;
   #aloneRounds = 0;
+  #hasSeed = false;
+  #seedLostAt = -Infinity;
 
   constructor(options: RejoinOptions) {
     this.#options = options;
@@ -52,6 +59,19 @@ export class Rejoin {
   /** Begins the rounds. Idempotent. */
   start(): void {
     if (this.#cancel === undefined && this.#round === undefined) this.#schedule();
+  }
+
+  /**
+   * Records whether any of the other seeds is a member. Rounds become frequent when the last one is
+   * lost, because a seed that lists no live node owns every key after a restart, until it is found.
+   */
+  updateSeeds(seeds: "present" | "missing" | "none"): void {
+    const isLost = this.#hasSeed && seeds === "missing";
+    this.#hasSeed = seeds === "present";
+    if (seeds !== "missing") this.#seedLostAt = -Infinity;
+    if (!isLost || this.#options.intervalMs <= maxSeedPauseMs) return;
+    this.#seedLostAt = this.#options.clock.now();
+    if (this.#cancel !== undefined && this.#round === undefined) this.#schedule();
   }
 
   /** Runs a round now, or awaits the one in progress. Never rejects. */
@@ -85,8 +105,15 @@ export class Rejoin {
   #schedule(): void {
     if (this.#closing.signal.aborted) return;
     const { clock, random, intervalMs, known } = this.#options;
-    this.#aloneRounds = known().size > 1 ? 0 : this.#aloneRounds + 1;
-    const pauseMs = roundPauseMs(this.#aloneRounds, { intervalMs, random });
+    const members = known().size;
+    this.#aloneRounds = members > 1 ? 0 : this.#aloneRounds + 1;
+    let pauseMs = roundPauseMs(this.#aloneRounds, { intervalMs, random });
+    if (clock.now() - this.#seedLostAt < seedSearchMs) {
+      // Pauses grow with the cluster, so that all members together try about twice a second.
+      const maxPauseMs = Math.max(maxSeedPauseMs, members * 1_000);
+      pauseMs = Math.min(pauseMs, minSeedPauseMs + random() * (maxPauseMs - minSeedPauseMs));
+    }
+    this.#cancel?.();
     this.#cancel = clock.setTimer(pauseMs, () => {
       void this.round().then(() => this.#schedule());
     });

@@ -72,6 +72,7 @@ export interface NodeHealth {
 /** The fields of {@link NodeHealth} that change at run time. */
 export type LiveHealth = Pick<
   NodeHealth,
+  | "addr"
   | "generation"
   | "phase"
   | "state"
@@ -84,12 +85,12 @@ export type LiveHealth = Pick<
 >;
 
 /** Completes a snapshot. */
-export function healthOf(options: ResolvedNodeOptions, live: LiveHealth): NodeHealth {
+export function healthOf(options: ResolvedNodeOptions, { addr, ...live }: LiveHealth): NodeHealth {
   const states = { viewer: 0, participant: 0, terminating: 0 };
   for (const peer of live.members) states[peer.state] += 1;
   return Object.freeze({
     name: options.name,
-    addr: options.advertiseAddr,
+    addr,
     clusterName: options.clusterName,
     gossip: options.gossip.name,
     minClusterSize: options.minClusterSize,

@@ -16,11 +16,12 @@ export function metricsOf(
   { core, driver, reports, ...readings }:
     & Pick<NodeMetricsOptions, "peers" | "gossip" | "observers">
     & {
-      readonly core: GossipCore;
+      readonly core: { readonly current: GossipCore };
       readonly driver: () => DriverStats;
       readonly reports: Reports;
     },
 ): NodeMetrics {
+  const measured = () => core.current as GossipCore & MeasuredCore;
   try {
     return nodeMetrics({
       ...(registry === undefined ? {} : { registry }),
@@ -29,11 +30,11 @@ export function metricsOf(
       protocol: gossip.name,
       ...(gossip.protocolVersion === undefined ? {} : { protocolVersion: gossip.protocolVersion }),
       transport: () => ({ ...driver(), ...transport.stats }), // the driver counts the single reads and writes
-      ...(isMeasured(core)
+      ...(isMeasured(core.current)
         ? {
           keyValues: {
-            stats: () => core.scuttlebuttStats,
-            phis: () => phisOf(core, clock.now()),
+            stats: () => measured().scuttlebuttStats,
+            phis: () => phisOf(measured(), clock.now()),
           },
         }
         : {}),

@@ -112,7 +112,8 @@ export class Reports {
 
   /** Warns that a join succeeded without adding a peer. */
   stillAlone(fields: LogFields): void {
-    const message = "the node is still alone: the responding peer may have the same name";
+    const message =
+      "the node is still alone: the responding peer may have the same name or address";
     this.#logThrottled(message, "warn", message, fields, true);
   }
 

@@ -27,7 +27,7 @@ export interface NodeStats {
 /** The inputs of {@link nodeStats}. */
 export interface NodeCounts {
   /** The protocol. */
-  readonly core: { readonly stats: GossipStats };
+  readonly core: { readonly current: { readonly stats: GossipStats } };
   readonly driver: { readonly stats: DriverStats };
   /** See {@link NodeStats.counted}. */
   readonly counted: Tally;
@@ -43,7 +43,7 @@ export function nodeStats(
   transport: { readonly stats: TransportStats },
 ): NodeStats {
   return Object.freeze({
-    gossip: core.stats,
+    gossip: core.current.stats,
     driver: driver.stats,
     transport: transport.stats,
     counted: counted.counts,

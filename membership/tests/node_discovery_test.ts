@@ -272,7 +272,8 @@ describe("Node discovery", () => {
     await during(create("a").start([]));
     const twin = create("b", { name: "a", logger: twins });
     await during(twin.start([addressOf("a")]));
-    const warning = "warn the node is still alone: the responding peer may have the same name";
+    const warning =
+      "warn the node is still alone: the responding peer may have the same name or address";
     assertEquals(twins.lines.filter((line) => line.startsWith("warn")), [warning]);
     await during(create("c", { logger: log }).start([addressOf("a")]));
     assertEquals(log.lines.filter((line) => line.startsWith("warn")), []);

@@ -99,7 +99,7 @@ describe("a Node that cannot reach its seeds", () => {
     await w.clock.advance(70_000);
     assert(
       logger.lines.includes(
-        "warn the node is still alone: the responding peer may have the same name",
+        "warn the node is still alone: the responding peer may have the same name or address",
       ),
     );
     assert(!logger.lines.includes("info missing peers were joined"));

@@ -5,7 +5,7 @@
  */
 import type { Address, Refusal } from "../../gossip/strategy.ts";
 import type { ScuttlebuttEvent } from "../../gossip/scuttlebutt/mod.ts";
-import type { Peer } from "../../shard/peer.ts";
+import type { Peer, Tags } from "../../shard/peer.ts";
 
 /** Two live nodes claim one name. */
 export interface NameConflict {
@@ -51,7 +51,23 @@ export interface GenerationRaise {
  */
 export type NodeLifeEvent = ScuttlebuttEvent & {
   readonly type: "join" | "leave" | "up" | "down" | "expired";
+  /** The peer's last known tags. Absent if it has none. */
+  readonly tags?: Tags;
 };
+
+/** A peer's tags changed, or arrived after its `join`. */
+export interface TagsEvent {
+  /** The event name. */
+  readonly type: "tags";
+  /** The peer's name. */
+  readonly id: string;
+  /** The peer's generation; 0 if it reports none. */
+  readonly generation: number;
+  /** All its tags. */
+  readonly tags: Tags;
+  /** Its tags before the change. */
+  readonly previous: Tags;
+}
 
 /** A peer's key was added or changed: `id`, `generation`, `key`, `value`. */
 export type UpsertKeyEvent = ScuttlebuttEvent & { readonly type: "upsertKey" };
@@ -87,6 +103,8 @@ export interface NodeEventMap {
   readonly up: NodeLifeEvent;
   /** The local failure detector marked a peer down. */
   readonly down: NodeLifeEvent;
+  /** A peer's tags changed. The sharder is already up to date. */
+  readonly tags: TagsEvent;
   /** Another node's key has a new value. */
   readonly upsertKey: UpsertKeyEvent;
   /** A peer's key was deleted. */

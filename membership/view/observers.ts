@@ -104,7 +104,7 @@ export class Observers {
 }
 
 /**
- * Wraps an observer so that it runs only when the participants or their addresses change. Viewers
+ * Wraps an observer so that it runs only when the participants, their addresses or their tags change. Viewers
  * and terminating nodes are ignored. The initial set is empty. Use each wrapper with one node only.
  *
  * @example Usage

@@ -1,5 +1,5 @@
 import { listed } from "../../kit/pure/words.ts";
-import { type Peer, samePeer } from "../../shard/peer.ts";
+import { type Peer, samePeer, sameTags } from "../../shard/peer.ts";
 
 /** Describes the peers that were added, changed or removed between two lists. */
 export function difference(before: readonly Peer[], after: readonly Peer[]): string {
@@ -16,10 +16,11 @@ export function difference(before: readonly Peer[], after: readonly Peer[]): str
   }
   const gone = new Map(before.slice(head, oldEnd).map((peer) => [peer.name, peer]));
   const changes: string[] = [];
-  for (const { name, addr, state } of after.slice(head, newEnd)) {
+  for (const { name, addr, state, tags } of after.slice(head, newEnd)) {
     const old = gone.get(name);
     gone.delete(name);
     if (old?.state !== state || old.addr !== addr) changes.push(`${name}: ${state}`);
+    else if (!sameTags(old.tags, tags)) changes.push(`${name}: tags`);
   }
   for (const name of gone.keys()) changes.push(`${name}: gone`);
   return listed(changes, ", ");

@@ -9,6 +9,7 @@ import { sharder } from "../../shard/sharder.ts";
 import type { Sharder } from "../../shard/sharder.ts";
 import { Observers, samePeers } from "./observers.ts";
 import type { Observer, ObserversHost } from "./observers.ts";
+import { described, selected, type ShardByTags, weightWarning } from "./tag_sharding.ts";
 import { watch, Watchers } from "../../kit/watch.ts";
 import type { WatchOptions } from "../../kit/watch.ts";
 
@@ -21,6 +22,7 @@ export interface ViewHost extends ObserversHost {
 /** The current peer list, the sharder made of it, its observers and its watchers. */
 export class View {
   readonly #algorithm: Algorithm;
+  readonly #byTags: ShardByTags | undefined;
   readonly #observers: Observers;
   readonly #watchers = new Watchers();
   readonly #host: ViewHost;
@@ -29,7 +31,8 @@ export class View {
   #sharded: readonly Peer[] | undefined;
 
   /** Creates a view of `peers`. */
-  constructor(peers: readonly Peer[], algorithm: Algorithm, host: ViewHost) {
+  constructor(peers: readonly Peer[], algorithm: Algorithm, host: ViewHost, byTags?: ShardByTags) {
+    this.#byTags = byTags;
     this.#host = host;
     this.#peers = frozen(peers);
     this.#algorithm = algorithm;
@@ -44,10 +47,12 @@ export class View {
   /** The sharder for the current peers, computed lazily. */
   get sharder(): Sharder {
     if (this.#sharder === undefined || this.#sharded !== this.#peers) {
-      this.#sharder = this.#sharder?.withPeers(this.#peers) ??
-        sharder(this.#algorithm, this.#peers);
+      const by = this.#byTags;
+      const peers = by === undefined ? this.#peers : selected(this.#peers, by);
+      this.#sharder = this.#sharder?.withPeers(peers) ??
+        sharder(this.#algorithm, peers, by && { describe: (peer) => described(peer, by) });
       this.#sharded = this.#peers;
-      const { warning } = this.#sharder;
+      const warning = this.#sharder.warning ?? (by && weightWarning(this.#sharder.peers, by));
       if (warning !== undefined) this.#host.sharderWarns(warning);
     }
     return this.#sharder;

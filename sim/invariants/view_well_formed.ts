@@ -12,7 +12,7 @@ interface Seen {
 
 /**
  * A view is frozen, sorted by name, free of duplicates, and has one accurate entry for the local
- * node. Only the range that changed is checked.
+ * node and no other at its address. Only the range that changed is checked.
  */
 export function viewWellFormed(): Watcher {
   const seen = new WeakMap<ProcessInfo, Seen>();
@@ -31,6 +31,12 @@ export function viewWellFormed(): Watcher {
       for (let i = Math.max(1, start); i < end; i++) {
         if (compareNames(peers[i - 1]!.name, peers[i]!.name) < 0) continue;
         fail(`${peers[i]!.name} is listed after ${peers[i - 1]!.name}`);
+      }
+      for (let i = start; i < end; i++) {
+        const { name, addr } = peers[i]!;
+        if (addr === proc.address && name !== proc.name) {
+          fail(`it lists ${name} at its own address`);
+        }
       }
       const self = selfOf(change, { known, start, shared }) ?? fail("it does not list itself once");
       if (self.name !== proc.name || self.addr !== proc.address || self.state !== proc.state) {

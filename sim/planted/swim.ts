@@ -150,8 +150,8 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["converges"],
     patches: [{
       file: "swim/members/failure_transitions.ts",
-      search: 'this.dead({ type: "dead", node, incarnation, from: self.name });\n    });\n  }',
-      replace: "void [node, incarnation, self];\n    });\n  }",
+      search: "      this.declareDead(member);\n",
+      replace: "",
     }],
   },
   {
@@ -209,6 +209,10 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     what: "An older declaration of a node's state replaces a newer one.",
     caughtBy: ["converges", "queues-drain"],
     patches: [{
+      file: "swim/members/peer_states.ts",
+      search: "known === undefined || time > known.time ? message : known;",
+      replace: "known === undefined || time !== known.time ? message : known;",
+    }, {
       file: "swim/members/peer_states.ts",
       search: "if (time < known.time) return undefined;",
       replace: "if (time < 0n) return undefined;",

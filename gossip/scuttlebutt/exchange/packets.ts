@@ -28,6 +28,8 @@ const SECTION_BYTES = 2;
 export interface PacketsOptions extends Parts {
   /** Called when a peer's backlog is too large for packets. */
   readonly more: (from: Address) => void;
+  /** Called when a peer responds to an exchange that this node started. */
+  readonly responded: (source: Source, exchange: number) => void;
 }
 
 /**
@@ -51,12 +53,13 @@ export class Packets {
     return bytes;
   }
 
-  /** Starts an exchange. `wants` are requests added to the digest. */
-  syn(to: Address, wants: readonly DigestEntry[] = []): void {
+  /** Starts an exchange and returns its number. `wants` are requests added to the digest. */
+  syn(to: Address, wants: readonly DigestEntry[] = []): number {
     this.#exchange = (this.#exchange + 1) % 2 ** 31;
     const empty = { type: "syn" as const, ...prefixOf(this.#parts, this.#exchange), digest: [] };
     const digest = this.#digest(this.#freeBytes(empty), wants);
     send(this.#parts, to, { ...empty, digest: digest.entries });
+    return this.#exchange;
   }
 
   /** Handles an inbound packet. */
@@ -112,6 +115,7 @@ export class Packets {
   #synAck(packet: Packet & { type: "synAck" }): void {
     const parts = this.#parts;
     this.#apply(packet);
+    parts.responded(packet.source, packet.exchange);
     const { missingRanges, wants } = this.#compare(packet);
     const empty = {
       type: "ack" as const,

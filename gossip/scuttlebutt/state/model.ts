@@ -14,6 +14,11 @@ export interface Entry {
   readonly deleted: boolean;
 }
 
+/** Returns an entry's value, unless it is a tombstone or belongs to the protocol. */
+export function liveValue(entry: Entry | undefined): string | undefined {
+  return entry === undefined || entry.deleted || entry.internal ? undefined : entry.value;
+}
+
 /** The local view of a node, without its entries. Frozen. */
 export interface NodeMetadata {
   /** The unique name. */
@@ -100,3 +105,5 @@ export const LEFT_KEY = "_internal:left";
 export const COMPACT_KEY = "_internal:compact";
 /** The owner's declared state; viewer when absent. */
 export const STATE_KEY = "_internal:state";
+/** The owner's tags, encoded. Earlier releases relay the entry without reading it. */
+export const TAGS_KEY = "_internal:tags";

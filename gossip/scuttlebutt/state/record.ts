@@ -1,6 +1,7 @@
-import type { PeerState } from "../../../shard/peer.ts";
+import type { PeerState, Tags } from "../../../shard/peer.ts";
+import { decodeTags } from "../../tags.ts";
 import type { PhiEstimator } from "../../phi.ts";
-import { type Entry, type NodeMetadata, type NodeState, STATE_KEY } from "./model.ts";
+import { type Entry, type NodeMetadata, type NodeState, STATE_KEY, TAGS_KEY } from "./model.ts";
 import type { Turn } from "../turn.ts";
 import { entryBodyLength, stringLength, varintLength } from "../wire/lengths.ts";
 
@@ -32,6 +33,8 @@ export class NodeRecord {
   down = false;
   /** Whether a heartbeat arrived since the node was marked down. */
   heartbeatSinceDown = false;
+  /** Whether its address responded under another name. Relayed heartbeats then do not bring it up. */
+  displaced = false;
   /** Removal time on the failure detector's clock; set while left or down. */
   expiry: number | undefined;
   /** The last round in which the generation, version or leave flag changed. */
@@ -59,6 +62,7 @@ export class NodeRecord {
   readonly #entries = new Map<string, StoredEntry>();
   // All entries ever put, ascending by version; an overwritten one is stale and skipped.
   #log: StoredEntry[] = [];
+  #decoded: { readonly json: string; readonly tags: Tags | undefined } | undefined;
   #snapshot: readonly Entry[] | undefined;
 
   constructor(identity: { id: string; generation: number; addr: string }) {
@@ -99,6 +103,14 @@ export class NodeRecord {
     return entry !== undefined && entry.internal && STATES.has(entry.value)
       ? entry.value as PeerState
       : "viewer";
+  }
+
+  /** The tags; `undefined` if none were declared, or invalid ones. */
+  get tags(): Tags | undefined {
+    const json = this.entry(TAGS_KEY)?.value;
+    if (json === undefined) return undefined;
+    if (this.#decoded?.json !== json) this.#decoded = { json, tags: decodeTags(json) };
+    return this.#decoded.tags;
   }
 
   /** The entry of a key. */

@@ -1,4 +1,5 @@
-import type { PeerState } from "../../../shard/peer.ts";
+import type { PeerState, Tags } from "../../../shard/peer.ts";
+import { encodeTags, NO_TAGS } from "../../tags.ts";
 import {
   COMPACT_KEY,
   type Entry,
@@ -6,6 +7,7 @@ import {
   LEFT_KEY,
   type LocalWrite,
   STATE_KEY,
+  TAGS_KEY,
 } from "./model.ts";
 import { maxTombstones, type ScuttlebuttSettings } from "../options.ts";
 import { NodeRecord } from "./record.ts";
@@ -109,6 +111,16 @@ export class Self {
   declare(state: PeerState): number {
     this.#put({ key: STATE_KEY, value: state, internal: true });
     return this.record.version;
+  }
+
+  /** Replaces the tags, unless they are unchanged or the node has left. */
+  setTags(tags: Tags): void {
+    const { record } = this;
+    const value = encodeTags(tags);
+    if (record.left || value === encodeTags(record.tags ?? NO_TAGS)) return;
+    this.#put({ key: TAGS_KEY, value, internal: true });
+    // Entries arrive in version order, so a new peer never sees a participant without its tags.
+    if (record.state !== "viewer") this.declare(record.state);
   }
 
   /** Writes the leave marker. Idempotent. */

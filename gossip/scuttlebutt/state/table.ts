@@ -1,11 +1,13 @@
 import { PhiEstimator } from "../../phi.ts";
-import { parseAddress } from "../../swim/members/address.ts";
+import { tagsField } from "../../tags.ts";
+import { entryFault } from "./entry_fault.ts";
+import { describeOwnAddress, parseAddress } from "../../swim/members/address.ts";
 import { PeerView } from "../../swim/members/peer_view.ts";
 import { Tombstones } from "./tombstones.ts";
 import type { Block, DigestEntry } from "../messages.ts";
-import { COMPACT_KEY, type Entry, INTERNAL_PREFIX, LEFT_KEY } from "./model.ts";
+import { COMPACT_KEY, type Entry, LEFT_KEY, TAGS_KEY } from "./model.ts";
 import { COMMON_WEIGHT, commonMeanMs, DigestCoverage } from "../liveness/digest_coverage.ts";
-import { maxTombstones, type ScuttlebuttSettings } from "../options.ts";
+import type { ScuttlebuttSettings } from "../options.ts";
 import { byId, NodeRecord } from "./record.ts";
 import type { Self } from "./self.ts";
 import type { Turn } from "../turn.ts";
@@ -165,6 +167,9 @@ export class NodeTable {
       if (parseAddress(block.addr) === undefined) {
         return this.#turn.refuse("address", `${block.id} has the invalid address ${block.addr}`);
       }
+      if (block.addr === local.addr) {
+        return this.#turn.refuse("address", describeOwnAddress(block.id, local.addr));
+      }
       if (record !== undefined) this.#remove(record);
       record = this.#create(block);
     } else if (block.from > record.version) {
@@ -184,14 +189,14 @@ export class NodeTable {
   /** Runs failure detection for all peers. Called once per round. */
   detectFailures(): void {
     const { clock } = this.#turn;
-    const { suspicionThreshold, downExpiryMs } = this.#settings;
+    const { suspicionThreshold } = this.#settings;
     const { minMeanMs } = this.coverage;
     const live = [...this.#records.values()].filter((record) => this.isLive(record));
     const meanMs = commonMeanMs(live.map(({ detector }) => detector!));
     const changed: NodeRecord[] = [];
     for (const record of this.#records.values()) {
       const { detector } = record;
-      if (detector === undefined || record.left) continue;
+      if (detector === undefined || record.left || record.displaced) continue;
       detector.minMeanMs = minMeanMs;
       if (meanMs !== undefined) detector.assume(meanMs, COMMON_WEIGHT);
       if (record.down ? !record.heartbeatSinceDown : !detector.exceeds(suspicionThreshold, clock)) {
@@ -201,24 +206,16 @@ export class NodeTable {
       changed.push(record);
     }
     for (const record of changed.sort(byId)) {
-      const { id, generation } = record;
-      record.down = !record.down;
-      if (record.down) {
-        this.#down.add(record);
-        record.heartbeatSinceDown = false;
-        record.expiry = clock + downExpiryMs;
-        record.detector!.restart();
-        this.view.delete(id);
-        this.#turn.count("suspicion");
-        this.#turn.event({ type: "down", id, generation });
-      } else {
-        this.#down.delete(record);
-        record.expiry = undefined;
-        this.list(record);
-        this.#turn.event({ type: "up", id, generation });
-        this.#appeared(record);
-      }
+      if (record.down) this.#markUp(record);
+      else this.#markDown(record);
     }
+  }
+
+  /** Marks a live node down because its address responded under another name. */
+  displace(record: NodeRecord): void {
+    if (this.#records.get(record.id) !== record || !this.isLive(record)) return;
+    record.displaced = true;
+    this.#markDown(record);
   }
 
   /**
@@ -253,8 +250,9 @@ export class NodeTable {
   }
 
   /** Adds or updates a node in the view. */
-  list({ id, addr, state, generation }: NodeRecord): void {
-    this.view.set({ name: id, addr, self: id === this.#self.record.id, state, generation });
+  list({ id, addr, state, generation, tags }: NodeRecord): void {
+    const self = id === this.#self.record.id;
+    this.view.set({ name: id, addr, self, state, generation, ...tagsField(tags) });
   }
 
   #admits(evidence: { id: string; generation: number; heartbeat: number }): boolean {
@@ -302,6 +300,27 @@ export class NodeTable {
     if (gapMs !== undefined) this.coverage.gaps.add(gapMs);
   }
 
+  #markDown(record: NodeRecord): void {
+    const { id, generation } = record;
+    record.down = true;
+    this.#down.add(record);
+    record.heartbeatSinceDown = false;
+    record.expiry = this.#turn.clock + this.#settings.downExpiryMs;
+    record.detector!.restart();
+    this.view.delete(id);
+    this.#turn.count("suspicion");
+    this.#turn.event({ type: "down", id, generation });
+  }
+
+  #markUp(record: NodeRecord): void {
+    record.down = false;
+    this.#down.delete(record);
+    record.expiry = undefined;
+    this.list(record);
+    this.#turn.event({ type: "up", id: record.id, generation: record.generation });
+    this.#appeared(record);
+  }
+
   #markLeft(record: NodeRecord): void {
     if (record.left) return;
     const { clock } = this.#turn;
@@ -319,7 +338,7 @@ export class NodeTable {
     const before = record.version;
     for (const entry of entries) {
       if (entry.version <= record.version) continue;
-      const fault = this.#fault(record, entry);
+      const fault = entryFault(record, entry, this.#settings);
       if (fault !== undefined) {
         this.#turn.refuse(...fault);
         break;
@@ -349,44 +368,14 @@ export class NodeTable {
     const { id, generation } = record;
     record.put(entry);
     if (entry.deleted) return;
+    if (entry.key === TAGS_KEY && record.tags === undefined) {
+      this.#turn.refuse("tags", `The tags of ${id} are invalid`);
+    }
     if (entry.key === LEFT_KEY) this.#markLeft(record);
     if (entry.key !== COMPACT_KEY) return;
     for (const { key, internal, deleted } of record.removeUpTo(Number(entry.value))) {
       if (!internal && !deleted) this.#turn.event({ type: "deleteKey", id, generation, key });
     }
-  }
-
-  /**
-   * Detects an entry that a correct owner never sends. Later entries must be dropped too, or they
-   * would leave a gap.
-   */
-  #fault(record: NodeRecord, entry: Entry): readonly [reason: string, detail: string] | undefined {
-    const { key, value, internal, deleted, version } = entry;
-    if (internal !== key.startsWith(INTERNAL_PREFIX)) {
-      return [
-        "decode",
-        `${record.id} wrongly marks key ${key} as ${internal ? "" : "not "}internal`,
-      ];
-    }
-    if (key === COMPACT_KEY && !deleted) {
-      const number = Number(value);
-      if (!/^(0|[1-9]\d{0,15})$/.test(value) || number >= version) {
-        return [
-          "decode",
-          `${record.id} has the invalid compaction marker ${value} at version ${version}`,
-        ];
-      }
-    }
-    // Allow twice the owner's limit: until the compaction marker arrives, a replica has both old
-    // and new entries.
-    const { maxKeys, maxNodeBytes } = this.#settings;
-    const others = maxTombstones(this.#settings) + 64;
-    const max = 2 * (maxKeys + others);
-    const maxBytes = 2 * maxNodeBytes + others * 512;
-    if (record.size >= max || record.bytes + value.length > maxBytes) {
-      return ["limit", `${record.id} exceeds maxKeys or maxNodeBytes`];
-    }
-    return undefined;
   }
 
   #refuseGap(block: Block, version: number): void {

@@ -28,6 +28,8 @@ export interface ProberOptions {
   readonly failures: FailureTransitions;
   readonly acks: Acks;
   readonly memberEvents: MemberEventTracker;
+  /** Returns the name of a peer that gets every second probe, if any. */
+  readonly watched: () => string | undefined;
 }
 
 interface Probe {
@@ -50,6 +52,7 @@ export class Prober {
   readonly #parts: ProberOptions;
   #index = 0;
   #probe: Probe | undefined;
+  #lastTarget: Member | undefined;
   #tickAt: number;
   #tick: Timer;
   #tickMissed = false;
@@ -108,7 +111,7 @@ export class Prober {
   }
 
   #begin(): void {
-    const target = this.#next();
+    const target = this.#lastTarget = this.#watched() ?? this.#next();
     if (target === undefined) return;
     const { turn, settings, self, dissemination, awareness, acks } = this.#parts;
     turn.count("probe");
@@ -187,6 +190,14 @@ export class Prober {
     if (!this.#tickMissed || this.#stopped) return;
     this.#tickMissed = false;
     this.#begin();
+  }
+
+  #watched(): Member | undefined {
+    const { table, watched } = this.#parts;
+    const name = watched();
+    if (name === undefined || name === this.#lastTarget?.name) return undefined;
+    this.#reap(); // The round, which otherwise reaps, now takes twice as long.
+    return table.named(name);
   }
 
   // Checks at most `table.size` entries, counting the wrap as one, so a tick may find no target.

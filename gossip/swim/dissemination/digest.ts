@@ -17,8 +17,9 @@ export function digestOf(members: readonly Member[], states: PeerStates): Uint8A
   let lowSum = 0, highSum = 0;
   for (const { name, address, generation, incarnation, state } of members) {
     if (!isPeer(state)) continue;
-    const { newState, time } = states.declaredBy(name);
-    const text = `${address} ${generation} ${incarnation} ${state} ${newState} ${time} ${name}`;
+    const { newState, time, tags } = states.declaredBy(name);
+    const text = `${address} ${generation} ${incarnation} ${state} ${newState} ${time} ${name}` +
+      (tags === undefined ? "" : ` ${tags.time} ${tags.json}`);
     lowSum = lowSum + hash(text, 0x9e37_79b1) >>> 0;
     highSum = highSum + hash(text, 0x85eb_ca77) >>> 0;
   }

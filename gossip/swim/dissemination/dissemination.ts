@@ -62,9 +62,16 @@ export class Dissemination {
     this.#fresh = true;
   }
 
-  /** Queues a node's state message. */
+  /** Returns the bytes by which a state message exceeds an otherwise empty packet; 0 if it fits. */
+  excessBytes(state: StateMessage): number {
+    const bytes = encodeState(state).length + COMPOUND_PART_OVERHEAD_BYTES;
+    return Math.max(0, bytes - this.#freeBytes(CRC_BYTES));
+  }
+
+  /** Queues a node's state message. Tags that would never fit in a packet are left to push/pulls. */
   broadcastState(state: StateMessage, finished?: () => void): void {
-    const bytes = encodeMessage({ type: "user", payload: encodeStateMessage(state) });
+    const { tags, ...untagged } = state;
+    const bytes = encodeState(tags !== undefined && this.excessBytes(state) > 0 ? untagged : state);
     this.#states.enqueue({ name: state.nodeName, bytes, ...(finished && { finished }) });
     this.#fresh = true;
   }
@@ -162,9 +169,8 @@ export class Dissemination {
 
   #takeBroadcasts(usedBytes: number): readonly Uint8Array[] {
     if (this.size === 0) return NONE;
-    const { settings, table, codec } = this.#parts;
-    let maxBytes = settings.maxPacketBytes - usedBytes - COMPOUND_HEADER_BYTES -
-      codec.overheadBytes;
+    const { table } = this.#parts;
+    let maxBytes = this.#freeBytes(usedBytes);
     const overhead = COMPOUND_PART_OVERHEAD_BYTES;
     const updates = this.#members.take(overhead, { maxBytes, n: table.size });
     for (const part of updates) maxBytes -= overhead + part.length;
@@ -173,10 +179,19 @@ export class Dissemination {
     return [...updates, ...this.#states.take(overhead, { maxBytes, n: peers })];
   }
 
+  #freeBytes(usedBytes: number): number {
+    const { settings, codec } = this.#parts;
+    return settings.maxPacketBytes - usedBytes - COMPOUND_HEADER_BYTES - codec.overheadBytes;
+  }
+
   #seal(to: Address, parts: readonly Uint8Array[], crc: boolean): void {
     const { turn, codec } = this.#parts;
     for (const bytes of codec.seal(parts, { crc })) turn.emit({ type: "send", to, bytes });
   }
+}
+
+function encodeState(state: StateMessage): Uint8Array {
+  return encodeMessage({ type: "user", payload: encodeStateMessage(state) });
 }
 
 function checksCrc(member: Member): boolean {

@@ -81,6 +81,9 @@ export class Exchanges {
   #timer: Timer | undefined;
   #catchUpMs = Infinity;
   #stopped = false;
+  /** The first two addresses that responded to a join. */
+  readonly #seeds = new Set<Address>();
+  #pulledAt = -Infinity;
 
   /** Schedules the first push/pull within one interval. */
   constructor(options: ExchangesOptions) {
@@ -89,6 +92,11 @@ export class Exchanges {
     if (settings.pushPullIntervalMs > 0) {
       this.#schedule(turn.random() * settings.pushPullIntervalMs);
     }
+  }
+
+  /** The address through which this node joined, unless there are several. */
+  get onlySeed(): Address | undefined {
+    return this.#seeds.size === 1 ? [...this.#seeds][0] : undefined;
   }
 
   /** Stops initiating exchanges. */
@@ -108,6 +116,23 @@ export class Exchanges {
       else if (formatAddress(endpoint) !== self.address) join.add(formatAddress(endpoint)!);
     }
     this.#dial(join);
+  }
+
+  /**
+   * Starts a push/pull with an unknown node that probes this address, unless this node has joined a
+   * cluster. A seed that restarts after a crash has no other way to learn of its former peers.
+   */
+  pinged({ sourceNode, sourceAddr: addr, sourcePort: port }: Ping): void {
+    const { turn, settings, self, table } = this.#parts;
+    if (this.#seeds.size > 0 || this.#stopped || settings.pushPullIntervalMs === 0) return;
+    if (sourceNode === "" || table.named(sourceNode) !== undefined || this.#outbound.size > 0) {
+      return;
+    }
+    if (turn.now - this.#pulledAt < settings.probeIntervalMs) return;
+    const to = port === 0 ? undefined : formatAddress({ addr, port });
+    if (to === undefined || to === self.address) return;
+    this.#pulledAt = turn.now;
+    this.#periodic = this.#exchange(to, undefined);
   }
 
   /** Handles a complete inbound request. */
@@ -180,7 +205,7 @@ export class Exchanges {
       return this.#ended(exchange, message.message);
     }
     if (message.type === "error") return this.#ended(exchange, `remote error: ${message.error}`);
-    const { to, isDigest } = this.#outbound.get(exchange)!;
+    const { to, join, isDigest } = this.#outbound.get(exchange)!;
     if (isDigest && message.type === "ack") {
       this.#ended(exchange, undefined);
       if (this.#stopped || sameBytes(message.payload, this.#digest())) return;
@@ -194,7 +219,8 @@ export class Exchanges {
     const known = table.size;
     const mismatch = this.#merge(message);
     if (mismatch !== undefined) turn.refuse("version", mismatch);
-    if (this.#outbound.get(exchange)!.join !== undefined && table.size > known) {
+    if (join !== undefined && table.size > 1 && this.#seeds.size < 2) this.#seeds.add(to);
+    if (join !== undefined && table.size > known) {
       this.#catchUpMs = settings.pushPullIntervalMs / 10 * (1 + turn.random());
       this.#advance(this.#catchUpMs);
     }

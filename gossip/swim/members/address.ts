@@ -48,6 +48,11 @@ export function formatHost(addr: Uint8Array): string | undefined {
   return `${hex.slice(0, start).join(":")}::${hex.slice(start + length).join(":")}`;
 }
 
+/** Describes the refusal of another name at the local address. */
+export function describeOwnAddress(name: string, address: Address): string {
+  return `${name} is not listed, as it has this node's address ${address}: it ran here before, or two nodes have one advertiseAddr`;
+}
+
 /** Compares byte strings, treating `undefined` as empty. */
 export function sameBytes(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
   const length = a?.length ?? 0;

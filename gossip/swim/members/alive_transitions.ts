@@ -1,4 +1,5 @@
 import type { Dissemination } from "../dissemination/dissemination.ts";
+import type { SharedAddresses } from "../detection/shared_addresses.ts";
 import { ALIVE, changeMeta, DEAD, isPeer, type Member } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
 import type { Alive } from "../messages.ts";
@@ -19,6 +20,7 @@ export interface AliveTransitionsOptions {
   readonly events: MemberEvents;
   readonly admission: Admission;
   readonly refuter: Refuter;
+  readonly addresses: SharedAddresses;
 }
 
 /** Applies alive messages to the member table. */
@@ -37,11 +39,13 @@ export class AliveTransitions {
 
   /** Applies an alive message about any node. */
   apply(update: Alive): void {
-    const { self, admission, refuter } = this.#parts;
+    const { self, admission, refuter, addresses } = this.#parts;
     if (update.node === self.name) return refuter.alive(update);
     const accepted = admission.check(update);
     if (accepted === undefined) return;
     const { address, known, evicts } = accepted;
+    if (address === self.address) return addresses.refusePredecessor(update);
+    if (evicts || known?.address !== address) addresses.claimed(address);
     if (known === undefined) return this.#markAlive(this.#create(update, address));
     if (evicts) this.#evict(known);
     this.#markAlive({ member: known, update, address });

@@ -62,6 +62,14 @@ export class FailureTransitions {
     events.left(known);
   }
 
+  /** Declares a member dead on local evidence. */
+  declareDead(member: Member): void {
+    const { name: node, incarnation } = member;
+    // The guard against accusations of an earlier generation must not keep a dead member forever.
+    member.formerIncarnation = Math.min(member.formerIncarnation, incarnation - 1);
+    this.dead({ type: "dead", node, incarnation, from: this.#parts.self.name });
+  }
+
   /** Extends every suspicion by the length of a process pause, to at least `graceMs` from now. */
   postpone(lateMs: number, graceMs: number): void {
     const { table, turn: { now } } = this.#parts;
@@ -95,15 +103,12 @@ export class FailureTransitions {
   }
 
   #arm(member: Member): void {
-    const { turn, self } = this.#parts;
+    const { turn } = this.#parts;
     const suspicion = member.suspicion!;
     turn.timers.cancel(suspicion.timer);
     suspicion.timer = turn.timers.set(suspicion.deadline, () => {
       member.suspicion = undefined;
-      const { name: node, incarnation } = member;
-      // The timeout is local, so the guard against accusations of an earlier generation must not keep a dead member forever.
-      member.formerIncarnation = Math.min(member.formerIncarnation, incarnation - 1);
-      this.dead({ type: "dead", node, incarnation, from: self.name });
+      this.declareDead(member);
     });
   }
 }

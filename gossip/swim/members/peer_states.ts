@@ -1,9 +1,10 @@
-import type { Peer, PeerState } from "../../../shard/peer.ts";
+import type { Peer, PeerState, Tags } from "../../../shard/peer.ts";
+import { decodeTags, encodeTags, NO_TAGS, tagsField } from "../../tags.ts";
 import type { Dissemination } from "../dissemination/dissemination.ts";
 import type { MemberEvents, MemberEventTracker } from "./member_events.ts";
 import { LamportClock } from "./lamport.ts";
 import { describeInvalidName, isName, type Member } from "./member.ts";
-import type { LocalState, StateMessage } from "../messages.ts";
+import type { DeclaredTags, LocalState, StateMessage } from "../messages.ts";
 import { PeerView } from "./peer_view.ts";
 import type { Self } from "./self.ts";
 import type { Turn } from "../turn.ts";
@@ -11,6 +12,7 @@ import type { Turn } from "../turn.ts";
 const NAMES: readonly PeerState[] = Object.freeze(["viewer", "participant", "terminating"]);
 /** Maximum states retained for names that are not currently peers. */
 const MAX_NON_MEMBERS = 4096;
+const MAX_UINT64 = 0xffff_ffff_ffff_ffffn;
 
 /** Dependencies of {@link PeerStates}. */
 export interface PeerStatesOptions {
@@ -20,7 +22,12 @@ export interface PeerStatesOptions {
   readonly memberEvents: MemberEventTracker;
 }
 
-/** ckit's layer: each node's latest declared state in Lamport order, and the peer view. */
+/**
+ * ckit's layer: each node's latest declared state in Lamport order, and the peer view.
+ *
+ * Tags travel in the same declarations, so a participant is not seen without its weight and zone.
+ * The metadata of an alive message cannot carry them: earlier releases would lose the generation.
+ */
 export class PeerStates implements MemberEvents {
   /** Orders declarations. */
   readonly clock: LamportClock = new LamportClock();
@@ -30,6 +37,10 @@ export class PeerStates implements MemberEvents {
   readonly #states = new Map<string, StateMessage>();
   readonly #nonMembers = new Set<string>();
   #localState = 0;
+  /** Absent until the node has had tags, so that its messages equal ckit's. */
+  #localTags: Tags | undefined;
+  /** The incarnation at the latest local declaration. */
+  #declaredAt = 0;
 
   constructor(options: PeerStatesOptions) {
     this.#parts = options;
@@ -100,7 +111,8 @@ export class PeerStates implements MemberEvents {
       const local = message.nodeName === this.#parts.self.name;
       // Most entries are stale, and this lookup is cheaper than finding the peer.
       const known = this.#states.get(message.nodeName);
-      if (!local && known !== undefined && message.time <= known.time) continue;
+      const isStale = known !== undefined && message.time <= known.time;
+      if (!local && isStale && !isLater(message.tags, known.tags)) continue;
       if (this.view.named(message.nodeName) === undefined) continue;
       // ckit does not observe per-entry times. The local node's entry must be observed, so that its
       // correction has a later time.
@@ -142,33 +154,86 @@ export class PeerStates implements MemberEvents {
     return undefined;
   }
 
+  /** Replaces and broadcasts the local tags. @throws {RangeError} When they do not fit in a packet. */
+  setTags(tags: Tags): void {
+    const { self, dissemination } = this.#parts;
+    const json = encodeTags(tags);
+    if (json === encodeTags(this.#localTags ?? NO_TAGS)) return;
+    const excess = dissemination.excessBytes({
+      nodeName: self.name,
+      newState: this.#localState,
+      time: MAX_UINT64,
+      tags: { json, time: MAX_UINT64, generation: Number.MAX_SAFE_INTEGER },
+    });
+    if (excess > 0) {
+      throw new RangeError(
+        `Cannot set the tags as they must fit in 'maxPacketBytes': current value is ${excess} bytes too long`,
+      );
+    }
+    this.#localTags = tags;
+    dissemination.broadcastState(this.#declare());
+  }
+
+  /** Declares the tags again after a refutation, as peers forget those of a dead or replaced node. */
+  restoreTags(): void {
+    const { self, dissemination } = this.#parts;
+    if (this.#localTags === undefined || this.#declaredAt === self.incarnation) return;
+    dissemination.broadcastState(this.#declare());
+  }
+
   // Applies a declaration unless it is stale, and returns the message to rebroadcast.
   #accept(message: StateMessage): StateMessage | undefined {
-    const { nodeName, newState, time } = message;
+    const { nodeName, time } = message;
+    if (nodeName === this.#parts.self.name) return this.#correct(message);
     const known = this.#states.get(nodeName);
-    const local = nodeName === this.#parts.self.name;
-    if (known !== undefined) {
-      if (time < known.time) return undefined;
-      if (time === known.time && !(local && newState !== known.newState)) return undefined;
-    }
-    if (local) return this.#declare();
     const peer = this.view.named(nodeName);
+    const tags = this.#newTags(message, known, peer);
+    const latest = known === undefined || time > known.time ? message : known;
+    if (latest === known && tags === undefined) return undefined;
     if (peer === undefined) this.#trackNonMember(nodeName);
-    this.#states.set(nodeName, message);
-    if (peer !== undefined) this.view.set({ ...peer, state: nameOf(newState) });
-    return message;
+    const accepted = withTags(latest, tags ?? known?.tags);
+    this.#states.set(nodeName, accepted);
+    if (peer !== undefined) this.#show(peer);
+    return accepted;
+  }
+
+  // Returns a declaration's tags if they are valid, current and later than the known ones.
+  #newTags(
+    { nodeName, time, tags }: StateMessage,
+    known: StateMessage | undefined,
+    peer: Peer | undefined,
+  ): DeclaredTags | undefined {
+    if (tags === undefined || !isLater(tags, known?.tags)) return undefined;
+    if (peer !== undefined && peer.generation !== tags.generation) return undefined;
+    if (tags.time <= time && decodeTags(tags.json) !== undefined) return tags;
+    this.#parts.turn.refuse("tags", `The tags of ${nodeName} are invalid`);
+    return undefined;
+  }
+
+  // Declares the local state again if a peer's account of it could prevail.
+  #correct({ nodeName, newState, time, tags }: StateMessage): StateMessage | undefined {
+    const known = this.#states.get(nodeName);
+    const hasOtherTags = tags !== undefined && tags.json !== known?.tags?.json &&
+      tags.generation === this.#parts.self.announcedGeneration &&
+      tags.time <= time && !isLater(known?.tags, tags);
+    // An earlier process had tags under the same generation. Only empty ones replace them.
+    if (hasOtherTags) this.#localTags ??= NO_TAGS;
+    else if (known !== undefined) {
+      if (time < known.time) return undefined;
+      if (time === known.time && newState === known.newState) return undefined;
+    }
+    return this.#declare();
   }
 
   #declare(): StateMessage {
-    const { name } = this.#parts.self;
-    const message: StateMessage = {
-      nodeName: name,
-      newState: this.#localState,
-      time: this.clock.tick(),
-    };
+    const { name, announcedGeneration: generation, incarnation } = this.#parts.self;
+    const time = this.clock.tick();
+    const tags = this.#localTags && { json: encodeTags(this.#localTags), time, generation };
+    const message = withTags({ nodeName: name, newState: this.#localState, time }, tags);
     this.#states.set(name, message);
+    this.#declaredAt = incarnation;
     const peer = this.view.named(name);
-    if (peer !== undefined) this.view.set({ ...peer, state: this.localState });
+    if (peer !== undefined) this.#show(peer);
     return message;
   }
 
@@ -176,9 +241,19 @@ export class PeerStates implements MemberEvents {
     const { name, address: addr } = member;
     const self = name === this.#parts.self.name;
     const generation = self ? this.#parts.self.generation : member.generation;
-    const state = self ? this.localState : nameOf(this.#states.get(name)?.newState ?? 0);
-    const peer: Peer = { name, addr, self, state };
-    this.view.set(generation === undefined ? peer : { ...peer, generation });
+    const declared = this.#states.get(name);
+    if (!self && declared?.tags !== undefined && declared.tags.generation !== generation) {
+      this.#states.set(name, withTags(declared, undefined));
+    }
+    const peer: Peer = { name, addr, self, state: "viewer" };
+    this.#show(generation === undefined ? peer : { ...peer, generation });
+  }
+
+  // Lists a peer with its declared state and tags.
+  #show({ tags: _, ...peer }: Peer): void {
+    const { newState, tags } = this.declaredBy(peer.name);
+    const field = tagsField(tags && decodeTags(tags.json));
+    this.view.set({ ...peer, state: peer.self ? this.localState : nameOf(newState), ...field });
   }
 
   #forget(name: string): void {
@@ -206,4 +281,15 @@ export class PeerStates implements MemberEvents {
 
 function nameOf(state: number): PeerState {
   return NAMES[state] ?? "viewer";
+}
+
+function isLater(tags: DeclaredTags | undefined, than: DeclaredTags | undefined): boolean {
+  return tags !== undefined && (than === undefined || tags.time > than.time);
+}
+
+function withTags(
+  { nodeName, newState, time }: StateMessage,
+  tags: DeclaredTags | undefined,
+): StateMessage {
+  return tags === undefined ? { nodeName, newState, time } : { nodeName, newState, time, tags };
 }

@@ -19,13 +19,12 @@ export class PeerView {
 
   /** The peer of a name. */
   named(name: string): Peer | undefined {
-    const peer = this.#sorted[this.#position(name)];
-    return peer?.name === name ? peer : undefined;
+    return peerNamed(this.#sorted, name);
   }
 
   /** Adds or replaces a peer. */
   set(peer: Peer): void {
-    const at = this.#position(peer.name);
+    const at = position(this.#sorted, peer.name);
     const known = this.#sorted[at];
     const replaces = known?.name === peer.name;
     if (replaces && samePeer(known, peer)) return;
@@ -35,7 +34,7 @@ export class PeerView {
 
   /** Removes a peer. */
   delete(name: string): void {
-    const at = this.#position(name);
+    const at = position(this.#sorted, name);
     if (this.#sorted[at]?.name !== name) return;
     this.#sorted.splice(at, 1);
     this.#touched = true;
@@ -52,15 +51,21 @@ export class PeerView {
     this.#published = Object.freeze(this.#sorted.slice());
     return this.#published;
   }
+}
 
-  #position(name: string): number {
-    let low = 0;
-    let high = this.#sorted.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (compareNames(this.#sorted[middle]!.name, name) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+/** Finds a peer in a list that is sorted by name. */
+export function peerNamed(sorted: readonly Peer[], name: string): Peer | undefined {
+  const peer = sorted[position(sorted, name)];
+  return peer?.name === name ? peer : undefined;
+}
+
+function position(sorted: readonly Peer[], name: string): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (compareNames(sorted[middle]!.name, name) < 0) low = middle + 1;
+    else high = middle;
   }
+  return low;
 }

@@ -51,6 +51,16 @@ export class Self {
     return this.#generation;
   }
 
+  /** The generation that peers know; `undefined` unless it is announced. */
+  get announcedGeneration(): number | undefined {
+    return this.#announce ? this.#generation : undefined;
+  }
+
+  /** The latest incarnation. */
+  get incarnation(): number {
+    return this.#incarnation;
+  }
+
   /** The metadata that carries the generation. */
   get meta(): Uint8Array | undefined {
     return this.#meta;

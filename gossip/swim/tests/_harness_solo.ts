@@ -162,7 +162,8 @@ export class Solo {
     for (let i = 1; i <= count; i++) this.receive(alive(`p${i}`, `10.0.1.${i}:8080`));
     const { addr: sourceAddr, port: sourcePort } = parseAddress("10.0.1.1:8080")!;
     while (this.core.stats.queuedBroadcasts > 0) {
-      this.receive({ type: "ping", seqNo: 1, node: "", sourceAddr, sourcePort, sourceNode: "p1" });
+      const sourceNode = count > 0 ? "p1" : "";
+      this.receive({ type: "ping", seqNo: 1, node: "", sourceAddr, sourcePort, sourceNode });
     }
     this.answering = false;
   }

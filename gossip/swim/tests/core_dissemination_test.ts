@@ -114,7 +114,7 @@ describe("SwimCore gossip", () => {
     it.drain();
     it.run(1_000);
     const update = (name: string) =>
-      messages(it.receive(alive(name, "10.9.1.1:80")), "alive").length;
+      messages(it.receive(alive(name, `10.9.1.${name[1]}:80`)), "alive").length;
     assertEquals(update("x1"), 3, "the first update after an idle period");
     assertEquals(update("x2"), 0);
     const gossiped = it.run(51);

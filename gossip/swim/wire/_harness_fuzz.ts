@@ -6,6 +6,8 @@
  */
 // A harness, not a core: frames are fuzzed with the rest.
 import { FrameReader } from "../../../transport/frame.ts";
+import { sameTags } from "../../../shard/peer.ts";
+import { decodeTags, encodeTags } from "../../tags.ts";
 import { vectorBytes, vectors } from "./_harness_vectors.ts";
 import {
   decodeLocalState,
@@ -37,6 +39,7 @@ export interface FuzzTarget {
   run(bytes: Uint8Array, random: () => number): boolean;
 }
 
+const TAGS = '{"__proto__":"\\u00fc","role":"ingester","7":"é"}';
 const INFLATED = 1 << 18;
 const limits = wireLimits({ maxInflatedBytes: INFLATED });
 const KEY = new TextEncoder().encode("0123456789abcdef");
@@ -208,6 +211,28 @@ export const fuzzTargets: readonly FuzzTarget[] = [
     ["30", "31", "32", "33", "34"].map((id) => vectorBytes(`V-${id}`)),
     (bytes) => stable(bytes, { decode: decodeStateMessage, encode: encodeStateMessage }),
   ),
+  target(
+    "state message with tags",
+    [undefined, 1_700_000_000_000].map((generation) =>
+      encodeStateMessage({
+        nodeName: "a",
+        newState: 1,
+        time: 9n,
+        tags: { json: TAGS, time: 8n, generation },
+      })
+    ),
+    (bytes) => stable(bytes, { decode: decodeStateMessage, encode: encodeStateMessage }),
+  ),
+  {
+    name: "tags",
+    seeds: [TAGS, "{}"].map((json) => new TextEncoder().encode(json)),
+    run(bytes) {
+      const tags = decodeTags(new TextDecoder().decode(bytes));
+      if (tags === undefined) return false;
+      if (sameTags(tags, decodeTags(encodeTags(tags)) ?? { lost: "" })) return true;
+      throw new Error("Decoding and encoding again changed the tags");
+    },
+  },
   target(
     "local state",
     [vectorBytes("V-35"), vectorBytes("V-36")],

@@ -17,9 +17,19 @@ const CURRENT_TIME = msgpackKey("CurrentTime");
 const NEW_STATE = msgpackKey("NewState");
 const NODE_NAME = msgpackKey("NodeName");
 const NODE_STATES = msgpackKey("NodeStates");
+const TAGS = msgpackKey("Tags");
+const TAGS_GENERATION = msgpackKey("TagsGeneration");
+const TAGS_TIME = msgpackKey("TagsTime");
 const TIME = msgpackKey("Time");
 
-const STATE_FIELDS = structFields("NodeName", "NewState", "Time");
+const STATE_FIELDS = structFields(
+  "NodeName",
+  "NewState",
+  "Time",
+  "Tags",
+  "TagsTime",
+  "TagsGeneration",
+);
 const LOCAL_STATE_FIELDS = structFields("CurrentTime", "NodeStates");
 
 /**
@@ -105,21 +115,36 @@ export function decodeLocalState(
 }
 
 function writeState(writer: MsgpackWriter, state: StateMessage): void {
-  writer.mapHeader(3);
+  const { tags } = state;
+  writer.mapHeader(tags === undefined ? 3 : tags.generation === undefined ? 5 : 6);
   writer.verbatim(NEW_STATE);
   writer.uint(state.newState);
   writer.verbatim(NODE_NAME);
   writer.string(state.nodeName);
   writer.verbatim(TIME);
   writer.uint64(state.time);
+  if (tags === undefined) return;
+  writer.verbatim(TAGS);
+  writer.string(tags.json);
+  writer.verbatim(TAGS_TIME);
+  writer.uint64(tags.time);
+  if (tags.generation === undefined) return;
+  writer.verbatim(TAGS_GENERATION);
+  writer.uint(tags.generation);
 }
 
 function readState(reader: MsgpackReader): StateMessage {
-  let nodeName = "", newState = 0, time = 0n;
+  let nodeName = "", newState = 0, time = 0n, tagsTime = 0n;
+  let json: string | undefined, generation: number | undefined;
   reader.struct(STATE_FIELDS, (field) => {
     if (field === 0) nodeName = reader.string();
     else if (field === 1) newState = reader.uint(Number.MAX_SAFE_INTEGER);
-    else time = reader.uint64();
+    else if (field === 2) time = reader.uint64();
+    else if (field === 3) json = reader.string();
+    else if (field === 4) tagsTime = reader.uint64();
+    else generation = reader.uint(Number.MAX_SAFE_INTEGER);
   });
-  return Object.freeze({ nodeName, newState, time });
+  if (json === undefined) return Object.freeze({ nodeName, newState, time });
+  const tags = Object.freeze({ json, time: tagsTime, generation });
+  return Object.freeze({ nodeName, newState, time, tags });
 }

@@ -10,7 +10,8 @@ const GRACE_MS = 10_000;
 
 /**
  * A node is declared dead only at an incarnation at which it was suspected, because a refutation
- * ends a suspicion (SWIM §4.2). A process that paused meanwhile may not have sent its suspicion.
+ * ends a suspicion (SWIM §4.2). A process that paused meanwhile may not have sent its suspicion. A node
+ * whose address has passed to another name needs none.
  */
 export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
   const suspected = new Map<string, number>();
@@ -22,6 +23,13 @@ export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
         settings.suspicionMaxTimeoutMult * 2 + GRACE_MS;
     return facts.processFaultAt(proc.slot) < facts.now - maxDurationMs * 1000;
   };
+  const isDisplaced = (name: string): boolean =>
+    facts.processesNamed(name).some(({ id, address, clusterName }) =>
+      facts.processes.some((later) =>
+        later.id > id && later.address === address && later.name !== name &&
+        later.clusterName === clusterName
+      )
+    );
   return {
     sent(packet) {
       const { from } = packet;
@@ -32,7 +40,8 @@ export function suspectedFirst({ facts, tap, settings }: Tapped): Watcher {
           const max = suspected.get(node) ?? 0;
           if (incarnation <= max) continue;
           if (
-            message.from === from.name && awake(from) && from.stats.queuedBroadcasts < LONG_QUEUE
+            message.from === from.name && awake(from) && from.stats.queuedBroadcasts < LONG_QUEUE &&
+            !isDisplaced(node)
           ) {
             throw new ViolationError(
               "suspected-first",
