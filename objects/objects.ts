@@ -1,5 +1,6 @@
 import type { Cluster } from "../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../cluster/internals.ts";
+import { redeclare } from "../cluster/start/redeclarations.ts";
 import { copyData } from "../cluster/start/copy_data.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
@@ -53,10 +54,12 @@ export function objects<T extends object>(
   internals.assertConsensus(action);
   const declared = kindOf(kind, make, options);
   const part = internals.part("objects", objectsPart);
+  const onReload = redeclare(internals, `objects ${kind}`);
   if (part.kinds.has(kind)) {
     throw new TypeError(misuse(action, "'kind' must be declared once on a member", kind));
   }
   part.kinds.add(kind);
+  onReload(() => part.kinds.delete(kind));
   internals.onStart(() => part.host!.declare(declared));
   const remotes = new Remotes(cluster, internals, declared);
   return Object.freeze({

@@ -7,6 +7,7 @@
 import { abortable } from "@std/async";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { type Internals, internalsOf } from "../../cluster/internals.ts";
+import { redeclare } from "../../cluster/start/redeclarations.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
@@ -85,7 +86,14 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       const { onGap, signal } = options;
       assertFunction("subscribe", "listener", listener);
       if (onGap !== undefined) assertFunction("subscribe", "onGap", onGap);
-      return await part.channels!.subscribe(name, { listener, onGap } as Callbacks, signal);
+      const onReload = redeclare(internals, `subscription ${name}`);
+      const subscription = await part.channels!.subscribe(
+        name,
+        { listener, onGap } as Callbacks,
+        signal,
+      );
+      onReload(subscription.close);
+      return subscription;
     },
     async subscriberCount(options: CallOptions = NO_OPTIONS) {
       enter("count subscribers", options, CALL_OPTIONS);

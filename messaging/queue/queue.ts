@@ -1,5 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
+import { redeclare } from "../../cluster/start/redeclarations.ts";
 import { policyOf } from "../../jobs/queue/arguments.ts";
 import { queueClientOf } from "../../jobs/queue/client.ts";
 import type { QueueOptions } from "../../jobs/queue/types.ts";
@@ -88,6 +89,7 @@ function startWorker(
   { handler, ...limits }: WorkerSettings,
 ): QueueWorker {
   assertNotClosed(internals, WORK);
+  const onReload = redeclare(internals, `worker ${limits.queue}`);
   assertWorkerLimit("member", part.openWorkers);
   part.openWorkers++;
   let isClosed = false;
@@ -116,5 +118,6 @@ function startWorker(
     const closed = awaitClosed({ release }, ended, signal);
     if (!signal?.aborted) await internals.waiting(closed).catch(() => {});
   };
+  onReload(() => void close().catch(() => {}));
   return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
 }

@@ -5,6 +5,7 @@
  */
 import type { Cluster } from "../../cluster/cluster.ts";
 import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
+import { redeclare } from "../../cluster/start/redeclarations.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { Declaration } from "../../jobs/core/declarations.ts";
@@ -73,6 +74,7 @@ export function declare(
   assertName(action, name);
   assertNotClosed(internals, action);
   const names = part("job names", declaredNames);
+  const onReload = redeclare(internals, `job ${keyOf(declaration)}`);
   if (names.has(keyOf(declaration))) {
     throw new Error(misuse(action, "this member must not have one of that name already", name));
   }
@@ -87,13 +89,13 @@ export function declare(
       jobs.declare(cluster.partition(name), declaration, run, { signal, timeoutMs: work.timeoutMs })
     ).catch(() => {}); // the member closed first
   });
-  return Object.freeze({
-    [Symbol.dispose]() {
-      if (signal.aborted) return;
-      names.delete(keyOf(declaration));
-      disposed.abort();
-    },
-  });
+  const dispose = (): void => {
+    if (signal.aborted) return;
+    names.delete(keyOf(declaration));
+    disposed.abort();
+  };
+  onReload(dispose);
+  return Object.freeze({ [Symbol.dispose]: dispose });
 }
 
 /** Sends a request to the leader of a name. @throws {ClusterError} `noMajority`, `full` */

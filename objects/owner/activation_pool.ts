@@ -49,6 +49,8 @@ export class ActivationPool {
 /** The pools of all kinds on a member. */
 export class ActivationPools {
   readonly #byKind = new Map<string, ActivationPool>();
+  /** The pools of kinds that a hot reload has declared again, until their last activation has ended. */
+  readonly #replaced = new Set<ActivationPool>();
   readonly #limit: ActivationLimit;
 
   constructor(limit: ActivationLimit) {
@@ -56,7 +58,10 @@ export class ActivationPools {
   }
 
   declare(kind: Kind): void {
+    const earlier = this.#byKind.get(kind.name);
     this.#byKind.set(kind.name, new ActivationPool(kind));
+    if (earlier !== undefined) this.#replaced.add(earlier);
+    this.#deactivateReplaced();
   }
 
   get(kind: string): ActivationPool | undefined {
@@ -76,6 +81,7 @@ export class ActivationPools {
 
   /** Deactivates the idle objects above the limit, and those idle for their kind's `idleMs`. */
   tick(nowMs: number): void {
+    this.#deactivateReplaced();
     this.#limit.sample(this.#count, nowMs);
     let excess = Math.min(this.#limit.excessOf(this.#count), MAX_DEACTIVATIONS_PER_TICK);
     while (excess > 0 && this.#evict()) excess--;
@@ -85,6 +91,13 @@ export class ActivationPools {
         if (oldest === undefined || nowMs - oldest.idleSinceMs < kind.idleMs) break;
         oldest.deactivate();
       }
+    }
+  }
+
+  #deactivateReplaced(): void {
+    for (const pool of this.#replaced) {
+      for (let left = pool.live; left > 0; left--) pool.oldest?.deactivate();
+      if (pool.live === 0) this.#replaced.delete(pool);
     }
   }
 

@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Project, until } from "./project.ts";
 import { get } from "./servers.ts";
@@ -53,6 +54,33 @@ async function assertHandsOff(project: Project, entry: string, path: string): Pr
   await copies[1]!.end();
 }
 
+/** A save that spares the module with the member replaces what the saved one has declared. */
+async function assertRedeclares(project: Project, port: number): Promise<void> {
+  const folder = "src/routes/split";
+  for (const version of [1, 2, 3]) {
+    project.write(
+      `${folder}/+server.ts`,
+      `import { channel, queue } from "@ck/cluster/messaging";
+      import { objects, once } from "@ck/cluster/objects";
+      import { services } from "../../lib/server/cluster";
+      const { cluster } = await services();
+      const [tasks, news] = [queue(cluster, "split", { keepResultMs: 60_000 }), channel(cluster, "news")];
+      tasks.work(() => ${version});
+      once(cluster, "report", "0 0 * * *", () => {});
+      await news.subscribe(() => {});
+      const carts = objects(cluster, "cart", () => ({ version: () => ${version} }));
+      export async function GET() {
+        const seen = new Set([${version}, await carts.get("a").version()]);
+        for (let i = 0; i < 6; i++) seen.add(await tasks.result(await tasks.add()));
+        return Response.json([[...seen], await news.subscriberCount()]);
+      }`,
+    );
+    await until(async () => await get(port, "/split") === `[[${version}],1]`);
+    await sleep(600); // as between two saves
+  }
+  rmSync(`${project.folder}/${folder}`, { recursive: true });
+}
+
 /** Each save keeps the data and runs only the new code, and no build joins. */
 export async function sveltekit(project: Project): Promise<void> {
   const [route, mail] = ["src/routes/visits/+server.ts", "src/lib/server/mail.ts"];
@@ -92,6 +120,7 @@ export async function sveltekit(project: Project): Promise<void> {
     await until(isNew);
     for (let i = 0; i < 8; i++) assert(await isNew(), "old code runs");
   }
+  await assertRedeclares(project, port);
   dev.signal("SIGINT");
   await dev.ended;
   assert(!/Error/.test(dev.output), dev.output);

@@ -1,0 +1,56 @@
+/**
+ * After a save, Vite evaluates the changed module and its importers again, but keeps the module that
+ * holds the member. What such a module declares must replace what its last evaluation declared.
+ * Vite tells server modules nothing of that, so the module is found in the stack.
+ *
+ * @module
+ */
+import { isGranted, readVariable } from "../../kit/environment.ts";
+import type { Internals } from "../internals.ts";
+
+/** Declarations that follow each other more closely belong to one evaluation. */
+const SAME_LOAD_MS = 500;
+const MAX_FRAMES = 50;
+/** The frame above Vite's evaluator (from version 6, and before), or that of SvelteKit's `init` hook. */
+const LOADING_FRAME =
+  /([^\s(]+?)(?::\d+)+\)?\n.*\b(?:runInlinedModule|instantiateModule)\b|\binit \((.*hooks\.server\.\w+)/;
+
+interface Load {
+  lastMs: number;
+  readonly disposers: (() => void)[];
+}
+
+/**
+ * Ends what an earlier evaluation of the calling module declared under a key. Without Vite's
+ * development server it does nothing, nor for a call from a request or a timer.
+ *
+ * @returns Registers the function that ends the new declaration.
+ */
+export function redeclare(internals: Internals, key: string): (dispose: () => void) => void {
+  const file = loadingFile();
+  if (file === undefined) return () => {};
+  const loads = internals.part("module loads", () => new Map<string, Load>());
+  const id = `${file} ${key}`;
+  const load = loads.get(id) ?? { lastMs: -Infinity, disposers: [] };
+  loads.set(id, load);
+  if (Date.now() - load.lastMs > SAME_LOAD_MS) {
+    for (const dispose of load.disposers.splice(0)) dispose();
+  }
+  return (dispose) => {
+    load.lastMs = Date.now();
+    load.disposers.push(dispose);
+  };
+}
+
+function loadingFile(): string | undefined {
+  const isDevelopment = isGranted({ name: "env", variable: "NODE_ENV" }) &&
+    readVariable("NODE_ENV") === "development";
+  if (!isDevelopment) return undefined;
+  const errors = Error as { stackTraceLimit?: number | undefined };
+  const limit = errors.stackTraceLimit;
+  Reflect.set(errors, "stackTraceLimit", MAX_FRAMES);
+  const { stack = "" } = new Error();
+  Reflect.set(errors, "stackTraceLimit", limit);
+  const [, module, hooks] = LOADING_FRAME.exec(stack) ?? [];
+  return module ?? hooks;
+}

@@ -1,0 +1,100 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import process from "node:process";
+import { describe, it } from "node:test";
+import { channel, queue } from "../../messaging/mod.ts";
+import { Cluster, memory } from "../../mod.ts";
+import { elect, objects } from "../../objects/mod.ts";
+import { needs } from "../../tests/_needs.ts";
+
+/** Has the name of Vite's evaluator. */
+function runInlinedModule(body) {
+  const [result] = [body()];
+  return result;
+}
+
+async function setUp(mode) {
+  const [{ NODE_ENV = "" }, { now }] = [process.env, Date];
+  let nowMs = now();
+  process.env.NODE_ENV = mode;
+  Date.now = () => nowMs;
+  const coordination = memory();
+  const cluster = await Cluster.join({ coordination, partitions: 2 });
+  return {
+    cluster,
+    coordination,
+    save: () => nowMs += 1_000,
+    async [Symbol.asyncDispose]() {
+      [process.env.NODE_ENV, Date.now] = [NODE_ENV, now];
+      await cluster.close();
+    },
+  };
+}
+
+describe("a module that Vite loads again", needs("env"), () => {
+  it("replaces its workers, objects, singleton tasks and subscriptions", async () => {
+    await using dev = await setUp("development");
+    const { cluster, coordination } = dev;
+    const [mail, news] = [
+      queue(cluster, "mail", { keepResultMs: 60_000 }),
+      channel(cluster, "news"),
+    ];
+    const [heard, leading] = [[], new Set()];
+    await news.subscribe(() => heard.push("request"));
+    for (const version of [1, 2, 3]) {
+      const [carts, ...subscribed] = runInlinedModule(() => {
+        mail.work(() => version);
+        elect(cluster, "one", ({ signal }) => {
+          leading.add(version);
+          signal.onabort = () => leading.delete(version);
+        });
+        return [
+          objects(
+            cluster,
+            "cart",
+            ({ storage }) => ({ add: () => (storage.append(1), [version, storage.size]) }),
+          ),
+          news.subscribe(() => heard.push(version)),
+          news.subscribe(() => heard.push(version)),
+        ];
+      });
+      await Promise.all(subscribed);
+      assertEquals(await carts.get("a").add(), [version, version]);
+      for (let i = 0; i < 4; i++) assertEquals(await mail.result(await mail.add()), version);
+      await news.publish("");
+      await coordination.advance(5_000);
+      assertEquals([heard.splice(0), [...leading]], [["request", version, version], [version]]);
+      dev.save();
+    }
+  });
+
+  it("ends an object that was busy once it is idle", async () => {
+    await using dev = await setUp("development");
+    const [running, done] = [Promise.withResolvers(), Promise.withResolvers()];
+    const load = (version) =>
+      runInlinedModule(() => [
+        objects(
+          dev.cluster,
+          "cart",
+          () => ({ wait: () => (running.resolve(), done.promise), version: () => version }),
+        ),
+      ])[0];
+    const waiting = load(1).get("a").wait();
+    await running.promise;
+    dev.save();
+    const carts = load(2);
+    done.resolve();
+    await waiting;
+    await dev.coordination.advance(5_000);
+    assertEquals(await carts.get("a").version(), 2);
+  });
+
+  for (const [mode, isSaved] of [["development", false], ["production", true]]) {
+    it(`still refuses a second kind of one name ${isSaved ? "in production" : "in one load"}`, async () => {
+      await using dev = await setUp(mode);
+      const load = () => runInlinedModule(() => [objects(dev.cluster, "cart", () => ({}))]);
+      load();
+      if (isSaved) dev.save();
+      assertThrows(load, TypeError, "declared once");
+    });
+  }
+});
