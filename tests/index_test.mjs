@@ -292,6 +292,7 @@ import "../store/core/tests/executor_test.ts";
 import "../store/core/tests/leader_test.ts";
 import "../store/core/tests/loaded_log_test.ts";
 import "../store/core/tests/point_in_time_test.ts";
+import "../store/core/tests/progress_test.ts";
 import "../store/core/tests/replica_test.ts";
 import "../store/core/tests/replicator_test.ts";
 import "../store/core/tests/reserve_test.ts";

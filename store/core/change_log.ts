@@ -3,7 +3,14 @@ import { bytesOfChange, type Change, type Mark } from "./change.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Usage } from "./usage.ts";
 
-/** The most recent changes of a partition, without a gap. */
+/**
+ * The most recent changes of a partition. Its invariants are:
+ *
+ * - It holds every position after the trimmed index, up to `lastIndex`, without a gap.
+ * - The trimmed index ≤ `commitIndex` ≤ `lastIndex`, so only committed changes are trimmed.
+ * - `commitIndex` never falls and a committed change is never replaced, except by {@link reset}.
+ * - `uncommittedBytes` is the size of the changes after `commitIndex`.
+ */
 export class ChangeLog {
   readonly #usage: Usage;
   readonly #changes = new Queue<Change>();
@@ -70,6 +77,7 @@ export class ChangeLog {
 
   /** Commits the next change, and returns it. */
   commitNext(): Change {
+    assert(this.commitIndex < this.lastIndex, "the commit index stays within the log");
     const index = this.commitIndex++ - this.#trimmedIndex;
     this.#count(0, -this.#sizes.at(index)!);
     return this.#changes.at(index)!;
@@ -86,12 +94,14 @@ export class ChangeLog {
       this.#count(-this.#sizes.shift(), 0);
       this.#trimmedIndex++;
     }
+    assert(!(this.#trimmedIndex > this.commitIndex), "only committed changes are trimmed");
   }
 
   /** Empties the log. It continues after `from`. */
   reset(from: Mark): void {
     this.#truncate(this.commitIndex);
     this.trim(0, 0, Infinity);
+    assert(this.#changes.size === 0, "a reset frees every change");
     this.commitIndex = this.#trimmedIndex = from.position;
     this.#trimmedEpoch = this.#lastEpoch = from.epoch;
   }

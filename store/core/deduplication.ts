@@ -1,3 +1,4 @@
+import { assert } from "../../kit/pure/assert.ts";
 import type { KeyHash } from "../table/hash.ts";
 import { END_CURSOR, Table } from "../table/table.ts";
 import type { RequestId } from "./change.ts";
@@ -27,7 +28,14 @@ export function isNamed(client: string): boolean {
   return client.charCodeAt(client.length - 1) === 0x5d;
 }
 
-/** The results of committed requests, so that a retry is not executed again. */
+/**
+ * The results of committed requests, so that a retry is not executed again. Its invariants are:
+ *
+ * - A request is kept for {@link RETENTION_MS}, or until its client has abandoned it.
+ * - A client's `oldest` and `timeMs` never fall, so an abandoned request stays abandoned.
+ * - No recorded request is beyond {@link highestSequence}, so the leader skips the lookup of later ones.
+ * - `bytes` counts each record once, also when a replay over a snapshot adds it again.
+ */
 export class DeduplicationTable {
   readonly #clients = new Map<string, Client>();
   readonly #usage: Usage;
@@ -93,6 +101,10 @@ export class DeduplicationTable {
     client.oldest = Math.max(client.oldest, oldest);
     this.#dropBelow(client, client.oldest);
     if (!client.sequences.add(sequence)) return; // a replay over a snapshot
+    assert(
+      !(sequence > client.sequences.highest && Number.isSafeInteger(sequence)),
+      "no recorded request is beyond its client's highest sequence number",
+    );
     if (result !== null) (client.results ??= new Map()).set(sequence, result);
     this.#count(RECORD_BYTES + (result?.length ?? 0));
   }
@@ -108,9 +120,11 @@ export class DeduplicationTable {
     if (table === undefined) return 0;
     const slots = table.expiry.expired(timeMs, limit);
     for (const slot of slots) {
+      assert(!(table.expiry.get(slot) > timeMs), "a named request is kept until it expires");
       this.#count(-table.bytesAt(slot));
       table.deleteAt(slot);
     }
+    assert(table.size > 0 || table.bytes === 0, "freed named requests leave no bytes counted");
     if (table.size === 0) this.#named = undefined;
     return slots.length;
   }

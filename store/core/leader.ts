@@ -225,13 +225,17 @@ export class Leader<Caller> {
     this.#commit();
   }
 
+  /** Commits only from this epoch's first change on, as in Raft (§5.4.2), and releases the responses. */
   #commit(): void {
     const { log } = this.#replica;
     const { replicatedIndex } = this.replicator;
     const index = this.#replica.database?.limit(replicatedIndex) ?? replicatedIndex;
     if (index < this.#firstIndex || index <= log.commitIndex) return;
+    assert(!(index > replicatedIndex), "a commit is on every in-sync replica");
+    assert(!(index > log.lastIndex), "a leader commits only changes of its log");
     const { uncommittedBytes } = log;
     this.tail.commit(index);
+    assert(!(log.commitIndex < index), "a change is committed before its response is sent");
     if (uncommittedBytes - log.uncommittedBytes > ANNOUNCE_BYTES) {
       this.#announceIndex = Math.max(this.#announceIndex, index);
     }

@@ -4,7 +4,6 @@ import {
   type Ack,
   type Append,
   type Assignment,
-  compareSnapshots,
   type ReplicaId,
   type ReplicaResponse,
   type SnapshotStart,
@@ -59,11 +58,7 @@ export class Replicator {
     this.#initialCommitIndex = replica.log.commitIndex;
     this.#emit = emit;
     this.update(assignment);
-    for (const follower of this.#followers.all) {
-      follower.waitingSinceMs = undefined;
-      follower.isInFlight = follower.isPaused = false;
-      follower.commitLimit = Infinity;
-    }
+    for (const follower of this.#followers.all) follower.restart();
   }
 
   /** The highest position that all in-sync replicas have; 0 while there are too few, or during a revocation. */
@@ -72,9 +67,8 @@ export class Replicator {
     if (inSync.length < minInSync) return 0;
     if (this.assignment.isRevoking) return 0;
     let index = Math.min(this.#replica.log.lastIndex, this.syncedIndex);
-    for (const { isInSync, isPromoting, matchIndex, commitLimit } of this.#followers.all) {
-      if (isInSync || isPromoting) index = Math.min(index, matchIndex);
-      index = Math.min(index, commitLimit);
+    for (const { committableIndex } of this.#followers.all) {
+      index = Math.min(index, committableIndex);
     }
     return index;
   }
@@ -105,10 +99,10 @@ export class Replicator {
   /** Retries paused followers, polls lagging ones, and demotes unreachable ones. */
   heartbeat(nowMs: number): void {
     for (const follower of this.#followers.all) {
-      follower.isPaused = false;
+      follower.resume();
       const waitedMs = nowMs - (follower.waitingSinceMs ?? nowMs);
-      if (waitedMs > this.#ackTimeoutMs / 4) follower.commitLimit = Infinity;
-      const announceIndex = follower.isInSync ? this.#replica.log.commitIndex : Infinity;
+      if (waitedMs > this.#ackTimeoutMs / 4) follower.releaseCommits();
+      const announceIndex = follower.state === "inSync" ? this.#replica.log.commitIndex : Infinity;
       if (this.#isDue(follower, announceIndex)) this.#sendTo(follower, nowMs);
     }
     this.#checkFollowers(nowMs);
@@ -119,15 +113,12 @@ export class Replicator {
     const follower = this.#followers.get(append.to);
     if (follower === undefined) return;
     const { sentIndex } = follower;
-    follower.isInFlight = false;
-    follower.commitLimit = Infinity;
-    if (response !== undefined) this.#track(follower, append.inSync, response, nowMs);
-    if (response?.type !== "ack") follower.announcedIndex = -1;
-    follower.isPaused = response?.type !== "ack" ||
-      (append.changes.length > 0 && follower.sentIndex === sentIndex);
-    if (response?.type === "ack" && !follower.isPaused) {
-      this.#pace(follower, append, response, nowMs);
-    }
+    if (response?.type === "ack") this.#acknowledged(follower, append.inSync, response, nowMs);
+    else this.#refused(follower, response, nowMs);
+    const madeProgress = response?.type === "ack" &&
+      (append.changes.length === 0 || follower.sentIndex !== sentIndex);
+    follower.settle(madeProgress);
+    if (madeProgress) this.#pace(follower, append, response, nowMs);
   }
 
   /** Extends a snapshot transfer after each chunk, or lets a failed one start again soon. */
@@ -139,17 +130,17 @@ export class Replicator {
     const follower = this.#followers.get(to);
     if (follower?.transfer?.snapshot !== snapshot) return;
     const forMs = outcome === "failed" ? this.#ackTimeoutMs / 10 : SNAPSHOT_TIMEOUT_MS;
-    follower.transfer = { snapshot, untilMs: nowMs + forMs };
-    if (outcome !== "failed") follower.isPaused = false;
-    if (outcome === "complete") follower.announcedIndex = -1;
+    follower.setTransferDeadline(nowMs + forMs);
+    if (outcome !== "failed") follower.resume();
+    if (outcome === "complete") follower.requireAppend();
   }
 
   /** Snapshot transfers in progress need the changes after this position. */
   neededAfter(nowMs: number): number {
     let index = Infinity;
-    for (const { isInSync, transfer, sentIndex = Infinity } of this.#followers.all) {
-      if (!isInSync && transfer !== undefined && nowMs <= transfer.untilMs) {
-        index = Math.min(index, sentIndex);
+    for (const follower of this.#followers.all) {
+      if (follower.state !== "inSync" && follower.isTransferring(nowMs)) {
+        index = Math.min(index, follower.sentIndex ?? Infinity);
       }
     }
     return index;
@@ -160,71 +151,77 @@ export class Replicator {
     announceIndex: number,
     dueIndex: number = this.#replica.log.lastIndex,
   ): boolean {
-    return !follower.isInFlight && !follower.isPaused &&
+    return follower.flow === "ready" &&
       ((follower.sentIndex ?? -1) < dueIndex ||
         follower.announcedIndex < announceIndex);
   }
 
   #sendTo(follower: Progress, nowMs: number): void {
     const { log, loadedEnd } = this.#replica;
-    follower.waitingSinceMs ??= nowMs;
-    if (follower.isDown && !follower.isInSync) return void (follower.isPaused = true);
-    follower.isInFlight = true;
-    follower.announcedIndex = log.commitIndex;
+    const inSync = follower.state === "inSync";
+    if (follower.isDown && !inSync) return follower.skip(nowMs);
+    follower.sent(log.commitIndex, nowMs);
     const sentIndex = follower.sentIndex ?? this.#initialCommitIndex;
     // If the log no longer reaches back, the response tells what the follower has.
     const from = log.reaches(sentIndex) ? sentIndex : log.commitIndex;
     const append: Append = {
       type: "append",
       to: follower.id,
-      inSync: follower.isInSync,
+      inSync,
       epoch: this.assignment.epoch,
       previous: log.markAt(from),
       changes: log.after(from, MAX_APPEND_BYTES),
       commitIndex: log.commitIndex,
     };
-    const isCompared = loadedEnd !== undefined && follower.isInSync && this.assignment.comparesLogs;
+    const isCompared = loadedEnd !== undefined && inSync && this.assignment.comparesLogs;
     this.#emit(isCompared ? { ...append, loadedEnd } : append);
   }
 
-  #track(follower: Progress, wasInSync: boolean, response: ReplicaResponse, nowMs: number): void {
-    const { log } = this.#replica;
+  /** Handles every outcome of an append but an acknowledgement. */
+  #refused(follower: Progress, response: ReplicaResponse | undefined, nowMs: number): void {
+    const isInSync = follower.state === "inSync";
+    follower.requireAppend();
+    switch (response?.type) {
+      case "missing":
+        if (!isInSync) this.#startSnapshot(follower, nowMs);
+        else if (response.version >= this.assignment.version) this.#propose("lost", follower);
+        return;
+      case "diverged":
+        return this.#diverged(follower, response.committed, nowMs);
+      case "ahead":
+        // A member without a session cannot lead, so it is demoted unless it gets one in time.
+        if (!isInSync || follower.isDown) return;
+        follower.responded();
+        return this.#propose("yield", follower);
+    }
+  }
+
+  /** @param wasInSync Whether the follower was in sync when the append was sent. */
+  #acknowledged(follower: Progress, wasInSync: boolean, ack: Ack, nowMs: number): void {
     const { version } = this.assignment;
-    const { isInSync, transfer } = follower;
-    if (response.type === "missing") {
-      if (!isInSync) this.#startSnapshot(follower, nowMs);
-      else if (response.version >= version) this.#propose("lost", follower);
-    }
-    if (response.type === "diverged") return this.#diverged(follower, response.committed, nowMs);
-    // A member without a session cannot lead, so it is demoted unless it gets one in time.
-    if (response.type === "ahead" && isInSync && !follower.isDown) {
-      follower.waitingSinceMs = undefined;
-      this.#propose("yield", follower);
-    }
-    if (response.type !== "ack") return;
-    follower.waitingSinceMs = undefined;
-    const { matchIndex, commitIndex, isComplete, snapshot, handoffVersion = version } = response;
-    const isTooFarBehind = matchIndex === undefined && !log.reaches(commitIndex);
+    const { matchIndex, commitIndex, isComplete, handoffVersion = version } = ack;
+    const isInSync = follower.state === "inSync";
+    const isTooFarBehind = matchIndex === undefined && !this.#replica.log.reaches(commitIndex);
+    follower.responded();
     // Its disk has lost changes that it had acknowledged.
     if (isTooFarBehind && isInSync && wasInSync) return this.#propose("lost", follower);
-    const hasOtherSnapshot = transfer === undefined
-      ? !isComplete
-      : compareSnapshots(snapshot, transfer.snapshot) !== 0;
-    if (hasOtherSnapshot || isTooFarBehind) return this.#startSnapshot(follower, nowMs);
-    if (matchIndex === undefined) {
-      follower.matchIndex = Math.min(follower.matchIndex, commitIndex);
-      return void (follower.sentIndex = commitIndex);
+    if (isTooFarBehind || !follower.hasExpectedSnapshot(ack)) {
+      return this.#startSnapshot(follower, nowMs);
     }
-    follower.sentIndex = Math.max(matchIndex, follower.sentIndex ?? 0);
+    if (matchIndex === undefined) return follower.rejected(commitIndex);
+    follower.accepted(matchIndex, isComplete);
     if (!isComplete) return this.#startSnapshot(follower, nowMs);
-    if (isInSync) follower.transfer = undefined;
-    follower.matchIndex = Math.max(matchIndex, follower.matchIndex);
     if (isInSync || wasInSync || handoffVersion < version) return;
-    // Commits wait for it before the proposal leaves, or it could be promoted without one of them.
-    if (matchIndex >= log.commitIndex) follower.isPromoting = true;
+    this.#promote(follower, matchIndex);
+  }
+
+  /** Makes commits wait for a follower that has caught up, and then proposes its promotion. */
+  #promote(follower: Progress, acknowledgedIndex: number): void {
+    const { log, database } = this.#replica;
+    if (acknowledgedIndex >= log.commitIndex) follower.startPromotion();
     // The database must never be ahead of a possible leader.
-    if (follower.matchIndex < (this.#replica.database?.offeredIndex ?? 0)) return;
-    if (follower.isPromoting && follower.matchIndex >= log.commitIndex) {
+    if (follower.matchIndex < (database?.offeredIndex ?? 0)) return;
+    if (follower.state === "promoting" && follower.matchIndex >= log.commitIndex) {
       this.#propose("promote", follower);
     }
   }
@@ -234,24 +231,24 @@ export class Replicator {
     const { log } = this.#replica;
     const { version } = this.assignment;
     const { matchIndex, isComplete, handoffVersion = version } = ack;
-    if (follower.isInSync || follower.isDown || matchIndex === undefined) return;
+    if (follower.state === "inSync" || follower.isDown || matchIndex === undefined) return;
     if (matchIndex !== follower.sentIndex || matchIndex >= log.commitIndex) return;
     if (!log.reaches(matchIndex)) return;
     // The log is retained for as long as the transfer lasts.
     if (isComplete && follower.transfer !== undefined && follower.matchIndex === matchIndex) {
-      follower.transfer = { ...follower.transfer, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS };
+      follower.setTransferDeadline(nowMs + SNAPSHOT_TIMEOUT_MS);
     }
     if (matchIndex + log.after(matchIndex, MAX_APPEND_BYTES).length < log.commitIndex) {
-      follower.commitLimit = log.commitIndex + Math.floor(append.changes.length / 2);
-    } else if (isComplete && handoffVersion >= version) follower.commitLimit = log.commitIndex;
+      follower.limitCommits(log.commitIndex + Math.floor(append.changes.length / 2));
+    } else if (isComplete && handoffVersion >= version) follower.limitCommits(log.commitIndex);
   }
 
   /** The later commit wins. Once this epoch has committed a change, that is always the leader's. */
   #diverged(follower: Progress, committed: Mark, nowMs: number): void {
     const { log } = this.#replica;
-    follower.waitingSinceMs = undefined;
-    follower.matchIndex = 0;
-    if (!follower.isInSync) return this.#startSnapshot(follower, nowMs);
+    follower.responded();
+    follower.diverged();
+    if (follower.state !== "inSync") return this.#startSnapshot(follower, nowMs);
     const isAhead = compareMarks(committed, log.markAt(log.commitIndex)) > 0;
     this.#propose(isAhead ? "yield" : "lost", follower);
   }
@@ -265,22 +262,19 @@ export class Replicator {
       // restart of all members it may be starting too, with a newer disk.
       const isOverdue = follower.isDown && this.#replica.loadedEnd === undefined;
       if (nowMs - follower.waitingSinceMs <= this.#ackTimeoutMs && !isOverdue) continue;
-      if (follower.isInSync) {
+      if (follower.state === "inSync") {
         const remaining = inSync.filter((id) => id !== follower.id && !down.includes(id));
         if (remaining.length >= minInSync) this.#propose("demote", follower);
-      } else if (follower.isPromoting) this.#propose("invalidate", follower);
+      } else if (follower.state === "promoting") this.#propose("invalidate", follower);
     }
   }
 
   /** Never empties a replica that is in sync, or may be by now. */
   #startSnapshot(follower: Progress, nowMs: number): void {
-    const isRunning = follower.transfer !== undefined && nowMs <= follower.transfer.untilMs;
-    if (follower.isInSync || follower.isPromoting || isRunning) return;
+    if (follower.state !== "lagging" || follower.isTransferring(nowMs)) return;
     const { log, timeMs, pinnedBytes: bytes } = this.#replica;
     const snapshot = this.#followers.nextSnapshotId();
-    follower.transfer = { snapshot, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS };
-    follower.sentIndex = log.commitIndex;
-    follower.matchIndex = 0;
+    follower.startTransfer({ snapshot, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS }, log.commitIndex);
     const from = log.markAt(log.commitIndex);
     this.#emit({
       type: "snapshot",
