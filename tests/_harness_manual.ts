@@ -20,16 +20,30 @@ const FLAGS = {
   Node: ["--conditions=source", "--input-type=module-typescript", "-"],
 };
 
-/** The JavaScript and TypeScript blocks that `deno test --doc` may skip: all but plain `ts` and `js` fences. */
-export function skippedBlocks(): { page: string; code: string }[] {
-  const docs = readdirSync(`${root}docs`, { recursive: true, encoding: "utf8" })
-    .filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`);
-  return ["README.md", "CHANGELOG.md", ...docs].flatMap((page) =>
+/** The paths of the README and of the pages under `docs/`. */
+export function manualPages(): string[] {
+  const docs = readdirSync(`${root}docs`, { recursive: true, encoding: "utf8" });
+  return [
+    "README.md",
+    ...docs.filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`),
+  ];
+}
+
+/** The JavaScript and TypeScript blocks. `deno test --doc` may skip all but plain `ts` and `js` fences. */
+export function codeBlocks(): { page: string; code: string; isSkipped: boolean }[] {
+  return [...manualPages(), "CHANGELOG.md"].flatMap((page) =>
     [...readFileSync(root + page, "utf8").matchAll(/^( *(`{3,}|~{3,})(.*))\n([^]*?)^ *\2$/gm)]
-      .filter(([, fence, , info]) =>
-        /^ *([cm]?[jt]sx?|(java|type)script)\b/i.test(info!) && !/^```[jt]s$/.test(fence!)
-      ).map((match) => ({ page, code: match[4]! }))
+      .filter(([, , , info]) => /^ *([cm]?[jt]sx?|(java|type)script)\b/i.test(info!))
+      .map(([, fence, , , code]) => ({ page, code: code!, isSkipped: !/^```[jt]s$/.test(fence!) }))
   );
+}
+
+/** The blocks that `deno test --doc` may skip. */
+export function skippedBlocks(): { page: string; code: string }[] {
+  return codeBlocks().filter(({ isSkipped }) => isSkipped).map(({ page, code }) => ({
+    page,
+    code,
+  }));
 }
 
 /** Saves blocks under the file names in their first lines. @returns The folder's URL. */
@@ -54,11 +68,11 @@ export async function saved(name: string, blocks: readonly string[]): Promise<st
 }
 
 /** Runs a program on this runtime until it has printed what it should. */
-export async function prints(program: string, expected: RegExp): Promise<void> {
+export async function prints(program: string, expected: RegExp, timeoutMs?: number): Promise<void> {
   await using child = new Program([process.execPath, ...FLAGS[runtime]], {
     cwd: root,
     env: { NO_COLOR: "1" },
   });
   child.stdin.end(program);
-  await child.waitFor(`it prints ${expected}`, () => expected.test(child.out));
+  await child.waitFor(`it prints ${expected}`, () => expected.test(child.out), timeoutMs);
 }

@@ -1,11 +1,12 @@
 // @ts-nocheck: test code
-// `deno task ok` runs the manual's plain `ts` and `js` blocks. This file runs those marked `ignore`.
+// `deno task ok` runs the manual's plain `ts` and `js` blocks. This file runs those marked `ignore`,
+// and checks the results that blocks of either kind show in comments.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { prints, root, runtime, saved, skippedBlocks } from "./_harness_manual.ts";
+import { codeBlocks, prints, root, runtime, saved, skippedBlocks } from "./_harness_manual.ts";
 import { freePorts } from "./_free_ports.ts";
 import { needs } from "./_needs.ts";
 import { eventually, Program } from "./support/program.ts";
@@ -297,10 +298,38 @@ function blocksOf({ page, blocks }) {
   });
 }
 
+/** A line such as `console.log(count); // 3`. The comment is a literal, in which `…` matches any text. */
+const RESULT = /console\.log\((.*)\); \/\/ ((?:["'[{\d-]|true$|false$|undefined$).*)/gm;
+
+/** Whole programs without an entry above: those that show a result, or join with the default address. */
+function examples() {
+  const listed = [...PROGRAMS, ...ELSEWHERE].flatMap(blocksOf);
+  return codeBlocks().filter(({ page, code }) =>
+    !listed.includes(code) && !(page in WITH_SERVER) &&
+    (code.match(RESULT) !== null || code.includes("await Cluster.join();"))
+  );
+}
+
+/** Gives each member a free port, and turns each result into a call of `shows()`. */
+function instrumented({ page, code, isSkipped }, index) {
+  const results = [];
+  const program = (isSkipped ? code.replace(/(?<=Cluster\.join\()(?:\{|(\)))/, ownPort) : code)
+    .replaceAll(RESULT, (line, value, shown) => {
+      results.push(`${page} (${index}.${results.length}): ${line}`);
+      return `Reflect.get(globalThis, "shows")(${
+        JSON.stringify(results.at(-1))
+      }, ${value}, ${shown});`;
+    });
+  return { file: `// ${index}.ts\n${program}\nexport {};`, results };
+}
+
+const ownPort = (_, end) => `{ listen: "127.0.0.1:0",${end ? " })" : ""}`;
+
 describe("programs in the manual", needs("net", "read", "write", "run", "env", "sys"), () => {
   it("all run in a test", () => {
     const all = skippedBlocks();
     const tested = [...PROGRAMS, ...ELSEWHERE].flatMap(blocksOf);
+    tested.push(...examples().map(({ code }) => code));
     for (const { blocks, file } of ELSEWHERE) {
       assert(blocks.every((part) => readFileSync(root + file, "utf8").includes(part)), file);
     }
@@ -318,6 +347,37 @@ describe("programs in the manual", needs("net", "read", "write", "run", "env", "
   for (const program of PROGRAMS.filter(({ on = runtime }) => on === runtime)) {
     it(`${program.page}: ${program.name}`, () => program.test(...blocksOf(program)));
   }
+
+  // One process runs them all, since each start would load the package again.
+  it("print the results in their comments", { skip: runtime !== "Deno" }, async () => {
+    const all = examples().map(instrumented);
+    const results = all.flatMap(({ results }) => results);
+    assert(results.length > 40, `${results.length} results`);
+    const folder = await saved("examples", all.map(({ file }) => file));
+    await prints(
+      `import { deepStrictEqual } from "node:assert";
+      const pending = new Set(${JSON.stringify(results)});
+      const done = Promise.withResolvers();
+      globalThis.shows = (line, value, shown) => {
+        try {
+          const pattern = typeof shown === "string" && shown.split("…").map(RegExp.escape).join(".*");
+          if (!pattern || typeof value !== "string" || !RegExp("^" + pattern + "$", "s").test(value)) {
+            deepStrictEqual(value, shown);
+          }
+        } catch {
+          console.error(line, "printed", value); // a throw might be caught as a handler's failure
+          Deno.exit(1);
+        }
+        if (pending.delete(line) && pending.size === 0) done.resolve();
+      };
+      for (let index = 0; index < ${all.length}; index++) await import("${folder}" + index + ".ts");
+      console.error("waiting for", pending);
+      await done.promise;
+      console.log("every result was printed");`,
+      /every result was printed/,
+      180_000,
+    );
+  });
 
   it("docs/modules/raft.md: a job goes on though clocks go wrong by hours", async () => {
     const page = readFileSync(`${root}docs/modules/raft.md`, "utf8");

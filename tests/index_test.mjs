@@ -326,6 +326,7 @@ import "../tests/abortable_test.ts";
 import "../tests/cluster_stored_test.ts";
 import "../tests/control_plane_test.ts";
 import "../tests/layers_test.ts";
+import "../tests/manual_rules_test.ts";
 import "../tests/raft_stored_test.ts";
 import "../tests/released/surface_test.ts";
 import "../tests/released/upgrade/history_test.ts";

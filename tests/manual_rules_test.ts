@@ -1,0 +1,66 @@
+// @ts-nocheck: test code
+import { readFileSync } from "node:fs";
+import { describe, it } from "node:test";
+import { assert, assertEquals } from "@std/assert";
+import { codeBlocks, manualPages, root } from "./_harness_manual.ts";
+import { needs } from "./_needs.ts";
+
+const text = (path) => readFileSync(root + path, "utf8");
+
+/** Every match in the manual, with its page. Line breaks count as spaces. */
+const matches = (pattern, exceptPages = /^$/) =>
+  manualPages().filter((page) => !exceptPages.test(page)).flatMap((page) =>
+    (text(page).replaceAll(/\s+/g, " ").match(pattern) ?? []).map((match) => `${page}: ${match}`)
+  );
+
+describe("the manual's pages", needs("read"), () => {
+  it("import nothing from Deno's standard library, which Node and Bun lack", () => {
+    assertEquals(matches(/from "(jsr:)?@std\/[^"]*"/g), []);
+  });
+
+  it("cite no issue numbers", () => {
+    assertEquals(
+      matches(/\bissues? #?\d+|\/(issues|pull)\/\d+|(\/[\w.-]+|[ (])#\d+(?![\w-])/gi),
+      [],
+    );
+  });
+
+  it("leave protocol levels and earlier releases to the pages on upgrades and formats", () => {
+    assertEquals(
+      matches(
+        /\bprotocol (level )?\d|\b(at|below|from) level \d|(?<![\d.])0\.[1-3]\.0(?!\.\d)/gi,
+        /\/(upgrading|formats)\.md$/,
+      ),
+      [],
+    );
+  });
+
+  it("begin each guide with an example on a real network, except that on testing", () => {
+    const blocks = codeBlocks().filter(({ page }) => page.startsWith("docs/guides/"));
+    const first = blocks.filter(({ page }, index) => page !== blocks[index - 1]?.page);
+    assertEquals(
+      first.filter(({ code }) => code.includes("memory(")).map(({ page }) => page),
+      ["docs/guides/testing.md"],
+    );
+  });
+
+  it("list every exported value under its path, and no other", async () => {
+    const listed = new Map();
+    for (
+      const [, path, names] of text("docs/reference/exports.md").matchAll(
+        /^\| `(\/.*?)` +\|(.*?)\|/gm,
+      )
+    ) {
+      listed.set(`.${path}`, [...listed.get(`.${path}`) ?? [], ...names.match(/(?<=`)\w+(?=`)/g)]);
+    }
+    const { ".": rootModule, ...modules } = JSON.parse(text("deno.json")).exports;
+    const valuesOf = async (file) =>
+      Object.keys(await import(new URL(`../${file}`, import.meta.url).href));
+    assertEquals([...listed.keys()].sort(), Object.keys(modules).sort());
+    for (const [path, file] of Object.entries(modules)) {
+      assertEquals(listed.get(path).sort(), (await valuesOf(file)).sort(), `the values of ${path}`);
+    }
+    const all = [...listed.values()].flat();
+    for (const name of await valuesOf(rootModule)) assert(all.includes(name), name);
+  });
+});
