@@ -6,7 +6,9 @@
  *
  * @module
  */
+import { basename } from "node:path";
 import { parseArgs } from "node:util";
+import { skippedBlocks } from "../tests/_harness_manual.ts";
 import { goTool } from "../tests/interop/kinds.ts";
 import { manifest } from "./package_copy.ts";
 import { publish } from "./publish.ts";
@@ -26,6 +28,26 @@ const { exports, version } = await manifest();
 /** A step that is a Deno command. */
 function command(...args: readonly string[]): () => Promise<boolean> {
   return async () => await exitCode(Deno.execPath(), args) === 0;
+}
+
+/**
+ * Checks the types of the sources, and of the guides' programs that join with the default address.
+ * Those are marked `ignore`, since as doc examples they would join any cluster on this machine.
+ */
+async function typesAgree(): Promise<boolean> {
+  const folder = `${rootFolder}tests/.examples`;
+  const programs = skippedBlocks().filter(({ page, code }) =>
+    page.startsWith("docs/guides/") && code.startsWith("import { Cluster") &&
+    code.includes("Cluster.join(")
+  );
+  const files = programs.map(({ page }, index) => `${folder}/${basename(page, ".md")}_${index}.ts`);
+  await Deno.mkdir(folder, { recursive: true });
+  try {
+    await Promise.all(files.map((file, index) => Deno.writeTextFile(file, programs[index]!.code)));
+    return await command("check", ...typeCheckedFiles(readCode()), ...files)();
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
 }
 
 /** Checks the Go programs used for comparison and interoperability. Skipped without Go. */
@@ -85,7 +107,7 @@ const groups: Readonly<Record<string, readonly Step[]>> = {
     ["fmt", command("fmt", "--check")],
     ["lint, purity of the cores included", command("lint")],
     ["test:index --check", command("task", "test:index", "--check")],
-    ["check", command("check", ...typeCheckedFiles(readCode()))],
+    ["check", typesAgree],
     ["doc lint", command("doc", "--lint", ...Object.values(exports))],
     ["publish --dry-run", () => publish({ dryRun: true })],
     ["plain commands select the right files", command("task", "plain:check", "--selection")],

@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 /**
  * Finds the manual's code blocks, and runs them as programs.
  *
