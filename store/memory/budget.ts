@@ -5,7 +5,7 @@ import { storeNamespace } from "../core/keys.ts";
 import { describeConsumer, largeConsumers, RESERVE_SHARE } from "../core/reserve.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
-import { defaultMaxDataBytes } from "./default_budget.ts";
+import { defaultMaxCacheBytes, defaultMaxDataBytes } from "./default_budget.ts";
 
 const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
@@ -28,6 +28,8 @@ export class MemoryBudget {
   storeLimits: ReadonlyMap<string, number> = new Map();
   /** Only members under pressure are listed, this one included. */
   readonly pressures: Map<MemberId, Pressure & { readonly untilMs: number }> = new Map();
+  /** Limits all stores with eviction together. Only the default budget has it. */
+  maxCacheBytes: number = Infinity;
   level: number = 1;
   readonly #context: MemberContext;
   readonly #configuredBytes: number | undefined;
@@ -167,7 +169,9 @@ export class MemoryBudget {
 
   /** Not before there is data, as finding the default loads `node:v8`. */
   #applyDefault(): void {
-    if (this.replicas.maxBytes === Infinity) this.replicas.maxBytes = defaultMaxDataBytes();
+    if (this.replicas.maxBytes < Infinity) return;
+    this.replicas.maxBytes = defaultMaxDataBytes();
+    this.maxCacheBytes = defaultMaxCacheBytes();
   }
 
   #report(): void {

@@ -7,6 +7,7 @@ import { exclusive } from "../../objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../_harness.ts";
 import { runtimeOf, withDisks } from "../wal/_harness.ts";
 import { REPORT_PRESSURE } from "../wire/methods.ts";
+import { defaultMaxCacheBytes } from "./default_budget.ts";
 
 const PAGE = "x".repeat(20_000);
 
@@ -39,6 +40,27 @@ describe("the memory budget", () => {
     for (const i of range(12)) await store.delete(`${i}`);
     await store.set("new", PAGE);
     assertMatch(`${b.health.status} ${b.health.reasons}`, /^degraded data takes [89]\d %/);
+  });
+
+  it("limits caches further by default, on Deno in a small container", async () => {
+    const limits = [128, 256, 448].map((mib) => defaultMaxCacheBytes(mib * MIB, true) / MIB);
+    assertEquals([limits, defaultMaxCacheBytes(256 * MIB, false)], [[8, 16, 112], Infinity]);
+    const { world, members: [a] } = await clusterOf("a");
+    const [cache, store] = [a.store("cache", { evict: "lru" }), a.store("s")];
+    const { budget } = runtimeOf(a).data;
+    await cache.set("first", PAGE);
+    assertEquals(budget.maxCacheBytes, defaultMaxCacheBytes());
+    budget.maxCacheBytes = MIB;
+    for (const i of range(150)) {
+      await Promise.all([cache.set(`${i}`, PAGE), store.set(`${i}`, PAGE)]);
+    }
+    await world.advance(1_000);
+    const { evictableBytes, pinnedBytes } = usageOf(a);
+    assert(evictableBytes > 0.9 * MIB && evictableBytes <= MIB, `${evictableBytes}`);
+    assert(pinnedBytes > 150 * PAGE.length);
+    const { members: [explicit] } = await clusterOf("a", { maxDataBytes: MIB });
+    await explicit.store("s").set("first", PAGE);
+    assertEquals(runtimeOf(explicit).data.budget.maxCacheBytes, Infinity);
   });
 
   for (const data of [PAGE, 1]) {

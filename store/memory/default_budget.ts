@@ -2,7 +2,10 @@ import process from "node:process";
 import { isGranted } from "../../kit/environment.ts";
 import { cgroupLimitBytes } from "./cgroup.ts";
 
+const IS_DENO = "Deno" in globalThis;
 const GIB = 1024 ** 3;
+/** About the resident memory of a member on Deno under sustained writes, without its data. */
+const DENO_OVERHEAD_BYTES = 224 * 1024 ** 2;
 
 interface Runtime {
   readonly Bun?: unknown;
@@ -13,8 +16,8 @@ export interface ProcessMemory {
   readonly heapLimitBytes: number;
   /** Of the container or the machine. `Infinity` if Deno may not read it. */
   readonly containerLimitBytes: number;
-  /** Includes garbage. */
-  readonly heapUsedBytes: () => number;
+  /** The bytes that count toward the heap limit, and those with buffers added. Both include garbage. */
+  readonly usage: () => { readonly heapBytes: number; readonly totalBytes: number };
 }
 
 let cached: ProcessMemory | undefined;
@@ -24,7 +27,7 @@ export function processMemory(): ProcessMemory {
   return cached ??= {
     heapLimitBytes: heapLimitBytes(),
     containerLimitBytes: memoryLimitBytes(),
-    heapUsedBytes: () => process.memoryUsage().heapUsed,
+    usage,
   };
 }
 
@@ -35,6 +38,26 @@ export function processMemory(): ProcessMemory {
 export function defaultMaxDataBytes(): number {
   const { heapLimitBytes, containerLimitBytes } = processMemory();
   return Math.floor(Math.min(heapLimitBytes, containerLimitBytes) / 4);
+}
+
+/**
+ * The part of the default budget that caches may fill. Only Deno needs less than all of it, in
+ * containers below 448 MiB: unlike Node, it does not size its young generation by the container.
+ */
+export function defaultMaxCacheBytes(
+  containerBytes: number = processMemory().containerLimitBytes,
+  isDeno: boolean = IS_DENO,
+): number {
+  if (!isDeno) return Infinity;
+  return Math.floor(Math.max(containerBytes / 16, (containerBytes - DENO_OVERHEAD_BYTES) / 2));
+}
+
+function usage(): ReturnType<ProcessMemory["usage"]> {
+  const { heapUsed, external } = process.memoryUsage();
+  // Bun counts buffers as heap.
+  return (globalThis as Runtime).Bun === undefined
+    ? { heapBytes: heapUsed, totalBytes: heapUsed + external }
+    : { heapBytes: 0, totalBytes: heapUsed };
 }
 
 function heapLimitBytes(): number {

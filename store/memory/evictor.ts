@@ -57,12 +57,11 @@ export class Evictor {
 
   /** Requests eviction for each limit that this member exceeds. */
   enforce(): void {
-    const { storeLimits, replicas: { usage, maxBytes } } = this.#options.budget;
+    const { storeLimits, maxCacheBytes, replicas: { usage, maxBytes } } = this.#options.budget;
     if (usage.evictableBytes === 0) return;
     if (this.#reads.size > 0 && this.#isReportDue()) this.#reportReads();
-    if (usage.dataBytes > maxBytes) {
-      this.#request(ALL_DATA, Math.max(0, maxBytes - usage.pinnedBytes));
-    }
+    const cacheBytes = Math.max(0, Math.min(maxBytes - usage.pinnedBytes, maxCacheBytes));
+    if (usage.evictableBytes > cacheBytes) this.#request(ALL_DATA, cacheBytes);
     for (const [namespace, limit] of storeLimits) {
       if (usage.bytesOf(namespace) > limit && usage.isEvictable(namespace)) {
         this.#request(namespace, limit);
@@ -71,11 +70,13 @@ export class Evictor {
   }
 
   #isReportDue(): boolean {
-    const { budget: { storeLimits, replicas: { usage, maxBytes } }, context } = this.#options;
+    const { budget, context } = this.#options;
+    const { storeLimits, maxCacheBytes, replicas: { usage, maxBytes } } = budget;
     for (const [namespace, limit] of storeLimits) {
       if (usage.bytesOf(namespace) >= NEAR_LIMIT_SHARE * limit) return true;
     }
     return usage.dataBytes >= NEAR_LIMIT_SHARE * maxBytes ||
+      usage.evictableBytes >= NEAR_LIMIT_SHARE * maxCacheBytes ||
       context.clock.now() - this.#reportedMs >= REPORT_INTERVAL_MS;
   }
 

@@ -1,5 +1,6 @@
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import { readU32, writeU32 } from "../../kit/pure/little_endian.ts";
+import { SpareBuffers } from "./spare_buffers.ts";
 
 /** Before each record: its owner and its size. */
 const HEADER_BYTES = 8;
@@ -9,6 +10,9 @@ const MAX_SEGMENT_BYTES = 64 * 1024;
 /** A record above this size gets a segment of its own, and is never moved. */
 const MAX_SHARED_BYTES = 8 * 1024;
 const MIN_LIVE_SHARE = 0.7;
+
+/** Shared by all arenas, since eviction frees memory in other partitions than those written. */
+const spares = /* @__PURE__ */ new SpareBuffers();
 
 interface Segment {
   readonly memory: Buffer;
@@ -72,7 +76,9 @@ export class Arena {
   }
 
   #place(owner: number, size: number): Address {
-    const number = size > MAX_SHARED_BYTES ? this.#addSegment(size) : this.#headWithRoom(size);
+    const number = size > MAX_SHARED_BYTES
+      ? this.#addSegment(spares.take(size))
+      : this.#headWithRoom(size);
     const segment = this.#segments[number]!;
     const start = segment.end;
     writeU32(segment.memory, start, owner);
@@ -89,14 +95,15 @@ export class Arena {
       // Strictly less: the address of an empty record must lie inside its segment.
       if (head !== undefined && head.end + size < head.memory.length) return previous;
       const wanted = Math.max(MIN_SEGMENT_BYTES, 2 * size + 1, Math.ceil(this.#liveBytes / 2));
-      this.#head = this.#addSegment(Math.min(wanted, MAX_SEGMENT_BYTES));
+      const bytes = Math.min(wanted, MAX_SEGMENT_BYTES);
+      this.#head = this.#addSegment(spares.take(bytes, bytes));
       if (head !== undefined) this.#compactIfSparse(previous);
     }
   }
 
-  #addSegment(bytes: number): number {
+  #addSegment(memory: Buffer): number {
     const number = this.#freeNumbers.pop() ?? this.#segments.length;
-    const memory = this.#memories[number] = Buffer.allocUnsafeSlow(bytes);
+    this.#memories[number] = memory;
     this.#segments[number] = { memory, end: 0, liveBytes: 0 };
     return number;
   }
@@ -114,5 +121,6 @@ export class Arena {
     }
     this.#segments[number] = this.#memories[number] = undefined;
     this.#freeNumbers.push(number);
+    spares.give(memory);
   }
 }
