@@ -1,14 +1,15 @@
 import type { ProcessMemory } from "../../store/memory/default_budget.ts";
-import { MIN_OBJECTS_BEFORE_REFUSAL } from "../limits.ts";
+import { MIB, MIN_OBJECTS_BEFORE_REFUSAL } from "../limits.ts";
 
 /** The library's part of an activation, and a little state of the application. */
 const ACTIVATION_BYTES = 2_048;
 const MEMORY_SHARE = 1 / 8;
-/** This many activations are kept whatever else fills the heap. */
+/** This many activations are kept whatever else fills the memory. */
 const MIN_LIMIT = 256;
-/** The heap is full above either share. A container also holds the runtime and the stored data. */
-const FULL_SHARE_OF_HEAP = 0.75, FULL_SHARE_OF_CONTAINER = 0.4;
-/** The limit recovers below this share of a full heap. */
+/** Memory is full above this share of the heap limit, or of the container less the runtime itself. */
+const FULL_SHARE_OF_HEAP = 0.75, FULL_SHARE_OF_CONTAINER = 0.85;
+const RUNTIME_BYTES = 64 * MIB;
+/** The limit recovers below this share of full memory. */
 const RECOVERY_SHARE = 0.8;
 const STEP_FACTOR = 0.75;
 /** Evicted objects leave the heap only with a garbage collection. */
@@ -17,7 +18,7 @@ const ACTIVATIONS_PER_SAMPLE = 64;
 
 /**
  * The number of activations that a member keeps. It starts from the process's memory, and falls
- * while the heap is nearly full, since the size of the application's objects is unknown.
+ * while that is nearly full, since the size of the application's objects is unknown.
  */
 export class ActivationLimit {
   readonly #memory: () => ProcessMemory;
@@ -42,18 +43,16 @@ export class ActivationLimit {
     return count < MIN_OBJECTS_BEFORE_REFUSAL || this.excessOf(count + 1) === 0;
   }
 
-  /** Call before each activation, so that a burst cannot fill the heap between two ticks. */
+  /** Call before each activation, so that a burst cannot fill the memory between two ticks. */
   activating(count: number, nowMs: number): void {
     if (++this.#activations % ACTIVATIONS_PER_SAMPLE === 0) this.sample(count, nowMs);
   }
 
-  /** Adjusts the limit to the heap's size. */
+  /** Adjusts the limit to the memory in use. */
   sample(count: number, nowMs: number): void {
     if (count < MIN_LIMIT && this.#limit === Infinity) return;
     if (nowMs - this.#steppedMs < STEP_INTERVAL_MS && count >= this.#limit) return;
-    const { heapLimitBytes, containerLimitBytes, heapUsedBytes } = this.#memory();
-    const usedShare = heapUsedBytes() /
-      Math.min(FULL_SHARE_OF_HEAP * heapLimitBytes, FULL_SHARE_OF_CONTAINER * containerLimitBytes);
+    const usedShare = this.#usedShare;
     if (nowMs - this.#steppedMs < STEP_INTERVAL_MS) {
       if (usedShare > 1) this.#limit = Math.max(MIN_LIMIT, count);
     } else if (usedShare > 1) {
@@ -66,6 +65,15 @@ export class ActivationLimit {
       this.#steppedMs = nowMs;
       this.#limit = raised < this.#capacity ? raised : Infinity;
     }
+  }
+
+  get #usedShare(): number {
+    const { heapLimitBytes, containerLimitBytes, usage } = this.#memory();
+    const { heapBytes, totalBytes } = usage();
+    return Math.max(
+      heapBytes / (FULL_SHARE_OF_HEAP * heapLimitBytes),
+      (totalBytes + RUNTIME_BYTES) / (FULL_SHARE_OF_CONTAINER * containerLimitBytes),
+    );
   }
 
   get #capacity(): number {

@@ -9,7 +9,10 @@ function limitFor(heapLimitMib, containerMib) {
   const memory = {
     heapLimitBytes: heapLimitMib * MIB,
     containerLimitBytes: containerMib * MIB,
-    heapUsedBytes: () => heap.usedMib * MIB,
+    usage: () =>
+      containerMib < Infinity
+        ? { heapBytes: 0, totalBytes: (heap.usedMib - 64) * MIB }
+        : { heapBytes: heap.usedMib * MIB, totalBytes: 1e12 },
   };
   const limit = new ActivationLimit(() => memory, (to) => heap.lowered.push(to));
   return { limit, heap, current: () => 1e9 - limit.excessOf(1e9) };
@@ -27,8 +30,8 @@ describe("the limit of activations", () => {
     assertEquals([large.admitsBusy(262_143), large.admitsBusy(262_144)], [true, false]);
   });
 
-  for (const [heapMib, containerMib, fullMib] of [[4_096, 250, 100], [200, Infinity, 150]]) {
-    it(`falls by a quarter a second above a heap of ${fullMib} MiB, and recovers`, () => {
+  for (const [heapMib, containerMib, fullMib] of [[4_096, 200, 170], [200, Infinity, 150]]) {
+    it(`falls by a quarter a second above ${fullMib} MiB, and recovers`, () => {
       const { limit, heap, current } = limitFor(heapMib, containerMib);
       const capacity = current();
       const after = (usedShare, count, nowMs) => {
@@ -51,9 +54,9 @@ describe("the limit of activations", () => {
     });
   }
 
-  it("notices a full heap in a burst", () => {
+  it("notices full memory in a burst", () => {
     const { limit, heap, current } = limitFor(256, 256);
-    heap.usedMib = 200;
+    heap.usedMib = 250;
     for (let count = 1_000; count < 1_064; count++) limit.activating(count, 0);
     assertEquals(current(), 797);
   });

@@ -33,7 +33,7 @@ export class Owner implements ConnectionOwner {
         () => context.services.get(PROCESS_MEMORY, processMemory),
         (limit) =>
           this.services.warn(
-            "the heap is nearly full, so idle objects are deactivated early: give the process more memory, or keep less in each object",
+            "memory is nearly full, so idle objects are deactivated early: give the process more memory, or keep less in each object",
             { limit },
           ),
       ),

@@ -16,8 +16,9 @@ import { objects } from "../mod.ts";
 import { assertFails, never, range, TestCluster } from "./_harness.ts";
 import { Client } from "../../sim/objects/client.ts";
 
-function setMemory({ owner }, containerLimitBytes, heapUsedBytes) {
-  const memory = { heapLimitBytes: Infinity, containerLimitBytes, heapUsedBytes };
+function setMemory({ owner }, containerLimitBytes, usedBytes) {
+  const usage = () => ({ heapBytes: 0, totalBytes: usedBytes() });
+  const memory = { heapLimitBytes: Infinity, containerLimitBytes, usage };
   internalsOf(owner.cluster, "test").running("test").services.get(PROCESS_MEMORY, () => memory);
 }
 
@@ -107,10 +108,10 @@ describe("objects: lifecycle and limits", () => {
       peak = Math.max(peak, ++live);
       return { run() {}, stop: () => live-- };
     }, { storage: false }).start(1);
-    setMemory(env, 250e6, () => live * 100_000);
+    setMemory(env, 256 * 2 ** 20, () => live * 160_000);
     for (const index of range(2_000)) await env.gateway.get(`${index}`).run();
     await env.advance(250);
-    assertLessOrEqual(peak, 1_064);
+    assertLessOrEqual(peak, 1_071);
     assert(live > 700 && live < 1_000, `${live} are active`);
   });
 
