@@ -41,15 +41,14 @@ export async function copyPackage(
 ): Promise<void> {
   const { name, version, license, exports, imports, links, compilerOptions } = await manifest();
   const standIns = Object.fromEntries(
-    std === "copied"
-      ? links.map((link) => [`@std/${link.split("/").at(-1)}`, `${link}/mod.ts`])
-      : [],
+    links.map((link) => [`@std/${link.split("/").at(-1)}`, `${link}/mod.ts`]),
   );
-  const graph = await graphOf([...Object.values(exports), ...Object.values(standIns)]);
-  const used = Object.entries({ ...imports, ...standIns }).filter(([key]) =>
-    graph.packages.has(packageOf(key))
-  );
-  for (const path of [...OTHER_FILES, ...graph.files]) {
+  const own = await graphOf(Object.values(exports));
+  const ofStandIns = await graphOf(std === "jsr" ? [] : Object.values(standIns));
+  const packages = own.packages.union(ofStandIns.packages);
+  const used = Object.entries({ ...imports, ...std === "copied" && standIns })
+    .filter(([key]) => packages.has(packageOf(key)));
+  for (const path of [...OTHER_FILES, ...own.files, ...std === "copied" ? ofStandIns.files : []]) {
     await Deno.mkdir(dirname(`${folder}/${path}`), { recursive: true });
     const text = await Deno.readTextFile(rootFolder + path);
     await Deno.writeTextFile(`${folder}/${path}`, path.endsWith(".ts") ? header + text : text);
@@ -85,6 +84,7 @@ interface ModuleInfo {
 async function graphOf(
   entries: readonly string[],
 ): Promise<{ files: readonly string[]; packages: ReadonlySet<string> }> {
+  if (entries.length === 0) return { files: [], packages: new Set() };
   const imports = entries.map((path) => `import "${new URL(path, root)}";\n`).join("");
   // Without the import map, bare specifiers stay unresolved, so nothing is downloaded.
   const { stdout, success } = await new Deno.Command(Deno.execPath(), {
