@@ -167,7 +167,7 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "ping-for-another-name-acknowledged",
     what: "A node acknowledges pings meant for the previous owner of its address.",
-    caughtBy: ["converges", "no-return"],
+    caughtBy: ["converges", "no-return", "suspected-first"],
     patches: [{
       file: "swim/detection/probe_responses.ts",
       search: 'if (ping.node !== "" && ping.node !== self.name) {',

@@ -63,6 +63,8 @@ async function main(): Promise<void> {
       advertiseAddr: hostPort(hostname, port),
       clusterName: flags.label,
       gossip: swim(),
+      // Only some nodes have tags, so that Go nodes receive state messages of both forms.
+      ...("Bun" in globalThis && { tags: { runtime: "bun" } }),
       sharder: ring({ tokens: 512 }),
       ...(tls === undefined ? {} : { tls }),
     });

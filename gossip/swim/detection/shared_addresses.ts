@@ -14,6 +14,8 @@ import { pingFrom } from "./probe.ts";
 /** Attempts per address, after which ordinary probes decide. */
 const ATTEMPTS = 6;
 const RETRY_MS = 500;
+/** Time after the first ack in which the other names may still respond. */
+const GRACE_MS = 250;
 /** Maximum addresses that are checked at a time. */
 const MAX_ADDRESSES = 64;
 /** Maximum names that are checked per address: those that changed last. */
@@ -32,8 +34,8 @@ export interface SharedAddressesOptions {
 
 /**
  * Removes a crashed node whose address has passed to another name. Peers that share an address are
- * pinged by name, and an ack for one shows that the others are dead. Gossip alone cannot show that,
- * as it may deliver the predecessor last.
+ * pinged by name, and those that do not respond while another does are dead. Gossip alone cannot
+ * show that, as it may deliver the predecessor last.
  */
 export class SharedAddresses {
   readonly #parts: SharedAddressesOptions;
@@ -103,21 +105,24 @@ export class SharedAddresses {
 
   #ping(address: Address, peers: readonly Member[]): void {
     const { turn, settings, self, dissemination, failures, acks } = this.#parts;
-    const pinged = peers.map((member) => ({ ...member, member }));
-    for (
-      const { name: node } of peers.toSorted((a, b) => b.changedAt - a.changedAt).slice(
-        0,
-        MAX_NAMES,
-      )
-    ) {
+    const unanswered = new Map<Member, Pick<Member, "generation" | "incarnation">>();
+    let hasAck = false;
+    const decide = () => {
+      for (const [member, { generation, incarnation }] of unanswered) {
+        // The acks say nothing about a node that has moved, restarted or refuted since the ping.
+        const isUnchanged = member.address === address && member.generation === generation &&
+          member.incarnation === incarnation;
+        if (isUnchanged) failures.declareDead(member);
+      }
+    };
+    for (const member of peers.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, MAX_NAMES)) {
       if (!acks.hasCapacity) return;
+      const { name: node, generation, incarnation } = member;
+      unanswered.set(member, { generation, incarnation });
       const acked = () => {
-        for (const { name, generation, incarnation, member } of pinged) {
-          // The ack says nothing about a node that has moved, restarted or refuted since the ping.
-          const isUnchanged = member.address === address && member.generation === generation &&
-            member.incarnation === incarnation;
-          if (name !== node && isUnchanged) failures.declareDead(member);
-        }
+        unanswered.delete(member);
+        if (!hasAck) turn.timers.set(turn.now + GRACE_MS, decide);
+        hasAck = true;
       };
       const seqNo = acks.expectWithin(settings.probeTimeoutMs, { turn, acked });
       dissemination.send(address, pingFrom(self, { seqNo, node }));

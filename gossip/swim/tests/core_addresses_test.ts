@@ -19,8 +19,19 @@ describe("SwimCore, when two names have one address,", () => {
       const sent = [...it.receive(alive("first", SHARED)), ...it.receive(alive("second", SHARED))];
       assertEquals(it.names, ["first", "me", "second"]);
       it.receive(ack(pings(sent, live)[0]!));
+      it.run(250);
       assertEquals(it.names, [live, "me"].sort());
     }
+  });
+
+  it("keeps both if both respond", () => {
+    const it = quiet();
+    const sent = it.receive(alive("first", SHARED), alive("second", SHARED));
+    for (const name of ["first", "second"]) {
+      it.receive(ack(pings(sent, name)[0]!));
+      it.run(200);
+    }
+    assertEquals(it.names, ["first", "me", "second"]);
   });
 
   it("pings six times, and drops neither without an ack", () => {
@@ -45,6 +56,7 @@ describe("SwimCore, when two names have one address,", () => {
       const it = quiet();
       const sent = it.receive(alive("first", SHARED, { meta }), alive("second", SHARED));
       it.receive(update, ack(pings(sent, "second")[0]!));
+      it.run(250);
       assertEquals(it.names, ["first", "me", "second"]);
     }
   });
