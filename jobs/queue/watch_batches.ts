@@ -29,14 +29,20 @@ export class WatchBatches {
   readonly watch = (watch: Watch, signal: AbortSignal): Promise<Ready | null> =>
     new Promise((resolve) => void this.#request([{ watch, signal, resolve }]));
 
-  async #request(batch: readonly Waiting[]): Promise<void> {
-    const others = batch.slice(1).map(({ watch }) => [watch.queue, watch.version] as const);
+  async #request(
+    batch: readonly Waiting[],
+    others: Watch["others"] = batch.slice(1).map(({ watch }) => [watch.queue, watch.version]),
+  ): Promise<void> {
     const ready = await this.#send({ ...batch[0]!.watch, others });
     if (ready?.others === undefined) {
       // The request has failed, or an earlier release has ignored all but its first queue.
       return batch.forEach(({ resolve }, i) => resolve(i === 0 ? ready : null));
     }
     const partitionsOf = new Map(ready.others);
+    const isQuiet = partitionsOf.size === 0 && ready.partitions.length === 0;
+    if (isQuiet && batch.length === MAX_BATCHED_WATCHES && !batch.some(isAborted)) {
+      return void this.#request(batch, others);
+    }
     batch.forEach((waiting, i) => {
       const partitions = i === 0 ? ready.partitions : partitionsOf.get(i - 1);
       if (partitions?.length) waiting.resolve({ version: ready.version, partitions });
@@ -52,7 +58,7 @@ export class WatchBatches {
       const counts = new Map<string, number>();
       const layers: Waiting[][] = [];
       for (const waiting of ofLeader) {
-        if (waiting.signal.aborted) {
+        if (isAborted(waiting)) {
           waiting.resolve(null);
           continue;
         }
@@ -67,4 +73,8 @@ export class WatchBatches {
       }
     }
   };
+}
+
+function isAborted({ signal }: Waiting): boolean {
+  return signal.aborted;
 }

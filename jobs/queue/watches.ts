@@ -38,7 +38,7 @@ export class Watches {
   readonly #timeoutMs: number;
   readonly #queues = new Map<string, QueueWatches>();
   /** Each responds to one request. */
-  readonly #requests = new Set<() => void>();
+  readonly #requests = new Set<(isTimeout?: boolean) => void>();
   #cancelTimeout: (() => void) | undefined;
   #version = 0;
   #size = 0;
@@ -49,40 +49,52 @@ export class Watches {
   }
 
   watch({ queue, version, others }: Watch): Promise<Ready | null> {
-    const wanted = [[queue, version] as const, ...others ?? []];
-    if (this.#size + wanted.length > MAX_WATCHES) return Promise.resolve(null);
+    if (this.#size + 1 + (others?.length ?? 0) > MAX_WATCHES) return Promise.resolve(null);
     return new Promise((resolve) => {
-      const respond = () => {
+      const all: Pending[] = [];
+      const respond = (isTimeout = false) => {
         this.#requests.delete(respond);
-        this.#size -= all.length;
-        const [partitions, ...rest] = all.map((pending) => {
-          const { queue, watches, version } = pending;
-          watches.pending.delete(pending);
-          this.#prune(queue, watches);
-          return newerThan(watches, version);
-        });
-        resolve({
-          version: this.#version,
-          partitions: partitions!,
-          ...others && { others: [...rest.entries()].filter(([, { length }]) => length > 0) },
-        });
+        resolve(this.#finish(all, others !== undefined, isTimeout));
       };
-      const all = wanted.map(([queue, version]) => {
-        const pending = { queue, watches: this.#open(queue), version, respond };
-        pending.watches.pending.add(pending);
-        return pending;
-      });
+      let hasNews = false;
+      const add = (queue: string, version: number) => {
+        const watches = this.#open(queue), pending = { queue, watches, version, respond };
+        watches.pending.add(pending);
+        all.push(pending);
+        hasNews ||= hasNewerThan(watches, version);
+      };
+      add(queue, version);
+      others?.forEach((other) => add(other[0], other[1]));
       this.#size += all.length;
       this.#requests.add(respond);
-      if (all.some(({ watches, version }) => hasNewerThan(watches, version))) respond();
-      else this.#cancelTimeout ??= this.#clock.setTimer(this.#timeoutMs, this.#respondToAll);
+      if (hasNews) respond();
+      else this.#cancelTimeout ??= this.#clock.setTimer(this.#timeoutMs, this.#timeOut);
     });
   }
 
+  #finish(all: readonly Pending[], hasOthers: boolean, isTimeout: boolean): Ready {
+    const others: [number, Ready["partitions"]][] = [];
+    this.#size -= all.length;
+    all.forEach((pending, i) => {
+      const { queue, watches, version } = pending;
+      watches.pending.delete(pending);
+      // After a timeout, the same queues are about to be watched again.
+      if (!isTimeout) this.#prune(queue, watches);
+      if (i > 0 && hasNewerThan(watches, version)) {
+        others.push([i - 1, newerThan(watches, version)]);
+      }
+    });
+    const partitions = newerThan(all[0]!.watches, all[0]!.version);
+    return { version: this.#version, partitions, ...hasOthers && { others } };
+  }
+
   /** All requests time out together, so that their senders can repeat them as one. */
-  readonly #respondToAll = (): void => {
-    this.#cancelTimeout = undefined;
-    for (const respond of this.#requests) respond();
+  readonly #timeOut = (): void => {
+    this.#queues.forEach((watches, queue) => this.#prune(queue, watches));
+    this.#cancelTimeout = this.#requests.size === 0
+      ? undefined
+      : this.#clock.setTimer(this.#timeoutMs, this.#timeOut);
+    for (const respond of this.#requests) respond(true);
   };
 
   /** Call after each change of a queue's tasks. `undefined`: this member leads none in that partition. */
@@ -118,7 +130,7 @@ export class Watches {
 
   close(): void {
     this.#cancelTimeout?.();
-    this.#respondToAll();
+    for (const respond of this.#requests) respond();
     for (const { cancelWakeAll } of this.#queues.values()) cancelWakeAll?.();
   }
 
@@ -139,6 +151,7 @@ export class Watches {
 }
 
 function hasNewerThan({ ready }: QueueWatches, known: number): boolean {
+  if (ready.size === 0) return false;
   for (const { version } of ready.values()) if (version > known) return true;
   return false;
 }

@@ -39,7 +39,7 @@ describe("idle queues", () => {
   });
 
   it("are no longer watched once their workers have closed", async () => {
-    const { world, workers, seen } = await idleQueues(20);
+    const { world, workers, seen } = await idleQueues(130);
     await Promise.all(workers.slice(1).map((worker) => worker.close()));
     await world.advance(10_000);
     assertEquals(new Set(seen.watches.map(({ queue, others }) => queue + others)), new Set(["q0"]));
