@@ -29,6 +29,7 @@ import "../cluster/start/early_calls_test.ts";
 import "../cluster/start/listen_host_test.ts";
 import "../cluster/start/mount_errors_test.ts";
 import "../cluster/start/port_test.ts";
+import "../cluster/start/redeclarations_test.ts";
 import "../cluster/start/start_step_test.ts";
 import "../cluster/thread/application/preloads_test.ts";
 import "../cluster/thread/bridge/bridge_test.ts";
@@ -101,6 +102,7 @@ import "../gossip/swim/members/lamport_test.ts";
 import "../gossip/swim/members/member_table_test.ts";
 import "../gossip/swim/members/peer_view_test.ts";
 import "../gossip/swim/options_test.ts";
+import "../gossip/swim/tests/core_addresses_test.ts";
 import "../gossip/swim/tests/core_conformance_test.ts";
 import "../gossip/swim/tests/core_dissemination_test.ts";
 import "../gossip/swim/tests/core_identity_test.ts";
@@ -108,6 +110,7 @@ import "../gossip/swim/tests/core_lag_test.ts";
 import "../gossip/swim/tests/core_members_test.ts";
 import "../gossip/swim/tests/core_probes_test.ts";
 import "../gossip/swim/tests/core_states_test.ts";
+import "../gossip/swim/tests/core_tags_test.ts";
 import "../gossip/swim/tests/core_transitions_test.ts";
 import "../gossip/swim/tests/incarnation_test.ts";
 import "../gossip/swim/tests/join_catch_up_test.ts";
@@ -118,6 +121,7 @@ import "../gossip/swim/wire/messages_codec_test.ts";
 import "../gossip/swim/wire/packet_test.ts";
 import "../gossip/swim/wire/stream_test.ts";
 import "../gossip/swim/wire/transforms/lzw_test.ts";
+import "../gossip/tags_test.ts";
 import "../jobs/codec_test.ts";
 import "../jobs/core/locks_test.ts";
 import "../jobs/core/schedule_test.ts";
@@ -166,12 +170,15 @@ import "../membership/tests/node_callbacks_test.ts";
 import "../membership/tests/node_discovery_test.ts";
 import "../membership/tests/node_generations_test.ts";
 import "../membership/tests/node_health_test.ts";
+import "../membership/tests/node_host_name_test.ts";
 import "../membership/tests/node_isolation_test.ts";
 import "../membership/tests/node_join_test.ts";
 import "../membership/tests/node_leave_test.ts";
 import "../membership/tests/node_lifecycle_test.ts";
 import "../membership/tests/node_observers_test.ts";
+import "../membership/tests/node_restart_test.ts";
 import "../membership/tests/node_strategy_test.ts";
+import "../membership/tests/node_tags_test.ts";
 import "../membership/view/observers_test.ts";
 import "../memconn/fetch_test.ts";
 import "../memconn/listener_test.ts";
@@ -312,6 +319,7 @@ import "../store/server/replication_rounds_test.ts";
 import "../store/server/transfer_links_test.ts";
 import "../store/server/transfer_share_test.ts";
 import "../store/store_test.ts";
+import "../store/table/spare_buffers_test.ts";
 import "../store/value_forms_test.ts";
 import "../store/values_test.ts";
 import "../tasks/checks/execute_test.ts";
@@ -362,6 +370,7 @@ import "../transport/tls/certificate_fault_test.ts";
 import "../transport/tls/certificate_files_test.ts";
 import "../transport/tls/credentials_test.ts";
 import "../transport/websocket/heartbeat_test.ts";
+import "../transport/websocket/own_sockets_test.ts";
 import "../transport/websocket/tls_test.ts";
 
 for (
@@ -412,6 +421,7 @@ for (
     "cluster/http/forward_test.ts",
     "cluster/inventory/inventory_test.ts",
     "cluster/start/environment_test.ts",
+    "cluster/start/hot_reload_test.ts",
     "cluster/start/mistakes_test.ts",
     "cluster/start/processes_test.ts",
     "cluster/status/status_test.ts",

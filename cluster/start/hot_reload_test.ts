@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { queue } from "../../messaging/mod.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";

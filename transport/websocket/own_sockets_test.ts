@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Hono } from "hono";
 import { readFileSync } from "node:fs";
