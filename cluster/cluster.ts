@@ -145,6 +145,31 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       Object.freeze({ status: "critical", ready: false, reasons: ["was not started yet"] });
   }
 
+  /**
+   * Whether a new request would wait for more than about a quarter of a second, behind the handlers of
+   * earlier results or behind the current turn of the event loop. Refuse requests while it is true. It
+   * is cheap, describes only this process, and is `false` before the start and after `close()`.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { assertEquals } from "@std/assert";
+   * import { Hono } from "hono";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const app = new Hono()
+   *   .use(async (c, next) =>
+   *     cluster.isOverloaded ? c.text("Overloaded", 503, { "Retry-After": "1" }) : await next()
+   *   )
+   *   .get("/", (c) => c.text("Hello"));
+   *
+   * assertEquals((await app.request("/")).status, 200);
+   * ```
+   */
+  get isOverloaded(): boolean {
+    return this.#lifecycle.runtime?.pacer.isOverloaded ?? false;
+  }
+
   /** Maps a key to its partition, identically on every member. @throws {Error} Before startup, unless `partitions` is set. */
   partition(key: string): PartitionId {
     return (this.#partitioner ?? this.#findPartitioner())(key);
@@ -221,6 +246,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       running: (action) => this.#lifecycle.running(action),
       partition: (key) => this.partition(key),
       waiting: (promise) => this.#lifecycle.waiting(promise),
+      isPaced: true,
     });
     return this.#lifecycle.early.wrap(store, STORE_METHODS, ["set", "add"]);
   }

@@ -160,8 +160,12 @@ export class Lifecycle implements MemberLifecycle {
     if (!signal.aborted) this.keepAlive.unref();
   }
 
-  /** A member in standby can let its process exit over direct streams, but not over HTTP/2 on Deno and Bun. */
+  /**
+   * A message takes one turn of the event loop over a direct stream, and up to three over HTTP/2. A
+   * member in standby can also let its process exit over them, but not over HTTP/2 on Deno and Bun.
+   */
   #prefersDirect(to: string): boolean {
+    if (this.hasConsensus) return true;
     if (this.runtime === undefined) return false;
     const { state, isShutdownPending } = this.runtime;
     return hasFeature(state, "binaryRpc") &&

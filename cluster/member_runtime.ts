@@ -21,11 +21,13 @@ import type { ClusterEvent } from "./observe/event_map.ts";
 import { EventFeed, type LocalView } from "./observe/events.ts";
 import { type ClusterHealth, healthOf } from "./observe/health.ts";
 import { ClusterWarnings } from "./observe/cluster_warnings.ts";
+import { memberPacer } from "./observe/overload.ts";
 import { peerProblems } from "./observe/peer_health.ts";
 import { PeerMonitor } from "../coordination/peer_monitor.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { type AssignmentCall, HandoffCoordinator } from "./handoff/assignments.ts";
-import { Leaderships } from "../coordination/leaderships.ts";
+import { LazyHeld } from "../coordination/lazy_held.ts";
+import { type Held, Leaderships } from "../coordination/leaderships.ts";
 import { ShutdownWork } from "../coordination/shutdown_work.ts";
 import { Calls } from "../kit/calls.ts";
 import { isPageRequest, PAGE } from "./handoff/entries.ts";
@@ -62,7 +64,7 @@ export interface MemberRuntimeOptions extends Environment {
   readonly strategy: (
     calls: Pick<
       StrategyOptions,
-      "changed" | "sessionChanged" | "unreachable" | "fault" | "handleRequest"
+      "changed" | "sessionChanged" | "unreachable" | "fault" | "isOverloaded" | "handleRequest"
     >,
   ) => Strategy;
   /** A unique ID of this process, used to deduplicate store writes. */
@@ -88,6 +90,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly #warnings = new ClusterWarnings(this);
   readonly strategy: Strategy;
   readonly monitor: PeerMonitor;
+  readonly pacer: DataContext["pacer"];
   readonly leaderships: Leaderships;
   readonly assignments: HandoffCoordinator;
   readonly data: DataPlane;
@@ -137,6 +140,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.options = options.options;
     this.persistence = options.persistence;
     this.unencryptedConnections = options.unencryptedConnections;
+    this.pacer = memberPacer(this);
     this.#views = new Views(options.name);
     this.#localView = { state: NO_STATE, view: this.#views.of(NO_STATE) };
     this.strategy = options.strategy({
@@ -144,6 +148,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       sessionChanged: () => this.#sessionChanged(),
       unreachable: () => this.monitor.unreachable,
       fault: () => application?.fault,
+      isOverloaded: () => this.pacer.hasBacklog,
       handleRequest: (request) =>
         isTopicRequest(request)
           ? this.rpc.handle(request.topic, request.question)
@@ -246,8 +251,8 @@ export class MemberRuntime implements DataContext, MemberEngine {
   /** On one thread a lease has no copy. */
   revoke(): void {}
 
-  isRevoked(): boolean {
-    return false;
+  isRevoked(held: Held): boolean {
+    return !this.strategy.holdsLease || LazyHeld.isAborted(held);
   }
 
   /** Opens persistent storage and joins the cluster. Resolves once this member has a session. */
@@ -324,6 +329,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   async close(returns: boolean): Promise<void> {
     this.#closed = true;
     this.calls.stop();
+    this.pacer.close();
     this.monitor.close();
     this.#warnings.close();
     this.requests.close();

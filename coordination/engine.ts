@@ -29,6 +29,7 @@ export interface Engine extends
     | "propose"
     | "until"
     | "services"
+    | "pacer"
   > {
   /** The application's `Date.now()`, if that can differ from `wallMs`: a test's mock does not reach another thread. */
   readonly dateMs?: (() => number) | undefined;
@@ -46,7 +47,7 @@ export interface Engine extends
   };
   /** Aborts this side's copy of a signal from the engine, before the engine is told to release its work. */
   revoke(held: Pick<Held, "signal">, reason?: Error): void;
-  /** Whether a lease ended on its way from the engine. */
+  /** Whether a lease has ended on its way to user code. */
   isRevoked(held: Held): boolean;
   /** A name that nothing else in the cluster has. */
   uniqueName(): string;

@@ -13,6 +13,11 @@ export class LazyHeld implements Held {
   declare readonly signal: AbortSignal;
   readonly #abort: LazyAbort;
 
+  /** Does not create the signal. */
+  static isAborted(held: Held): boolean {
+    return #abort in held ? held.#abort.reason !== undefined : held.signal.aborted;
+  }
+
   constructor(token: number, abort: LazyAbort) {
     this.token = token;
     this.#abort = abort;

@@ -5,6 +5,7 @@
  */
 import type { Calls } from "../kit/calls.ts";
 import type { Logger } from "../kit/logger.ts";
+import type { Pacer } from "../kit/pacer.ts";
 import type { Watchers } from "../kit/watch.ts";
 import type { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { Coordination } from "./coordination.ts";
@@ -27,6 +28,7 @@ export type LocalMember = Pick<
   | "leaseExpiresMs"
   | "leaseMs"
   | "hasQuorum"
+  | "turns"
 >;
 
 /** What the engine knows of an application that runs on another thread. */
@@ -65,6 +67,8 @@ export interface MemberContext extends Environment {
   /** Named requests between members. */
   readonly rpc: MemberRpc;
   readonly services: Services;
+  /** Runs the user code of this thread in slices. */
+  readonly pacer: Pacer;
   /** Authenticated streams between members, by protocol name. */
   readonly protocols: Strategy["protocols"];
   /** Calls that are aborted when the member closes. */

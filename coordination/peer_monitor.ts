@@ -137,6 +137,11 @@ export class PeerMonitor {
     if (this.#throttle.pass(key, clock.now()) !== undefined) logger.warn(text);
   }
 
+  /** Whether a problem of this member has been raised, and still lasts. */
+  hasProblem(key: string): boolean {
+    return this.#context.clock.now() < (this.#problems.get(key)?.untilMs ?? -Infinity);
+  }
+
   /** Called once the member has joined. */
   start(): void {
     const { clock, local } = this.#context;
@@ -146,6 +151,7 @@ export class PeerMonitor {
     this.#cancelTick = clock.setTimer(tickMs, () => {
       const lateMs = clock.now() - dueMs;
       this.start();
+      local.turns?.observe(lateMs);
       if (lateMs >= Math.max(STALL_MS, local.leaseMs / 6)) this.#stalled(lateMs + tickMs / 2);
       this.#lag.record(tickMs, lateMs);
       const { lastingMs } = this.#lag;

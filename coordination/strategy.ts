@@ -15,6 +15,7 @@ import type { Instant } from "./core/sessions/lease.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
 import type { PartitionStorage } from "./core/persistence/partition_storage.ts";
+import type { TurnClock } from "../kit/turn_clock.ts";
 
 /** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {
@@ -51,6 +52,8 @@ export interface StrategyOptions extends Environment {
   readonly sessionChanged: () => void;
   /** Why this member must not renew its session now. */
   readonly fault?: () => string | undefined;
+  /** Whether user code on this thread has a backlog. */
+  readonly isOverloaded?: () => boolean;
   /** The live members that do not respond to this one. */
   readonly unreachable?: () => readonly MemberId[];
   /** Handles another member's {@link Strategy.request}. */
@@ -115,6 +118,8 @@ export interface Strategy {
   readonly leaseExpiresMs: number;
   /** Whether this member is in contact with a quorum. */
   readonly hasQuorum: boolean;
+  /** The clock of its failure detection, which wants to know of late timers. */
+  readonly turns?: Pick<TurnClock, "observe">;
   /** Whether this member is a voter. */
   readonly hasVote: boolean;
   /** The controller, as far as this member knows. */
@@ -122,7 +127,7 @@ export interface Strategy {
   /** What this member waits for; one line each. */
   readonly waiting: readonly string[];
   /** Describes a loss of quorum, if its cause is not a missing majority of members. */
-  readonly outage?: string;
+  readonly outage?: string | undefined;
   /** Why the cluster refuses this member, with the remedy. */
   readonly refusal?: string | undefined;
   /** Whether commits are blocked although sessions continue; `waiting` says why. */

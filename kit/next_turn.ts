@@ -17,6 +17,8 @@ const TURNS_PER_POLL = 61;
 const MAX_BUSY_MS = 5;
 /** The turns that one request takes to be synced and sent end by themselves, and must not wait. */
 const FREE_TURNS = 8;
+/** Turns that run user code are long, and get no such exemption. */
+const MAX_FREE_MS = 20;
 
 let acts: (() => void)[] = [];
 /** The number of the current turn in an unbroken sequence; 0 if none is scheduled. */
@@ -49,6 +51,7 @@ function scheduleTurn(): void {
 function endTurn(): void {
   if (acts.length === 0) turn = 0;
   else if (turn % TURNS_PER_POLL === 0) resume();
-  else if (turn < FREE_TURNS || performance.now() - polledMs < MAX_BUSY_MS) scheduleTurn();
-  else setTimeout(resume, 0);
+  else if (performance.now() - polledMs < (turn < FREE_TURNS ? MAX_FREE_MS : MAX_BUSY_MS)) {
+    scheduleTurn();
+  } else setTimeout(resume, 0);
 }

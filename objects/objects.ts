@@ -179,6 +179,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
    * and time would advance forever.
    */
   #waiting<R>(promise: Promise<R>): Promise<R> {
-    return chains.getStore() === undefined ? this.#internals.waiting(promise) : promise;
+    const paced = this.#gateway.pacer.pace(promise);
+    return chains.getStore() === undefined ? this.#internals.waiting(paced) : paced;
   }
 }

@@ -92,7 +92,7 @@ export function storeOf<V>(
     async *list(options = NO_OPTIONS) {
       const prefix = calls.prefixOf(options, "list");
       const pages = calls.stores.list(prefix, { signal: options.signal });
-      for await (const entries of calls.scan(pages)) {
+      for await (const entries of calls.scan(pages, options.signal)) {
         for (const [key, text] of entries) {
           options.signal?.throwIfAborted();
           yield [key.slice(namespace.length), decode<V>(text)!];
@@ -101,14 +101,15 @@ export function storeOf<V>(
     },
     async clear(options = NO_OPTIONS) {
       const prefix = calls.prefixOf(options, "clear");
-      return await host.waiting(calls.stores.clear(prefix, { signal: options.signal }));
+      const { signal } = options;
+      return await calls.deliver(calls.stores.clear(prefix, { signal }), signal);
     },
     async *entries(options = NO_OPTIONS) {
       calls.enterScan(options, ["led", "signal"]);
       const entries = calls.stores.entries(namespace, Boolean(options.led), {
         signal: options.signal,
       });
-      for await (const [key, text] of calls.scan(entries)) {
+      for await (const [key, text] of calls.scan(entries, options.signal)) {
         const name = key.slice(namespace.length);
         // The leadership may have moved while the entry waited for this thread.
         if (

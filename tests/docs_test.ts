@@ -220,6 +220,31 @@ const PROGRAMS = [
       ),
   },
   {
+    page: "docs/operating/overload.md",
+    name: "Express refuses a request during an overload, and serves the next",
+    blocks: ["sendStatus(503)"],
+    test: (code) =>
+      run(
+        `import { Cluster } from "@ck/cluster";
+      import express from "express";
+      const [cluster, app] = [await Cluster.join(), express()];
+      let backlog;
+      app.get("/busy", async (request, response, next) => {
+        const render = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+        const writes = Array.from({ length: 80 }, () => cluster.store("s").set("k", 1).then(render));
+        backlog = Promise.all(writes);
+        await writes[10];
+        next();
+      });
+      ${code}app.use((request, response) => response.send("served"));
+      await new Promise((listening) => app.listen(3000, "127.0.0.1", listening));
+      const { status, headers } = await fetch("http://127.0.0.1:3000/busy");
+      await backlog;
+      console.log(status, headers.get("retry-after"), ${get("3000")});`,
+        /503 1 served/,
+      ),
+  },
+  {
     page: "docs/guides/adapters.md",
     name: "the Nitro plugin stores an item while the member joins",
     on: "Node",

@@ -27,7 +27,7 @@ const STOP_TIMEOUT_MS = 2_000;
 export interface WorkerEnvironment
   extends
     Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger">,
-    Pick<WorkerHost, "isolation"> {
+    Pick<WorkerHost, "isolation" | "pacer"> {
   /** Sends a request to any member. After a rejection, `outcome` tells whether it may have run. */
   request(
     request: RelayRequest,
@@ -118,7 +118,7 @@ export class ClientWorker {
   }
 
   #hostOf(stopped: AbortSignal): WorkerHost {
-    const { clock, wallMs, defer, logger, isolation, request } = this.#environment;
+    const { clock, wallMs, defer, logger, isolation, pacer, request } = this.#environment;
     const { session } = this.#identity;
     const leaders = () => this.#leaders;
     let lastClaimId = 0;
@@ -129,6 +129,7 @@ export class ClientWorker {
       logger,
       stopped,
       isolation,
+      pacer,
       canClaim: true,
       sessionLeaseMs: Infinity,
       lateClaimMs: LATE_CLAIM_MS,

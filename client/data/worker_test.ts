@@ -7,6 +7,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { Isolation } from "../../jobs/queue/core/isolation.ts";
 import { WorkerRelay } from "../../jobs/queue/relay.ts";
 import { SILENT } from "../../kit/logger.ts";
+import { Pacer } from "../../kit/pacer.ts";
 import { pause, within } from "../../kit/pause.ts";
 import { queue } from "../../messaging/mod.ts";
 import { EMPTY, gated, keyLedBy } from "../../messaging/queue/_harness.ts";
@@ -28,6 +29,7 @@ function workerAt(member, handler, options = {}) {
     random,
     defer,
     isolation: new Isolation(),
+    pacer: new Pacer({ clock, defer }),
     logger: SILENT,
     async request(request, { timeoutMs }) {
       if (request.kind === "command") link.commands++;

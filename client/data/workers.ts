@@ -11,6 +11,7 @@ import type { DeclaredPolicies } from "./queue_calls.ts";
 import type { ClientContext } from "../scope.ts";
 import { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
+import { Pacer } from "../../kit/pacer.ts";
 
 /** The workers of one client. */
 export class ClientWorkers {
@@ -29,6 +30,7 @@ export class ClientWorkers {
       // `Math.random` repeats in processes that start from one snapshot.
       random: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 12n) / 2 ** 52,
       isolation: new Isolation(),
+      pacer: new Pacer({ clock: systemClock(), defer: nextTurn }),
       defer: nextTurn,
       logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
       request: async (request, { timeoutMs, isIdempotent }) => {

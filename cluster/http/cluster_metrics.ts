@@ -22,6 +22,7 @@ import type { Labelled, Table } from "./metric_tables.ts";
 import { queueMetrics } from "./queue_metrics.ts";
 import { storeMetrics } from "./store_metrics.ts";
 import { persistenceMetrics } from "./persistence_metrics.ts";
+import { OVERLOAD_PROBLEM } from "../observe/overload.ts";
 
 /** Makes the metrics, in a registry of their own. */
 export function clusterMetrics(context: HttpContext): OwnRegistry {
@@ -96,6 +97,10 @@ function gauges(context: HttpContext): Table<PulledOptions["read"]> {
     partitions_moving: [
       "Partitions with a replica being added to a live member",
       () => partitions(({ adding }) => adding?.live === true),
+    ],
+    overloaded: [
+      "Whether handlers have been waiting for more than 250 ms for their turn",
+      () => Number(runtime()?.monitor.hasProblem(OVERLOAD_PROBLEM) ?? false),
     ],
     hook_queue_length: ["Hooks that wait or run", () => runtime()?.assignments.waiting ?? 0],
     http_streams: ["Open streams of views and events", () => counts.streams],

@@ -65,12 +65,15 @@ interface Renewal {
 /** Caps the tick interval, so that a long lease does not delay other work. */
 const MAX_TICK_INTERVAL_MS = 250;
 
+/** Leadership checks overlap, since between slow event loops each takes several turns. */
+const MAX_VERIFICATIONS = 4;
+
 /** Acts as the controller from `begin()` to `end()`. */
 export class Controller {
   readonly #options: ControllerOptions;
   #term: ControllerTerm | undefined;
   #renewals: Renewal[] = [];
-  #verifying = false;
+  #verifications = 0;
   #recovering = false;
   #reconciling = false;
   #dirty = false;
@@ -114,7 +117,10 @@ export class Controller {
     if (request.type === "join") return await this.#join(request);
     if (request.cluster !== this.#options.state().cluster) return { type: "gone" };
     switch (request.type) {
-      case "renew":
+      case "renew": {
+        const { state, clock } = this.#options;
+        const adjustment = this.#term.adjustLease(state(), request, clock.now());
+        if (adjustment !== undefined) void this.#propose(adjustment);
         return await new Promise((respond) => {
           this.#renewals.push({ request, respond });
           // Other renewals wait for the next tick: one leadership check each is quadratic in
@@ -123,6 +129,7 @@ export class Controller {
             void this.#flushRenewals();
           }
         });
+      }
       case "command": {
         const { command } = request;
         if (!permits(this.#options.state(), command)) return { type: "outcome", outcome: outdated };
@@ -185,13 +192,13 @@ export class Controller {
 
   /** Verifies leadership, then answers the renewals that arrived before the check started. */
   async #flushRenewals(): Promise<void> {
-    if (this.#verifying) return;
-    this.#verifying = true;
+    if (this.#verifications >= MAX_VERIFICATIONS) return;
+    this.#verifications++;
     const { state, clock } = this.#options;
     const renewals = this.#renewals.splice(0);
     const term = this.#term;
     const confirmed = term !== undefined && await this.#verifyTerm(term);
-    this.#verifying = false;
+    this.#verifications--;
     for (const { request, respond } of renewals) {
       const known = confirmed ? term.renewed(state(), request, clock.now()) : this.#redirect();
       if (known !== undefined) respond(known);

@@ -24,12 +24,14 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly cluster: string;
   readonly member: MemberId;
   readonly processId: string;
-  /** The previous renewal got no response, so this one must not wait for a batch. */
+  /** The previous renewal got no response, or the event loop is slow, so this one must not wait for a batch. */
   readonly urgent?: true;
   /** Live members that do not respond to this one. Needs level 2. */
   readonly unreachable?: readonly MemberId[];
   /** The version at which this member's state is stuck. Controllers before protocol 4 ignore it. */
   readonly staleVersion?: number;
+  /** The longer lease that a slow member asks for. Controllers of releases before 0.5.0 ignore it. */
+  readonly extendedLeaseMs?: number;
   readonly profile: Profile;
 }
 

@@ -134,6 +134,7 @@ export const isControllerRequest: Check = byType({
     processId: isString,
     unreachable: members,
     staleVersion: optional(isCount),
+    extendedLeaseMs: optional(within(1, 60_000)),
   }),
   command: shape({ cluster: isString, command: isCommand }),
   exited: shape({ cluster: isString, session: isCount }),

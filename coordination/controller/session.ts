@@ -9,7 +9,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { Pauses } from "../../kit/pause.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, SessionLease } from "../core/sessions/lease.ts";
-import { hasSessionEnded, type MemberId, type State } from "../core/state.ts";
+import { hasSessionEnded, type MemberId, memberOf, type State } from "../core/state.ts";
 import { StateWatchdog } from "../core/sessions/state_watchdog.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
@@ -18,6 +18,8 @@ import { LogWatchdog } from "../raft/log_watchdog.ts";
 import type { RaftNode } from "../../raft/mod.ts";
 import type { JoinRequest } from "./messages.ts";
 import { joinError, sendCommand } from "./send_command.ts";
+import type { TurnClock } from "../../kit/turn_clock.ts";
+import { extendedLeaseMs, ExtensionDemand } from "../core/sessions/lease_extensions.ts";
 
 /** A member's identity and the cluster that it belongs to. */
 export interface Membership {
@@ -33,12 +35,14 @@ export interface Membership {
   forget(cluster: string): Promise<void>;
 }
 
-type SessionOptions = StrategyOptions & { readonly leaseMs: number };
+type SessionOptions = StrategyOptions & { readonly leaseMs: number; readonly turns: TurnClock };
 type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 
 const WARN_INTERVAL_MS = 30_000;
 const HUNG_LOG =
   "the disk of the Raft log does not respond, so this member leads nothing: check its volume";
+const BLOCKED =
+  "this member's lease has expired, as its event loop was blocked or its process paused: move long synchronous work to a worker, join with thread: true, or give it more CPU";
 const STALE_STATE =
   "this member receives no updates of the cluster's state, so it leads nothing: check its network, and the MTU on the path";
 
@@ -63,6 +67,10 @@ export class MemberSession {
   readonly #calls = new Calls();
   #watchdog: LogWatchdog | undefined;
   readonly #stateWatchdog: StateWatchdog;
+  readonly #demand: ExtensionDemand;
+  /** The length of the last lease that was granted. */
+  grantedMs: number;
+  #sentMs = -Infinity;
   #abandoned = false;
   /** The session whose end this process has announced. */
   #forfeited = 0;
@@ -76,7 +84,25 @@ export class MemberSession {
     this.processId = Math.floor(options.random() * 2 ** 52).toString(36);
     this.#lease = new SessionLease(options.leaseMs);
     this.#stateWatchdog = new StateWatchdog(options.leaseMs, options.clock.now());
+    this.#demand = new ExtensionDemand(this.grantedMs = options.leaseMs);
     this.#started.promise.catch(() => {});
+    options.turns.onTurn = (blockedMs) => this.#turned(blockedMs);
+  }
+
+  /** Whether this member's event loop has lately been too slow for the configured lease. */
+  get isSlow(): boolean {
+    return this.#demand.wantsExtension(this.#options.clock.now());
+  }
+
+  /** Until it has a longer lease, a slow member renews in each turn, since the responses take several. */
+  #turned(blockedMs: number): void {
+    const { clock, leaseMs } = this.#options;
+    if (!this.#demand.turn(blockedMs, clock.now()) || this.number === 0) return;
+    const expiredAgoMs = clock.now() - this.untilMs;
+    if (expiredAgoMs >= 0 && expiredAgoMs <= blockedMs) {
+      this.#options.logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
+    }
+    if (this.grantedMs === leaseMs && clock.now() - this.#sentMs >= leaseMs / 20) this.renew();
   }
 
   /** The session number, or 0 before the first session. */
@@ -185,6 +211,7 @@ export class MemberSession {
     this.#closed = true;
     this.#calls.stop();
     this.#pauses.end();
+    this.#options.turns.close();
     this.#started.reject(new StoppedError("start"));
   }
 
@@ -265,7 +292,7 @@ export class MemberSession {
     if (this.#abandoned || group === undefined) return;
     const isNew = this.#lease.session === 0; // startup waits for the first response
     this.#renewIn(isNew ? Math.min(leaseMs / 20, 250) : leaseMs / 4);
-    if (!isNew && (!this.holdsLease || clock.now() - this.#lastContactMs > leaseMs * 0.4)) {
+    if (!isNew && (!this.holdsLease || clock.now() - this.#lastContactMs > this.grantedMs * 0.4)) {
       this.#lapsed = true;
       this.#options.sessionChanged();
     }
@@ -296,19 +323,25 @@ export class MemberSession {
     const { cluster } = group;
     const unreachable = this.#options.unreachable?.() ?? [];
     const { version } = this.#identity.state;
+    if (this.#options.isOverloaded?.()) this.#demand.overloaded(sentAt.monotonicMs);
+    const { isSlow } = this;
+    const isPressed = isSlow || sentAt.monotonicMs - this.#sentMs < this.#options.leaseMs / 5;
+    this.#sentMs = sentAt.monotonicMs;
     const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs);
     const response = await this.#controller.request({
       type: "renew",
       cluster,
       ...this.#requester(),
       processId: this.processId,
-      ...((!this.holdsLease || this.#lapsed) && { urgent: true }),
+      ...((!this.holdsLease || this.#lapsed || isPressed) && { urgent: true }),
+      ...(isSlow && { extendedLeaseMs: extendedLeaseMs(this.#options.leaseMs) }),
       ...(unreachable.length > 0 && { unreachable }),
       ...(isStale && { staleVersion: version }),
     });
     if (group !== this.#identity.group || this.#abandoned || response === undefined) return;
-    if (response.type !== "notController") this.#lastContactMs = sentAt.monotonicMs;
-    else if (this.holdsLease) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
+    if (response.type !== "notController") {
+      this.#lastContactMs = Math.max(this.#lastContactMs, sentAt.monotonicMs);
+    } else if (this.holdsLease) this.#renewIn(this.#options.leaseMs / 20); // keep the lease across an election
     // Only a response shows that the fault is not an outage of the controller.
     if (isStale && response.type !== "notController") this.#reportFault(STALE_STATE);
     if (response.type === "session") {
@@ -317,7 +350,11 @@ export class MemberSession {
       this.#lapsed = false;
       if (!isStale) this.refusal = undefined;
       this.#stateWatchdog.observe(response.readsFrom ?? 0);
-      this.#lease.renewed(response.number, leaseStartMs, response.readsFrom);
+      // The local state must show the extension too, as a re-bootstrap may continue from it.
+      const recordedMs = memberOf(this.#identity.state, this.#identity.member)?.leaseMs ?? 0;
+      const extendedMs = Math.min(response.leaseMs ?? 0, recordedMs);
+      this.grantedMs = Math.max(this.#options.leaseMs, extendedMs);
+      this.#lease.renewed(response.number, leaseStartMs, response.readsFrom, extendedMs);
       if (isChange) sessionChanged();
       this.#started.resolve();
     } else if (response.type === "gone") void this.transition(() => this.#identity.forget(cluster));

@@ -26,6 +26,7 @@ import {
 } from "./state.ts";
 import { dueUpgrade, incompatibility } from "./levels.ts";
 import { isPersistenceDue, replacedMember } from "./persistence/loads.ts";
+import { LeaseExtensions, type LeaseRequest } from "./sessions/lease_extensions.ts";
 
 /** A response that needs no commit. */
 export type Verdict =
@@ -34,8 +35,13 @@ export type Verdict =
   | { readonly type: "refused"; readonly reason: string; readonly detail: string }
   /** The incarnation must be above this one. */
   | { readonly type: "older"; readonly incarnation: number }
-  /** With `readsFrom`, it is also a read lease for states from that version on. */
-  | { readonly type: "session"; readonly number: number; readonly readsFrom?: number }
+  /** With `readsFrom`, it is also a read lease for states from that version on. `leaseMs` grants an extension. */
+  | {
+    readonly type: "session";
+    readonly number: number;
+    readonly readsFrom?: number;
+    readonly leaseMs?: number;
+  }
   /** The requester is not a member. */
   | { readonly type: "gone" };
 
@@ -44,7 +50,15 @@ interface Requester {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
-  readonly profile: Pick<Profile, "protocols" | "persists">;
+  readonly profile: Pick<Profile, "protocols" | "persists" | "leaseMs">;
+}
+
+/** A request to renew a session. */
+interface Renewal extends Requester {
+  readonly processId: string;
+  readonly unreachable?: readonly MemberId[];
+  readonly staleVersion?: number;
+  readonly extendedLeaseMs?: number;
 }
 
 /** One controller term. `nowMs` is always monotonic. */
@@ -55,6 +69,7 @@ export class ControllerTerm {
   readonly #revocations: ExpiryTracker<string>;
   readonly #rebalancer: Rebalancer;
   readonly #quarantines: Quarantines;
+  readonly #extensions: LeaseExtensions;
   /** When each contender first asked for a name that has a session. */
   readonly #contenders = new Map<string, number>();
   /** The processes that have closed most recently. */
@@ -76,6 +91,7 @@ export class ControllerTerm {
     this.#down = new ExpiryTracker(evictAfterMs, leaseMs / 4, nowMs);
     this.#revocations = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
     this.#quarantines = new Quarantines(leaseMs, evictAfterMs);
+    this.#extensions = new LeaseExtensions(nowMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));
     this.#rebalancer = new Rebalancer(longestMs, nowMs, rebalanceDelayMs);
   }
@@ -93,11 +109,7 @@ export class ControllerTerm {
   /** Records a renewal. @returns The response, unless a session must be opened first. */
   renewed(
     state: State,
-    requester: Requester & {
-      readonly processId: string;
-      readonly unreachable?: readonly MemberId[];
-      readonly staleVersion?: number;
-    },
+    requester: Renewal,
     nowMs: number,
   ): Verdict | undefined {
     const record = memberOf(state, requester.member);
@@ -117,7 +129,22 @@ export class ControllerTerm {
     const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
     if (!this.#sessions.renew(record.session.number, nowMs)) return { type: "wait" };
     assert(!this.#sessions.hasExpired(record.session.number), "an expired session gets no lease");
-    return { type: "session", number: record.session.number, ...readLease };
+    const leaseMs = this.#extensions.grant(record, this.#leaseOf(requester), nowMs);
+    const extension = leaseMs !== undefined && { leaseMs };
+    return { type: "session", number: record.session.number, ...readLease, ...extension };
+  }
+
+  /** The command that lengthens or shortens a member's lease as its renewal asks. It needs no proof of leadership. */
+  adjustLease(state: State, renewal: Renewal, nowMs: number): Command | undefined {
+    const record = memberOf(state, renewal.member);
+    if (record?.session?.processId !== renewal.processId) return undefined;
+    if (this.#sessions.hasExpired(record.session.number)) return undefined;
+    return this.#extensions.adjust(record, this.#leaseOf(renewal), nowMs);
+  }
+
+  #leaseOf({ profile, extendedLeaseMs = 0 }: Renewal): LeaseRequest {
+    const configuredMs = profile.leaseMs ?? this.#leaseMs;
+    return { configuredMs, wantedMs: Math.max(configuredMs, extendedLeaseMs) };
   }
 
   /** The quarantine in which a member's next session starts, if any. */
@@ -171,6 +198,7 @@ export class ControllerTerm {
   /** Advances the expiry timers. @returns The next command to commit, if any. */
   next(state: State, nowMs: number, wallMs: number, maxLevel: number): Command | undefined {
     if (state.cluster === "") return undefined;
+    this.#extensions.prune(state);
     const live = new Map<number, MemberRecord>();
     const down: MemberId[] = [];
     for (const member of state.members) {

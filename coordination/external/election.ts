@@ -22,6 +22,8 @@ import { incompatibility, levelOf, supports } from "../core/levels.ts";
 export interface ElectionOptions
   extends ExternalStrategyOptions, Pick<TermOptions, "queryReplicas"> {
   readonly localState: LocalState;
+  /** The clock by which it gives up on a controller. */
+  readonly turns: ElectionOptions["clock"];
   /** Resolves with `undefined` when there is no answer. */
   readonly survey: (addr: string, request: SurveyRequest, timeoutMs: number) => Promise<unknown>;
   /** Called after each response or error from the service. */
@@ -127,7 +129,7 @@ export class Election {
     if (this.#term === undefined) this.#mirror.expectChange?.();
   }
 
-  /** @param reachedMs When a controller last answered this member. */
+  /** @param reachedMs When a controller last answered this member, on the clock `turns`. */
   tick(reachedMs: number): void {
     const { clock, leaseMs, localState: { state, member } } = this.#options;
     const { problem, lastContactMs } = this.#mirror;
@@ -155,7 +157,7 @@ export class Election {
       role: own === undefined ? "new" : own.leaving === undefined ? "member" : "leaving",
       others: state.members.some((one) => one !== own && one.session !== undefined),
       reachedMs,
-    }, clock.now());
+    }, this.#options.turns.now());
     if (!mayTake) return;
     if (step === "take") this.#take();
     else if (step === "poll") void this.#poll(this.#holder!);
@@ -284,7 +286,8 @@ export class Election {
     });
     void term.ended.then(() => {
       this.#term = undefined;
-      this.#succession.holdBack(clock.now() + (term.won && !term.begun ? leaseMs : leaseMs / 20));
+      const waitMs = term.won && !term.begun ? leaseMs : leaseMs / 20;
+      this.#succession.holdBack(this.#options.turns.now() + waitMs);
       if (!term.won) return;
       this.#isRead = false;
       this.#mirror.reload();

@@ -28,6 +28,7 @@ import { ExternalControllerClient } from "./controller_client.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
+import { TurnClock } from "../../kit/turn_clock.ts";
 
 type PeerRequest =
   | TermRequest
@@ -45,6 +46,7 @@ export class ExternalStrategy implements Strategy {
   readonly protocols: Protocols;
   readonly storage: Strategy["storage"];
   readonly #options: ExternalStrategyOptions;
+  readonly turns: TurnClock;
   readonly #rpc: JsonRpc;
   readonly #localState: LocalState;
   readonly #election: Election;
@@ -65,27 +67,34 @@ export class ExternalStrategy implements Strategy {
     this.storage = options.storage;
     const { clock, leaseMs, profile } = options;
     this.leaseMs = leaseMs;
+    const turns = this.turns = new TurnClock(clock, leaseMs / 15);
     const { service, operations } = options.keyValue;
     this.outage = `cannot reach ${service.name} or the controller`;
     this.operations = operations;
     this.protocols = new Protocols(options.transport);
     const transport = this.protocols.transport(service.strategy);
     const response = (request: unknown) => this.#handle(request as PeerRequest);
-    const rpc = this.#rpc = new JsonRpc({ transport, clock, codec: MESSAGES, handle: response });
+    const rpc = this.#rpc = new JsonRpc({
+      transport,
+      clock: turns,
+      codec: MESSAGES,
+      handle: response,
+    });
     transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
     const localState = this.#localState = new LocalState(options, () => this.#session.forget());
     const election = this.#election = new Election({
       ...options,
+      turns,
       localState,
       queryReplicas: (addr, request) =>
         addr === profile().addr ? options.handleRequest(request) : this.request(addr, request),
       // A short RPC timeout would end the stream to a slow peer, with its other requests.
       survey: (addr, request, ms) =>
-        within(clock, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
+        within(turns, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
       onUpdate: () => this.#tick(),
     });
-    this.#controller = new ExternalControllerClient({ rpc, election, clock, leaseMs });
-    this.#session = new MemberSession(options, localState, this.#controller);
+    this.#controller = new ExternalControllerClient({ rpc, election, clock: turns, leaseMs });
+    this.#session = new MemberSession({ ...options, turns }, localState, this.#controller);
     this.#warnings = new ProblemWarnings(options.logger, service.name);
   }
 
@@ -118,7 +127,7 @@ export class ExternalStrategy implements Strategy {
   }
 
   get hasQuorum(): boolean {
-    return this.#options.clock.now() - this.#session.lastContactMs < 0.9 * this.leaseMs;
+    return this.#options.clock.now() - this.#session.lastContactMs < 0.9 * this.#session.grantedMs;
   }
 
   get stalled(): boolean {
@@ -336,7 +345,7 @@ export class ExternalStrategy implements Strategy {
         return state;
       case "misses":
         return this.#election.holder?.id === request.holder &&
-          this.#options.clock.now() - this.#controller.reachedMs > 0.4 * this.leaseMs;
+          this.turns.now() - this.#controller.reachedMs > 0.4 * this.leaseMs;
     }
   }
 }

@@ -7,6 +7,7 @@ export class SimProcess {
   /** How fast its clock goes. */
   readonly #rate: number;
   #pausedUntilMs = 0;
+  #workedUntilMs = 0;
   /** Events that arrived during a pause. */
   readonly #held: (() => void)[] = [];
   /** Total time suspended, in which the monotonic clock stopped. */
@@ -41,7 +42,7 @@ export class SimProcess {
 
   /** Its wall clock, including drift and offset. */
   wallMs(): number {
-    return EPOCH_MS + this.#time.nowMs * this.#rate + this.#setMs;
+    return EPOCH_MS + Math.max(this.#time.nowMs, this.#workedUntilMs) * this.#rate + this.#setMs;
   }
 
   /** Pauses the process. With `suspended`, its monotonic clock stops too. */
@@ -53,6 +54,13 @@ export class SimProcess {
       this.#stalledMs += until - Math.max(this.#pausedUntilMs, this.#time.nowMs);
     }
     this.#pausedUntilMs = until;
+  }
+
+  /** Blocks its event loop from within: the code that follows reads the later time. */
+  work(ms: number): void {
+    if (this.dead) return;
+    this.#pausedUntilMs = this.#workedUntilMs = Math.max(this.#pausedUntilMs, this.#time.nowMs) + ms;
+    this.#pausedAtMs = (this.#workedUntilMs - this.#startedMs - this.#stalledMs) * this.#rate;
   }
 
   /** Steps its wall clock. */

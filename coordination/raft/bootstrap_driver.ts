@@ -93,7 +93,14 @@ export class BootstrapDriver {
   get waiting(): readonly string[] {
     if (this.#options.hasQuorum()) return [];
     const { messages } = this.#rejections;
-    return this.#bootstrap.waiting.map((waiting) => textOf(waiting, this.#options, messages));
+    const { waiting } = this.#bootstrap;
+    const isSlow = (addr: string) =>
+      !this.#bootstrap.hasRefused(addr) &&
+      this.#options.members().some((one) => one.addr === addr && one.session !== undefined);
+    // While a cluster may still have a majority, nobody is about to bootstrap.
+    const mayElect = waiting.some(({ type }) => type === "noMajority");
+    return waiting.filter(({ type }) => type !== "first" || !mayElect)
+      .map((reason) => textOf(reason, this.#options, messages, isSlow));
   }
 
   /** Recent responses. */

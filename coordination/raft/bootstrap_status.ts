@@ -2,17 +2,30 @@ import { listed } from "../../kit/pure/words.ts";
 import type { WaitReason } from "../core/bootstrap/contract.ts";
 import { nameOf } from "../core/state.ts";
 
-/** Cause and remedy of a blocked start, in one line. `rejections` has the HTTP errors of running servers, by address. */
+/** Its process may well run, so advising `recover()` could split the cluster. */
+const SLOW =
+  "may be overloaded, paused or unreachable: check its load and the network, and for a host that is permanently lost, see ClusterNoMajority in the runbook";
+
+/**
+ * Cause and remedy of a blocked start, in one line.
+ *
+ * @param rejections The HTTP errors of running servers, by address.
+ * @param isSlow Whether an address is that of a live member, which has not refused a connection.
+ */
 export function textOf(
   waiting: WaitReason,
   { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
   rejections: ReadonlyMap<string, string> = new Map(),
+  isSlow: (addr: string) => boolean = () => false,
 ): string {
   const rejected = listed([...rejections.values()], "; ");
   switch (waiting.type) {
     case "silent":
       if (rejections.has(waiting.addr)) return `waits for a seed: ${rejections.get(waiting.addr)}`;
       if (waiting.why !== undefined) return `waits for ${waiting.addr}: ${waiting.why}`;
+      if (isSlow(waiting.addr)) {
+        return `waits for ${waiting.addr}, which responds late or not at all, and ${SLOW}`;
+      }
       return `waits for ${waiting.addr}, which does not answer: start it, or remove it from the seeds; if it is permanently lost, recover() on one member bootstraps without it`;
     case "few":
       return `sees ${waiting.seen.length} of ${waiting.needed} members that a new cluster needs (minClusterSize): ${
@@ -29,7 +42,14 @@ export function textOf(
       if (causes.length > 0) {
         return `waits for cluster ${cluster}, which has no majority: ${causes.join("; ")}`;
       }
-      const voters = missing.map(([id, addr]) => `${nameOf(id)} (${addr})`).join(" or ");
+      const label = ([id, addr]: typeof missing[number]) => `${nameOf(id)} (${addr})`;
+      const slow = missing.filter(([, addr]) => isSlow(addr));
+      if (slow.length > 0) {
+        return `waits for cluster ${cluster}, as no majority responds in time: ${
+          slow.map(label).join(" or ")
+        } ${SLOW}`;
+      }
+      const voters = missing.map(label).join(" or ");
       return `waits for cluster ${cluster}, which has no majority: start ${voters}` +
         (dir === undefined
           ? ""

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
-import { USES_DENO_FETCH } from "../../raft/transport/held_appends.ts";
+import { SENDS_AT_ONCE } from "../../raft/transport/held_appends.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
@@ -39,7 +39,7 @@ export interface RaftGroupOptions {
   readonly peerLevel: number | undefined;
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
-  readonly strategyOptions: StrategyOptions;
+  readonly strategyOptions: StrategyOptions & { readonly turns: Clock };
   readonly queryReplicas: QueryReplicas;
 }
 
@@ -48,6 +48,7 @@ const JOIN_GRACE_MS = 5_000;
 
 /** Voters campaign this far apart after the leader has exited, so that they do not split the vote. */
 const CAMPAIGN_STAGGER_MS = 50;
+const CAMPAIGN_RETRIES = 3;
 
 const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
 
@@ -119,11 +120,10 @@ export class RaftGroup {
       ...(options.isResumed && { minTerm: secondsOf(wallMs()) }),
       electionTimeoutMs,
       heartbeatIntervalMs: electionTimeoutMs / 3,
-      clock,
+      clock: strategyOptions.turns, // safe, as the node serves no reads under a lease
       random,
       defer,
-      // Members from `join()` keep their Raft streams on HTTP/2.
-      ...{ [USES_DENO_FETCH]: "Deno" in globalThis },
+      ...{ [SENDS_AT_ONCE]: true },
       // Raft warns about streams for old incarnations and departed members. Both are normal here.
       logger: {
         ...logger,
@@ -228,6 +228,24 @@ export class RaftGroup {
     this.#cancelCampaign = clock.setTimer((rank + 0.2) * CAMPAIGN_STAGGER_MS, () => {
       if (node.status.term === term) node.campaign();
     });
+  }
+
+  /**
+   * Gives up on the leader. Only one voter campaigns, as slow event loops would defeat a stagger. It
+   * tries again in each of the next turns, since the others vote only once they have given up too.
+   */
+  skipElectionTimeout(clock: Clock, turnMs: number): void {
+    const { node } = this;
+    const { id, leader, term, config } = node.status;
+    node.forgetLeader();
+    if (config.voters.find((voter) => voter !== leader?.id) !== id) return;
+    const campaign = (retries: number): void => {
+      if (node.status.term !== term || node.status.leader !== undefined) return;
+      node.campaign();
+      if (retries > 0) this.#cancelCampaign = clock.setTimer(turnMs, () => campaign(retries - 1));
+    };
+    this.#cancelCampaign?.();
+    campaign(CAMPAIGN_RETRIES);
   }
 
   /** Becomes the leader of a one-member group, and commits the bootstrap commands. */

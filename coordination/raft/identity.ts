@@ -23,6 +23,8 @@ import { levelOf } from "../core/levels.ts";
 /** Options of {@link RaftIdentity}. */
 export interface RaftIdentityOptions extends StrategyOptions {
   readonly leaseMs: number;
+  /** The clock of the Raft node. */
+  readonly turns: StrategyOptions["clock"];
   readonly stores: MemberStorage;
   readonly snapshotEntries?: number;
   /** Creates the transport of each Raft group. */

@@ -5,7 +5,7 @@
  */
 import { abortable } from "@std/async";
 import { Protocols } from "../../transport/protocols/protocols.ts";
-import type { Conn, Transport } from "../../transport/transport.ts";
+import { type Conn, type Transport, UnreachableError } from "../../transport/transport.ts";
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
@@ -28,6 +28,8 @@ import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { commonLevel } from "../core/levels.ts";
+import { TurnClock } from "../../kit/turn_clock.ts";
+import { electionTimeoutOf } from "./group.ts";
 
 /** Options of {@link RaftStrategy} beside those of every strategy. */
 export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptions, "resolve"> {
@@ -42,11 +44,14 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
 }
 
 const DEPART_TIMEOUT_MS = 2_000;
+/** A round trip between mounted members takes up to four turns. */
+const MIN_ELECTION_TURNS = 5;
 
 /** One member of a `raft()` cluster. */
 export class RaftStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
   readonly protocols: Protocols;
+  readonly turns: TurnClock;
   readonly #rpc: JsonRpc;
   readonly #bootstrapDriver: BootstrapDriver;
   readonly #identity: RaftIdentity;
@@ -62,13 +67,18 @@ export class RaftStrategy implements Strategy {
     this.#options = options;
     this.#loaded.promise.catch(() => {});
     const { clock, transport, leaseMs } = options;
+    const turns = this.turns = new TurnClock(
+      clock,
+      electionTimeoutOf(leaseMs) / MIN_ELECTION_TURNS,
+    );
     this.protocols = new Protocols(transport);
     const rpcTransport = this.protocols.transport("cluster");
     this.#rpc = new JsonRpc({
       transport: rpcTransport,
-      clock,
+      clock: turns,
       codec: MESSAGES,
       handle: (request) => this.#handle(request as PeerRequest),
+      onReset: (addr) => void this.#checkController(addr),
     });
     rpcTransport.serve({
       packet: () => {},
@@ -76,6 +86,7 @@ export class RaftStrategy implements Strategy {
     });
     this.#identity = new RaftIdentity({
       ...options,
+      turns,
       raftTransport: () => dialingAfter(this.#loaded.promise, this.protocols.transport("raft")),
       changed: (state) => {
         options.changed(state);
@@ -116,7 +127,7 @@ export class RaftStrategy implements Strategy {
       () => this.#identity.group?.controller,
       leaseMs,
     );
-    this.#session = new MemberSession(options, this.#identity, this.#controller);
+    this.#session = new MemberSession({ ...options, turns }, this.#identity, this.#controller);
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
       rpc: this.#rpc,
@@ -169,6 +180,12 @@ export class RaftStrategy implements Strategy {
     return this.#session.refusal;
   }
 
+  get outage(): string | undefined {
+    return this.#session.isSlow
+      ? "reaches no majority of the members in time, as its event loop is overloaded or keeps blocking"
+      : undefined;
+  }
+
   get hasQuorum(): boolean {
     return this.#options.clock.now() < this.#quorumExpiresMs &&
       this.#identity.group?.node.failure === undefined;
@@ -176,7 +193,7 @@ export class RaftStrategy implements Strategy {
 
   /** Longer than an election, and than two renewals. */
   get #quorumExpiresMs(): number {
-    return this.#session.lastContactMs + Math.max(2_000, 0.6 * this.#options.leaseMs);
+    return this.#session.lastContactMs + Math.max(2_000, 0.6 * this.#session.grantedMs);
   }
 
   get hasVote(): boolean {
@@ -302,6 +319,20 @@ export class RaftStrategy implements Strategy {
     await this.#identity.close();
     this.#rpc.close();
     await this.protocols.close();
+  }
+
+  /** A refused connection shows that the controller's process has ended, which spares the election timeout. */
+  async #checkController(addr: string): Promise<void> {
+    const { group } = this.#identity;
+    const { addr: controllerAddr, term } = this.controller ?? {};
+    if (addr !== controllerAddr || this.#closed) return;
+    const timeoutMs = electionTimeoutOf(this.leaseMs);
+    const error = await this.#rpc.request(addr, { type: "who" }, { timeoutMs: 2 * timeoutMs })
+      .then(() => undefined, (error) => error);
+    const isRefused = error instanceof UnreachableError && error.refused;
+    if (isRefused && group === this.#identity.group && group!.node.status.term === term) {
+      group!.skipElectionTimeout(this.turns, timeoutMs / MIN_ELECTION_TURNS);
+    }
   }
 
   /** Has a timeout, since no quorum may remain when all members shut down together. */

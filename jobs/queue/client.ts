@@ -8,7 +8,7 @@ import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
-import type { StoreHost } from "../../store/client/member.ts";
+import { delivered, type StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "./arguments.ts";
 import type { TaskCounts, TaskOutcome } from "./core/commands.ts";
@@ -59,13 +59,12 @@ export function awaitOutcome(
   const context = servingContext(host, action, "queuePolicies");
   const name = taskName(id, options.key);
   const task = { partition: host.partition(placementOf(name)), queue, name };
-  return host.waiting(
-    context.calls.run(
-      action,
-      options,
-      (signal) => context.connect(QUEUES).outcome(task, maxWaitMs, { signal }),
-    ),
+  const outcome = context.calls.run(
+    action,
+    options,
+    (signal) => context.connect(QUEUES).outcome(task, maxWaitMs, { signal }),
   );
+  return delivered(host, context, outcome, options.signal);
 }
 
 /** Creates the handle of a queue. @throws {TypeError} When its name is invalid. */
@@ -75,9 +74,15 @@ export function queueClientOf<T, R = unknown>(
 ): QueueClient<T> & QueueControls<R> {
   assertName("use a queue", "its name", queue);
 
+  let engine: Engine;
+
   function enter(action: string, options: CallOptions, known: readonly string[]): QueueEndpoint {
     if (options !== NO_OPTIONS) assertOptions(action, options, known);
-    return servingContext(host, action).connect(QUEUES);
+    return (engine = servingContext(host, action)).connect(QUEUES);
+  }
+
+  function deliver<T>(result: Promise<T>, { signal }: CallOptions): Promise<T> {
+    return delivered(host, engine, result, signal);
   }
 
   async function setPaused(paused: boolean, options: CallOptions): Promise<void> {
@@ -96,7 +101,7 @@ export function queueClientOf<T, R = unknown>(
     const send = async (name: string) => {
       const partition = host.partition(placementOf(name));
       const sent = queues.command(partition, { type, queue, name }, { signal });
-      if (await host.waiting(sent) === "true") changed.add(name);
+      if (await deliver(sent, options) === "true") changed.add(name);
     };
     if (key !== undefined) await send(taskName(id, key));
     else {
@@ -143,20 +148,22 @@ export function queueClientOf<T, R = unknown>(
         data: encodeData(value),
       } as const;
       const partition = host.partition(placementOf(command.name));
-      return await host.waiting(
-        context.connect(QUEUES).add(
-          partition,
-          command,
-          id,
-          key,
-          options.id === undefined,
-          signal && { signal },
-        ),
+      const added = context.connect(QUEUES).add(
+        partition,
+        command,
+        id,
+        key,
+        options.id === undefined,
+        signal && { signal },
       );
+      return await delivered(host, context, added, signal);
     },
     async stats(options = NO_OPTIONS) {
       const queues = enter("count tasks", options, CALL_OPTIONS);
-      const parts = await host.waiting(queues.query<TaskCounts>({ type: "stats", queue }, options));
+      const parts = await deliver(
+        queues.query<TaskCounts>({ type: "stats", queue }, options),
+        options,
+      );
       const sum = (state: keyof TaskCounts) => parts.reduce((all, part) => all + part[state], 0);
       return Object.freeze({
         waiting: sum("waiting"),
@@ -184,7 +191,7 @@ export function queueClientOf<T, R = unknown>(
     resume: (options = NO_OPTIONS) => setPaused(false, options),
     async isPaused(options = NO_OPTIONS) {
       const queues = enter("read a queue's state", options, CALL_OPTIONS);
-      return await host.waiting(queues.isPaused(queue, options));
+      return await deliver(queues.isPaused(queue, options), options);
     },
     retry: (id, options = NO_OPTIONS) => change("retry", id, options),
     remove: (id, options = NO_OPTIONS) => change("remove", id, options),

@@ -26,7 +26,7 @@ export interface Claimant {
 
 /** See the module. */
 export interface WorkerHost
-  extends Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger" | "application"> {
+  extends Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger" | "application" | "pacer"> {
   /** Aborts when nothing more can be sent. */
   readonly stopped: AbortSignal;
   /** Shared by all workers of the member or client. */

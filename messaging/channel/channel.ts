@@ -68,7 +68,6 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
 
   const handle: Channel<T> = Object.freeze({
     name,
-    // Not `async`: the calls of one turn share one promise.
     publish(message: T, options: CallOptions = NO_OPTIONS) {
       try {
         const context = enter("publish", options, CALL_OPTIONS);
@@ -76,7 +75,10 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
           name,
           encodeStored(message, context, MAX_MESSAGE_LENGTH),
         );
-        return options.signal === undefined ? sent : abortable(sent, options.signal);
+        const { signal } = options;
+        return internals.waiting(
+          context.pacer.pace(signal ? abortable(sent, signal) : sent, signal),
+        );
       } catch (error) {
         return Promise.reject(error);
       }

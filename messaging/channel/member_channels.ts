@@ -11,8 +11,6 @@ export class MemberChannels {
   readonly broker: Channels;
   published: number = 0;
   readonly #waiting: Internals["waiting"];
-  /** The calls of one turn share one promise. */
-  #turn: { readonly sent: Promise<void>; readonly awaited: Promise<void> } | undefined;
 
   constructor(engine: Engine, waiting: Internals["waiting"]) {
     const subscribers = this.subscribers = new Subscribers(engine);
@@ -28,8 +26,7 @@ export class MemberChannels {
   publish(channel: string, text: string): Promise<void> {
     const sent = this.broker.publish(channel, text);
     this.published++;
-    if (this.#turn?.sent !== sent) this.#turn = { sent, awaited: this.#waiting(sent) };
-    return this.#turn.awaited;
+    return sent;
   }
 
   /** @throws {ClusterError} `overloaded`. The refusal of an engine on another thread is logged. */

@@ -3,6 +3,8 @@ import { Queue } from "../../kit/pure/queue.ts";
 import { decodeValue } from "../../store/values.ts";
 import { MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES } from "./limits.ts";
 import { sizeOf } from "./wire.ts";
+import { detached } from "../../kit/context.ts";
+import type { Pacer } from "../../kit/pacer.ts";
 
 /** Marks a gap in a backlog. No encoded value is empty. */
 const GAP = "";
@@ -10,6 +12,7 @@ const GAP = "";
 /** What all subscribers of a member share. */
 export interface SubscriberHost {
   readonly totals: { delivered: number; gaps: number; backlogBytes: number };
+  readonly pacer: Pacer;
   log(level: "warn" | "error", message: string, channel: string, error?: unknown): void;
 }
 
@@ -19,7 +22,7 @@ export interface Callbacks {
   readonly onGap: (() => unknown) | undefined;
 }
 
-/** Calls one listener with one message at a time, and buffers while it is busy. */
+/** Calls one listener with one message at a time, and buffers while it is busy or waits for its turn. */
 export class Subscriber {
   readonly channel: string;
   /** Whether `subscribe()` has resolved or a message has arrived. Before that nothing can be missed. */
@@ -41,7 +44,7 @@ export class Subscriber {
   push(text: string, value: unknown): void {
     if (this.#isClosed) return;
     this.isActive = true;
-    if (!this.#isBusy) return this.#call(text, value);
+    if (!this.#isBusy && this.#takeTurn()) return this.#call(text, value);
     const { totals } = this.#host;
     (this.#backlog ??= new Queue()).push(text);
     this.#count(sizeOf(text));
@@ -87,9 +90,18 @@ export class Subscriber {
     }
   }
 
+  /** Returns whether the listener may run now. Otherwise it is busy until a later slice. */
+  #takeTurn(): boolean {
+    const { pacer } = this.#host;
+    if (pacer.hasTime) return true;
+    this.#isBusy = true;
+    pacer.resume(() => detached(() => this.#resume()));
+    return false;
+  }
+
   #resume(): void {
     this.#isBusy = false;
-    while (!this.#isBusy && this.#backlog?.size) {
+    while (!this.#isBusy && this.#backlog?.size && this.#takeTurn()) {
       const text = this.#backlog.shift();
       if (text === GAP) {
         this.#callOnGap();

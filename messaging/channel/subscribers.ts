@@ -12,6 +12,7 @@ const LOG_PERIOD_MS = 10_000;
 /** The subscriptions of one member. */
 export class Subscribers implements SubscriberHost {
   readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0, backlogBytes: 0 };
+  readonly pacer: Engine["pacer"];
   size: number = 0;
   readonly #context: Engine;
   readonly #channels = new Map<string, Set<Subscriber>>();
@@ -21,6 +22,7 @@ export class Subscribers implements SubscriberHost {
 
   constructor(context: Engine) {
     this.#context = context;
+    this.pacer = context.pacer;
   }
 
   /** @throws {ClusterError} `overloaded` */

@@ -3,7 +3,7 @@ import type { Turn } from "../../jobs/queue/core/isolation.ts";
 import { encodeFailure } from "../../jobs/queue/failures.ts";
 import { LazyAbort } from "../../kit/lazy_abort.ts";
 import type { Logger } from "../../kit/logger.ts";
-import type { TaskRunner } from "./task_runner.ts";
+import { DECLINED, type TaskRunner } from "./task_runner.ts";
 
 /** One run of a task on this member. */
 export class Attempt {
@@ -12,13 +12,16 @@ export class Attempt {
   readonly number: number;
   readonly token: number;
   readonly #keepsResult: boolean;
-  startedMs: number = 0;
+  readonly #data: string;
+  /** Unset while it waits for its turn. */
+  startedMs: number | undefined;
   /** Set for a suspect. */
   turn: Turn | undefined;
   cancelTimeout: (() => void) | undefined;
   readonly #abort: LazyAbort;
 
-  constructor(partition: number, claimed: Claimed[0][number], logger: Logger) {
+  constructor(partition: number, claimed: Claimed[0][number], data: string, logger: Logger) {
+    this.#data = data;
     this.partition = partition;
     this.name = claimed[0];
     this.number = claimed[1];
@@ -34,17 +37,19 @@ export class Attempt {
   }
 
   /** Runs the handler, and resolves to the report of its success. */
-  async run(runner: TaskRunner, data: string, startByMs: number): Promise<Report> {
+  async run(runner: TaskRunner, startByMs: number, onStart?: () => void): Promise<Report> {
     const { name, number, token } = this;
     const result = await runner(
       name,
       number,
       token,
-      data,
+      this.#data,
       this.#keepsResult,
       startByMs,
       this.#abort,
+      onStart,
     );
+    if (result === DECLINED) return [name, token, "released"];
     // A handler that stops early for its signal may well return normally.
     if (this.abortReason !== undefined) throw this.abortReason;
     return this.done(result);

@@ -9,7 +9,7 @@ import type { StoreContext } from "../../store/client/member.ts";
 
 /** Creates the host of all workers of a member. */
 export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerHost {
-  const { clock, local, logger, monitor, wallMs, defer, application } = context;
+  const { clock, local, logger, monitor, wallMs, defer, application, pacer } = context;
   let lastClaimId = 0;
   let firstSession = Infinity;
   let known: { readonly state: State; readonly leaders: readonly number[] } | undefined;
@@ -20,6 +20,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     defer,
     logger,
     application,
+    pacer,
     stopped,
     isolation: new Isolation(),
     sessionLeaseMs: local.leaseMs,

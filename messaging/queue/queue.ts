@@ -57,7 +57,7 @@ export function queue<T = unknown, R = unknown>(
   internals.assertConsensus("use a queue");
   const { running, waiting } = internals;
   const partition = (key: string) => cluster.partition(key);
-  const client = queueClientOf<T, R>(name, { running, waiting, partition });
+  const client = queueClientOf<T, R>(name, { running, waiting, partition, isPaced: true });
   const policy = policyOf(options);
   if (policy) internals.onStart((context) => context.connect(QUEUES).declare(name, policy));
   const part = internals.part("queues", queuesPart);
@@ -100,7 +100,11 @@ function startWorker(
     if (isClosed) return;
     const workers = context.connect(WORKERS);
     const ended = detached(() =>
-      workers.run(id, limits, runnerOf(handler, context.wallMs, relayed))
+      workers.run(
+        id,
+        limits,
+        runnerOf(handler, context.wallMs, { running: relayed, pacer: context.pacer }),
+      )
     );
     started = { context, ended: ended.catch(() => {}) }; // the engine has ended
   });

@@ -4,11 +4,17 @@ import { parseTaskName } from "../../jobs/queue/core/records.ts";
 import { decodeMutable } from "../../store/values.ts";
 import type { TaskHandler } from "./types.ts";
 import type { Held } from "../../coordination/leaderships.ts";
+import { callGuarded } from "../../kit/guard.ts";
+import type { Pacer } from "../../kit/pacer.ts";
+
+/** The result of a task whose claim ended while it waited for its turn. */
+export const DECLINED = false;
 
 /**
  * Runs a task on the application side, and resolves to its encoded result if that is kept.
  *
  * @param startByMs The wall time after which the task may have gone to another worker.
+ * @param onStart Called just before the handler.
  */
 export type TaskRunner = (
   name: string,
@@ -18,19 +24,32 @@ export type TaskRunner = (
   keepsResult: boolean,
   startByMs: number,
   abort: { readonly signal: AbortSignal },
-) => Promise<string | undefined>;
+  onStart?: () => unknown,
+) => Promise<string | undefined | typeof DECLINED>;
 
-/** Wraps a user's handler. @param relayed Gets the signals of the running tasks that came from another thread. */
+/** The tasks that come from an engine on another thread. */
+export interface RelayedTasks {
+  /** Gets their signals. */
+  readonly running: Set<Pick<Held, "signal">>;
+  readonly pacer: Pacer;
+}
+
+/** Wraps a user's handler. */
 export function runnerOf(
   handler: TaskHandler<unknown>,
   wallMs: () => number,
-  relayed?: Set<Pick<Held, "signal">>,
+  relayed?: RelayedTasks,
 ): TaskRunner {
-  return async (name, attempt, token, data, keepsResult, startByMs, abort) => {
+  return async (name, attempt, token, data, keepsResult, startByMs, abort, onStart) => {
     if (startByMs < Infinity && wallMs() >= startByMs) throw leaseExpired();
     const { id, key } = parseTaskName(name);
-    if (startByMs < Infinity) relayed?.add(abort);
     try {
+      if (startByMs < Infinity && relayed !== undefined) {
+        relayed.running.add(abort);
+        await relayed.pacer.start();
+        if (abort.signal.aborted || wallMs() >= startByMs) return DECLINED;
+      }
+      if (onStart !== undefined) callGuarded(onStart, () => {}); // the engine has ended
       const returned = await handler(
         Object.freeze({
           id,
@@ -45,7 +64,7 @@ export function runnerOf(
       );
       return keepsResult ? encodeResult(returned) : undefined;
     } finally {
-      relayed?.delete(abort);
+      relayed?.running.delete(abort);
     }
   };
 }

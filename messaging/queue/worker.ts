@@ -237,48 +237,64 @@ export class TaskWorker {
   #claimed(partition: number, lease: ClaimLease, lines: readonly string[], turn?: Turn): void {
     const [tasks, remaining] = JSON.parse(lines[0]!) as Claimed;
     const { clock, isolation, logger } = this.#host;
-    const receivedMs = clock.now();
-    let admittedMs = receivedMs;
-    let holdsLease = this.#leases.admit(lease, 0);
     this.#backlogs.add(partition, remaining);
     if (turn) {
       if (tasks.length > 0) isolation.started(turn);
-      else if (remaining[4] === undefined) isolation.end(turn, receivedMs);
-      else isolation.drain(turn, receivedMs);
+      else if (remaining[4] === undefined) isolation.end(turn, clock.now());
+      else isolation.drain(turn, clock.now());
     }
+    const attempts: Attempt[] = [];
     tasks.forEach((claimed, index) => {
       const data = lines[index + 1]!;
+      if (data === "" || this.#freeSlots <= 0) {
+        return this.#report(partition, [claimed[0], claimed[2], "released"], turn);
+      }
+      const attempt = new Attempt(partition, claimed, data, logger);
+      attempt.turn = turn;
+      this.#running.set(attempt, lease);
+      attempts.push(attempt);
+    });
+    this.#start(attempts.reverse(), lease);
+  }
+
+  /** Starts the attempts of one claim from the end of the list, and releases those whose lease has ended meanwhile. */
+  #start(attempts: Attempt[], lease: ClaimLease, firstMs?: number): void {
+    const { clock, pacer } = this.#host;
+    let admittedMs = -Infinity;
+    let holdsLease = false;
+    while (attempts.length > 0) {
+      if (!pacer.hasTime) return pacer.resume(() => this.#start(attempts, lease, firstMs));
+      const attempt = attempts.pop()!;
+      if (!this.#running.has(attempt)) continue;
       const nowMs = clock.now();
       // The handler of the previous task may have blocked.
       if (nowMs - admittedMs >= 1) {
         admittedMs = nowMs;
-        holdsLease = this.#leases.admit(lease, nowMs - receivedMs);
+        holdsLease = this.#leases.admit(lease, nowMs - (firstMs ??= nowMs));
       }
-      if (holdsLease && data !== "" && this.#freeSlots > 0 && !this.#closing.signal.aborted) {
-        const attempt = new Attempt(partition, claimed, logger);
+      if (holdsLease && attempt.abortReason === undefined && !this.#closing.signal.aborted) {
         attempt.startedMs = nowMs;
-        attempt.turn = turn;
-        this.#running.set(attempt, lease);
-        void detached(() => this.#run(attempt, data));
-      } else this.#report(partition, [claimed[0], claimed[2], "released"], turn);
-    });
+        void detached(() => this.#run(attempt));
+      } else this.#end(attempt, [attempt.name, attempt.token, "released"]);
+    }
   }
 
-  async #run(attempt: Attempt, data: string): Promise<void> {
+  async #run(attempt: Attempt): Promise<void> {
     const { queue, timeoutMs, stalledAfterMs } = this.#settings;
     const { application, wallMs } = this.#host;
     const startByMs = application
       ? wallMs() - application.blockedMs + USABLE_FRACTION * stalledAfterMs
       : Infinity;
-    if (timeoutMs < Infinity) {
+    const onStart = timeoutMs === Infinity ? undefined : () => {
+      if (!this.#running.has(attempt)) return;
       attempt.cancelTimeout = this.#timeouts.add(timeoutMs, () => {
         const error = new TaskTimeout(queue, timeoutMs);
         this.#fail(attempt, error);
         attempt.abort(error);
       });
-    }
+    };
     try {
-      this.#end(attempt, await attempt.run(this.#runner, data, startByMs));
+      this.#end(attempt, await attempt.run(this.#runner, startByMs, onStart));
     } catch (error) {
       this.#fail(attempt, error);
     }
@@ -288,7 +304,9 @@ export class TaskWorker {
     if (!this.#running.has(attempt)) return;
     const { name, token, number } = attempt;
     // The application may have closed what the handler needs, which is no fault of the task.
-    if (this.#isShuttingDown) return this.#end(attempt, [name, token, "released"]);
+    if (this.#isShuttingDown || attempt.startedMs === undefined) {
+      return this.#end(attempt, [name, token, "released"]);
+    }
     this.#log("error", "a task failed", { id: parseTaskName(name).id, attempt: number, error });
     this.#end(attempt, attempt.failed(error));
   }
@@ -296,8 +314,10 @@ export class TaskWorker {
   #end(attempt: Attempt, report: Report): void {
     if (!this.#running.delete(attempt)) return;
     attempt.cancelTimeout?.();
-    if (this.#counters) this.#counters.attempts[report[2]]++;
-    this.#counters?.durations.add(this.#host.clock.now() - attempt.startedMs);
+    if (this.#counters && attempt.startedMs !== undefined) {
+      this.#counters.attempts[report[2]]++;
+      this.#counters.durations.add(this.#host.clock.now() - attempt.startedMs);
+    }
     this.#report(attempt.partition, report, attempt.turn);
     this.#updateSoon();
   }

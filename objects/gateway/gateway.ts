@@ -49,6 +49,10 @@ export class Gateway implements ConnectionHost, RouteHost {
     this.#processId = Math.floor(context.random() * 2 ** 52);
   }
 
+  get pacer(): Engine["pacer"] {
+    return this.#context.pacer;
+  }
+
   /** Requests that wait for an owner. */
   get waiting(): number {
     return this.routes.values().reduce((sum, { waiting }) => sum + waiting.size, 0);

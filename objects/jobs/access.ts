@@ -41,11 +41,12 @@ export function assertName(action: string, name: string): void {
 
 const declaredNames = (): Set<string> => new Set();
 
-/** On another thread than the engine's, a grant can end on its way here, or before the engine knows. */
+/** A grant can end on its way here, while it waits for its turn, or before the engine's thread knows. */
 function runOf(engine: Engine, { run }: Work, disposed: AbortSignal): Work["run"] {
   return async (held, grant) => {
     const { signal } = held;
-    if (disposed.aborted || signal.aborted) return "declined";
+    await engine.pacer.start();
+    if (disposed.aborted || signal.aborted || engine.isRevoked(held)) return "declined";
     const isSingleton = grant.kind !== "job";
     const revoke = (): void => engine.revoke(held);
     if (isSingleton) disposed.addEventListener("abort", revoke);
@@ -109,12 +110,13 @@ export async function requestLeaderOf<T>(
   if (early.isHolding) await early.hold(() => {}, options);
   const context = running(action);
   const partition = cluster.partition(request.name);
-  const response = await waiting(context.calls.run(
+  const requested = context.calls.run(
     action,
     options,
     (signal) =>
       context.connect(JOB_CALLS).requestLeader<T>(partition, request, { timeoutMs, signal }),
-  ));
+  );
+  const response = await waiting(context.pacer.pace(requested, options.signal));
   if (response === null) {
     throw leaderTimeoutError(action, request.name, { state: context.state, partition });
   }

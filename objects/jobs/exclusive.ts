@@ -7,6 +7,7 @@ import { assertBoolean, assertFunction } from "../../kit/pure/arguments.ts";
 import { JOB_CALLS } from "../../jobs/endpoint.ts";
 
 const ACTION = "take a lock";
+const REFUSED = /* @__PURE__ */ Promise.resolve(undefined);
 const newIds = (): { last: number } => ({ last: 0 });
 
 /** Options of {@link exclusive}. */
@@ -100,9 +101,10 @@ export async function exclusive<R>(
     const held = await waiting(
       jobs.lock(id, cluster.partition(name), name, ifAvailable, { signal }),
     );
-    if (held === undefined) return undefined;
+    if (held === undefined) return await waiting(engine.pacer.pace(REFUSED, signal));
     try {
-      signal?.throwIfAborted(); // while the grant was on its way
+      await waiting(engine.pacer.start(signal));
+      signal?.throwIfAborted();
       if (!engine.isRevoked(held)) return await work(held);
     } finally {
       engine.revoke(held);

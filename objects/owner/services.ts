@@ -14,7 +14,16 @@ const BLOCKED_MS = 1_000;
 
 type Context = Pick<
   Engine,
-  "clock" | "wallMs" | "dateMs" | "defer" | "logger" | "state" | "local" | "monitor" | "services"
+  | "clock"
+  | "wallMs"
+  | "dateMs"
+  | "defer"
+  | "logger"
+  | "state"
+  | "local"
+  | "monitor"
+  | "services"
+  | "pacer"
 >;
 
 /** Time, logging and counters, shared by all objects on a member. */
@@ -23,6 +32,7 @@ export class OwnerServices {
   readonly clock: Clock;
   readonly wallMs: Engine["wallMs"];
   readonly defer: Engine["defer"];
+  readonly pacer: Engine["pacer"];
   readonly logger: Logger;
   readonly loads: Loads;
   /** Everything that has a deadline. */
@@ -41,6 +51,7 @@ export class OwnerServices {
     this.clock = context.clock;
     this.wallMs = context.dateMs ?? context.wallMs; // alarms are dates of the application
     this.defer = context.defer;
+    this.pacer = context.pacer;
     this.logger = context.logger;
     this.loads = loadsOf(context);
     this.#tickedMs = this.clock.now();

@@ -39,6 +39,7 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
   /** Set while an idle activation stops. */
   #stopDeadlineMs: number | undefined;
   #isPaused = false;
+  #awaitsTurn = false;
   /** The storage of the next or current activation, until that reads it. */
   #entries: StoredEntries | "loading" | undefined;
 
@@ -62,7 +63,7 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     ) {
       return event.refuse("overloaded");
     }
-    if (this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused) {
+    if (this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused && this.#takeTurn()) {
       return this.activation!.run(event);
     }
     this.#queue.push({ event, sinceMs: this.services.clock.now() });
@@ -106,11 +107,10 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
       this.activation?.end();
     }
     if (this.activation === undefined && this.#queue.length > 0) this.#start();
-    while (this.#acceptsEvents && this.#queue.length > 0) {
-      for (const { event } of this.#queue.splice(0)) {
-        if (this.partition.checkLease()) this.activation!.run(event);
-        else event.refuse("moving");
-      }
+    while (this.#acceptsEvents && this.#queue.length > 0 && this.#takeTurn()) {
+      const { event } = this.#queue.shift()!;
+      if (this.partition.checkLease()) this.activation!.run(event);
+      else event.refuse("moving");
     }
     this.#isPaused = false;
     const { ticking } = this.services;
@@ -155,7 +155,11 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
       this.warn("an object is restarted, as its 'make' did not finish within 60 s");
       this.activation.end("notStarted");
     }
-    const reason = this.#pools.get(this.kind) ? "notStarted" : "unknownKind";
+    const reason = this.#awaitsTurn
+      ? "overloaded"
+      : this.#pools.get(this.kind)
+      ? "notStarted"
+      : "unknownKind";
     this.refuse(
       reason,
       ({ event, sinceMs }) => event.isRequest && nowMs - sinceMs >= REQUEST_TIMEOUT_MS,
@@ -174,6 +178,21 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
   get #acceptsEvents(): boolean {
     return this.activation !== undefined && !this.activation.isStarting &&
       this.#stopDeadlineMs === undefined;
+  }
+
+  /** Returns whether user code may run now. Otherwise the slot advances in a later slice. */
+  #takeTurn(): boolean {
+    const { pacer } = this.services;
+    if (this.#awaitsTurn) return false;
+    if (pacer.hasTime) return true;
+    this.#awaitsTurn = true;
+    this.partition.retain(); // a handoff waits for the queued events of nested calls
+    pacer.resume(() => {
+      this.#awaitsTurn = false;
+      this.advance();
+      this.partition.release();
+    });
+    return false;
   }
 
   /** Returns whether the entries are loaded. They cannot change while there is no activation. */
@@ -205,6 +224,7 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     if (pool === undefined || partition.phase === "starting") return;
     if (pool.kind.storage && partition.data === undefined) return partition.openData();
     if (pool.kind.storage && !this.#load(partition.data!)) return;
+    if (!this.#takeTurn()) return;
     if (!this.#pools.makeRoom(this.services.clock.now())) {
       return this.refuse("overloaded", ({ event }) => event.isRequest);
     }

@@ -9,6 +9,7 @@ import type { RaftInput } from "../core/contract.ts";
 import type { Index } from "../core/entry.ts";
 import type { ReadError } from "../errors.ts";
 import { Deadlines } from "./pending.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 
 export interface PendingRead {
   /** Whether the read waits until its index is applied. */
@@ -34,6 +35,8 @@ export interface ReadsOptions {
   readonly maxPending: number;
 }
 
+const MAX_OVERDUE_ROUNDS = 16;
+
 interface Round {
   readonly reads: readonly PendingRead[];
   readonly retryAt: number;
@@ -47,6 +50,8 @@ export class Reads {
   #batch: PendingRead[] = [];
   #deferred = false;
   readonly #rounds = new Map<number, Round>();
+  /** The reads of requests that were repeated. Where a round trip outlasts the retry timeout, only these get a response. */
+  readonly #overdue = new Map<number, readonly PendingRead[]>();
   /** Reads to retry later. */
   #retries: PendingRead[] = [];
   #retryAt = Infinity;
@@ -82,11 +87,11 @@ export class Reads {
 
   /** Handles the read index returned for a request. */
   ready(token: number, index: Index): void {
-    const round = this.#rounds.get(token);
-    if (round === undefined) return;
+    const reads = this.#rounds.get(token)?.reads ?? this.#overdue.get(token) ?? [];
     this.#rounds.delete(token);
+    this.#overdue.delete(token);
     const waiting: PendingRead[] = [];
-    for (const read of round.reads) {
+    for (const read of reads) {
       if (index <= this.#appliedIndex || !read.untilApplied) this.#done(read, index);
       else waiting.push(read);
     }
@@ -133,6 +138,7 @@ export class Reads {
     for (const read of this.#all()) this.#fail(read, reason);
     this.#batch = [];
     this.#rounds.clear();
+    this.#overdue.clear();
     this.#retries = [];
     this.#awaitingApply = [];
   }
@@ -188,6 +194,8 @@ export class Reads {
     for (const [token, { reads, retryAt }] of this.#rounds) {
       if (retryAt > now) continue;
       this.#rounds.delete(token);
+      this.#overdue.set(token, reads);
+      trimOldest(this.#overdue, MAX_OVERDUE_ROUNDS);
       this.#retries.push(...reads.filter(({ settled }) => !settled));
       if (this.#retries.length > 0) this.#retryAt = now;
     }

@@ -89,12 +89,21 @@ describe("Reads", () => {
     bench.pass(100);
     bench.turn();
     assertEquals(requests(), [1, 2]);
-    reads.ready(1, 0);
-    assertEquals(outcomes, [], "a late response to the first request is ignored");
     reads.ready(2, 0);
+    reads.ready(1, 0);
     assertEquals(outcomes, ["x@0"]);
     bench.pass(1_000);
     assertEquals(bench.timers, 0);
+  });
+
+  it("accept a late response, but only for the reads that began before its request", () => {
+    const { bench, outcomes, reads, add } = setUp();
+    add("x");
+    bench.turn();
+    add("later");
+    for (let retries = 0; retries < 3; retries++) bench.pass(100), bench.turn();
+    reads.ready(1, 0);
+    assertEquals(outcomes, ["x@0"]);
   });
 
   it("are not retried once abandoned", () => {

@@ -13,11 +13,10 @@ import type { NodeId } from "../core/entry.ts";
 import type { AppendMessage } from "../core/message.ts";
 
 /**
- * An internal option of `RaftNode` that sends empty appends at once. Deno's `fetch` writes a frame
- * of 1 KiB or more in two writes, and Nagle's algorithm delays the second for up to 40 ms unless
- * small frames keep acknowledgements coming.
+ * An internal option of `RaftNode` that sends empty appends at once. The control plane of a cluster
+ * commits rarely, and shares its event loop with an application whose turns may be long.
  */
-export const USES_DENO_FETCH: unique symbol = Symbol("usesDenoFetch");
+export const SENDS_AT_ONCE: unique symbol = Symbol("sendsAtOnce");
 
 /** Options of {@link HeldAppends}. */
 export interface HeldAppendsOptions {

@@ -159,6 +159,7 @@ export class SingleFlight {
 
   /** `text` is absent if the value cannot be stored. */
   async #compute({ compute }: Miss): Promise<Pick<Loaded, "value"> & { readonly text?: string }> {
+    await this.#waiting(this.#context.pacer.start());
     const computed = await compute();
     if (computed === undefined) return { value: () => undefined };
     try {

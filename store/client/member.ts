@@ -17,4 +17,16 @@ export interface StoreHost<Context extends Engine = Engine> {
   readonly partition: (key: string) => number;
   /** Lets virtual time pass while a promise is pending. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+  /** Set if user code gets the results. Those for clients and operators wait for no handler. */
+  readonly isPaced?: boolean;
+}
+
+/** The promise that the caller of a handle gets. */
+export function delivered<T>(
+  host: Pick<StoreHost, "waiting" | "isPaced">,
+  context: Pick<Engine, "pacer">,
+  result: Promise<T>,
+  signal: AbortSignal | undefined,
+): Promise<T> {
+  return host.waiting(host.isPaced ? context.pacer.pace(result, signal) : result);
 }

@@ -13,7 +13,7 @@ import {
 } from "./arguments.ts";
 import { restoring } from "./failures.ts";
 import { SingleFlight } from "./get_or_set.ts";
-import type { StoreHost } from "./member.ts";
+import { delivered, type StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
@@ -115,7 +115,14 @@ export class StoreCalls {
       this.namespace + key,
       settings,
     );
-    return "text" in read ? read : this.#host.waiting(read);
+    if (!("text" in read)) return this.deliver(read, signal);
+    const isBehind = this.#host.isPaced && this.#engine!.pacer.hasResults;
+    return isBehind ? this.deliver(Promise.resolve(read), signal) : read;
+  }
+
+  /** Hands a result to the caller. Call {@link enter} first. */
+  deliver<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    return delivered(this.#host, this.#engine!, result, signal);
   }
 
   /** Not `async`: a write has one promise. */
@@ -130,7 +137,7 @@ export class StoreCalls {
       const context = this.enter(options, WRITE_OPTIONS, type === "set" ? undefined : type);
       const settings = settingsOf(options);
       checkKey(key);
-      return this.#host.waiting(
+      return this.deliver(
         this.stores.write(
           this.#name,
           this.#host.partition(key),
@@ -141,6 +148,7 @@ export class StoreCalls {
           this.#ttlOf(context, options.ttlMs),
           settings,
         ),
+        settings?.signal,
       );
     } catch (error) {
       return Promise.reject(error);
@@ -165,14 +173,14 @@ export class StoreCalls {
       this.#ttlOf(context, options.ttlMs),
       settings,
     );
-    return decode<V>(await this.#host.waiting(written));
+    return decode<V>(await this.deliver(written, options.signal));
   }
 
   /** Iterates a scan, for as long as the member serves calls. */
-  async *scan<T>(items: AsyncGenerator<T>): AsyncGenerator<T> {
+  async *scan<T>(items: AsyncGenerator<T>, signal: AbortSignal | undefined): AsyncGenerator<T> {
     try {
       for (;; this.#host.running("read")) {
-        const { done, value } = await this.#host.waiting(items.next());
+        const { done, value } = await this.deliver(items.next(), signal);
         if (done) return;
         yield value;
       }
@@ -208,7 +216,8 @@ export class StoreCalls {
       signal: options.signal,
       compute,
     });
-    return await loading as V;
+    // Virtual time must not run while `compute` does.
+    return await (this.#host.isPaced ? context.pacer.pace(loading, options.signal) : loading) as V;
   }
 
   /** Strict, unlike other options: a misspelt prefix would clear the whole store. */

@@ -1,4 +1,4 @@
-import { timeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/timeout.ts";
 import { type Conn, type Transport, UnreachableError } from "../transport.ts";
 
 /** Limits only the dialling. `DialOptions.timeoutMs` would end the open stream too. */
@@ -8,13 +8,13 @@ export async function dialWithin(
   timeoutMs: number,
 ): Promise<Conn> {
   const abort = new AbortController();
-  const timer = timeout(
+  const cancelTimer = handshakeTimeout(
     timeoutMs,
     () => abort.abort(new UnreachableError(to, `${to} did not respond within ${timeoutMs} ms`)),
   );
   try {
     return await transport.dial(to, { signal: abort.signal, longLived: true });
   } finally {
-    clearTimeout(timer);
+    cancelTimer();
   }
 }

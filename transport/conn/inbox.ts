@@ -4,7 +4,7 @@
  * @module
  */
 
-import { timeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/timeout.ts";
 
 /** Options of {@link Inbox}. */
 export interface InboxOptions {
@@ -19,7 +19,7 @@ export class Inbox {
   #bufferedBytes = 0;
   #done: { readonly error: Error | undefined } | undefined;
   #expired = false;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #cancelTimer: (() => void) | undefined;
   #reader:
     | { resolve: (bytes: Uint8Array | undefined) => void; reject: (error: unknown) => void }
     | undefined;
@@ -64,7 +64,7 @@ export class Inbox {
 
   /** Closes the local side: clears the deadline and fails reads, even after a clean end. */
   shut(error: Error): void {
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
     this.#expired = false;
     this.#chunks = [];
     this.#bufferedBytes = 0;
@@ -85,13 +85,13 @@ export class Inbox {
 
   /** Sets or clears the deadline. Either allows reading again after a timeout. */
   setDeadline(afterMs: number | undefined): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
     this.#expired = false;
     if (afterMs === undefined || afterMs === Infinity) return;
     if (this.#done?.error !== undefined) return;
     if (afterMs <= 0) return this.#expire();
-    this.#timer = timeout(afterMs, () => this.#expire());
+    this.#cancelTimer = handshakeTimeout(afterMs, () => this.#expire());
   }
 
   #expire(): void {
@@ -104,7 +104,7 @@ export class Inbox {
     if (reader === undefined) return;
     if (this.#done?.error !== undefined) {
       this.#reader = undefined;
-      clearTimeout(this.#timer);
+      this.#cancelTimer?.();
       reader.reject(this.#done.error);
     } else if (this.#expired) {
       this.#reader = undefined;
@@ -117,7 +117,7 @@ export class Inbox {
       this.#onTaken?.();
     } else if (this.#done !== undefined) {
       this.#reader = undefined;
-      clearTimeout(this.#timer);
+      this.#cancelTimer?.();
       reader.resolve(undefined);
     }
   }

@@ -6,6 +6,7 @@
  */
 import type { Socket } from "node:net";
 import { hostPort } from "../../kit/pure/ip.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { connectorFor } from "../conn/connector.ts";
 import { type DialScope, OutboundConns } from "../conn/outbound_conns.ts";
@@ -41,6 +42,8 @@ export class DirectStreams {
   readonly #liveness: LivenessMonitor;
   readonly #accepted = new Set<Socket>();
   readonly #fallbackUntilMs = new Map<string, number>();
+  /** The addresses that have completed a handshake; `Infinity` unless a later one got no response. */
+  readonly #silentSinceMs = new Map<string, number>();
   #handlers: TransportHandlers | undefined;
 
   constructor(tls: ClientTlsOptions | undefined, keepAlive?: KeepAlive) {
@@ -82,14 +85,17 @@ export class DirectStreams {
       },
       serve: (handlers) => base.serve(this.#handlers = handlers),
       send: (to, packet, options) => base.send(to, packet, options),
-      dial: (to, options = {}) =>
-        (options.lowLatency === true || prefersDirect?.(to)) && this.#mayDial(to)
-          ? this.#dialled.dial(to, options, (scope) => this.#dial(to, scope)).catch((error) =>
-            // A dial that straddles the end of a partition must not stay on the slower transport.
-            error instanceof UnreachableError ? Promise.reject(error) : base.dial(to, options)
-          )
-          // A members' port has no limits, and its streams share one HTTP/2 socket.
-          : base.dial(to, { ...options, longLived: false }),
+      dial: (to, options = {}) => {
+        // A members' port has no limits, and its streams share one HTTP/2 socket.
+        const overHttp = () => base.dial(to, { ...options, longLived: false });
+        if (!(options.lowLatency === true || prefersDirect?.(to)) || !this.#mayDial(to)) {
+          return overHttp();
+        }
+        return this.#dialled.dial(to, options, (scope) => this.#dial(to, scope)).catch((error) =>
+          // A dial that straddles the end of a partition must not stay on the slower transport.
+          error instanceof UnreachableError ? Promise.reject(error) : overHttp()
+        );
+      },
       close,
       [Symbol.asyncDispose]: close,
     };
@@ -103,6 +109,14 @@ export class DirectStreams {
     return !this.#fallbackUntilMs.has(to) && (this.#tls === undefined || "Deno" in globalThis);
   }
 
+  /** Whether a silent address is a member that has had direct streams, rather than a proxy. */
+  #isPaused(to: string): boolean {
+    const nowMs = performance.now();
+    const sinceMs = Math.min(this.#silentSinceMs.get(to) ?? -Infinity, nowMs);
+    if (sinceMs > -Infinity) this.#silentSinceMs.set(to, sinceMs);
+    return nowMs - sinceMs < FALLBACK_MS;
+  }
+
   async #dial(to: string, scope: DialScope, preface: Uint8Array = PREFACE): Promise<Conn> {
     const { signal, release } = scope;
     const socket = (await connectorFor(this.#tls))(to, this.#tls?.certificates?.() ?? this.#tls);
@@ -110,10 +124,10 @@ export class DirectStreams {
     const conn = new SocketConn(socket, to);
     signal.addEventListener("abort", () => conn.abort());
     if (signal.aborted) conn.abort();
-    let isConnected = false;
+    let connectedMs: number | undefined;
     conn.setReadDeadline(CONNECT_TIMEOUT_MS);
     socket.once(this.#tls === undefined ? "connect" : "secureConnect", () => {
-      isConnected = true;
+      connectedMs = performance.now();
       conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
       socket.setNoDelay(true).write(preface);
     });
@@ -121,14 +135,21 @@ export class DirectStreams {
       await readPreface(conn, [preface]);
     } catch (error) {
       conn.abort();
-      if ((error as Error).name === "TimeoutError") {
-        if (!isConnected) throw timeoutError(to, CONNECT_TIMEOUT_MS);
-        this.#fallbackUntilMs.set(to, performance.now() + FALLBACK_MS);
+      if (connectedMs === undefined) {
+        throw (error as Error).name === "TimeoutError"
+          ? timeoutError(to, CONNECT_TIMEOUT_MS)
+          : error;
       }
-      const mayBeOlder = isConnected && preface === PREFACE && error instanceof ConnResetError;
+      // The caller's own timeout may be shorter than the handshake's.
+      const isSilent = (error as Error).name === "TimeoutError" ||
+        (signal.aborted && performance.now() - connectedMs >= HANDSHAKE_TIMEOUT_MS / 2);
+      if (isSilent && this.#isPaused(to)) throw timeoutError(to, HANDSHAKE_TIMEOUT_MS);
+      if (isSilent) this.#fallbackUntilMs.set(to, performance.now() + FALLBACK_MS);
+      const mayBeOlder = preface === PREFACE && error instanceof ConnResetError;
       if (mayBeOlder && !signal.aborted) return await this.#dial(to, scope, RAW_PREFACE);
       throw error;
     }
+    trimOldest(this.#silentSinceMs.set(to, Infinity), MAX_ACCEPTED);
     socket.on("close", release);
     if (preface === PREFACE) conn.useRecords(this.#liveness);
     return conn;

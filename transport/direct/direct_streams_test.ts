@@ -1,6 +1,8 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { http2 } from "../http2.ts";
@@ -43,6 +45,35 @@ describe("direct streams", needs("net", "read"), () => {
       await echo({ lowLatency: false }),
       await echo({ hasDirect: false }),
     ], ["direct", "http2", "http2"]);
+  });
+
+  it("fall back behind a silent proxy whose dial was given up, but wait for a paused member", async () => {
+    const sockets = [];
+    let echoes = false;
+    const server = createServer((socket) => {
+      sockets.push(socket.on("error", () => {}));
+      socket.once("data", (preface) => echoes && socket.write(preface));
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const addr = `127.0.0.1:${server.address().port}`;
+    const base = { dial: (_, { signal }) => (signal?.throwIfAborted(), "http"), close() {} };
+    const [toProxy, toMember] = [0, 1].map(() => new DirectStreams().over(base, () => true));
+    try {
+      echoes = true;
+      await toMember.dial(addr);
+      echoes = false;
+      const signal = AbortSignal.timeout(2_500);
+      await Promise.all(
+        [toProxy, toMember].map((one) => assertRejects(() => one.dial(addr, { signal }))),
+      );
+      echoes = true;
+      const conns = [await toProxy.dial(addr), await toMember.dial(addr)];
+      assertEquals(conns.map((conn) => conn === "http"), [true, false]);
+    } finally {
+      await Promise.all([toProxy.close(), toMember.close()]);
+      for (const socket of sockets) socket.destroy();
+      server.close();
+    }
   });
 
   it("check certificates both ways, and are never cleartext on a TLS port", async () => {

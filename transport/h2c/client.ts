@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { timeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/timeout.ts";
 import { type LightSocket, nativeSocket } from "../conn/light_socket.ts";
 import type { Client, Link } from "../http2/client.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
@@ -27,7 +27,7 @@ export class H2cClient implements Client {
     const socket: LightSocket = nativeSocket(address) ??
       (await import("../conn/connector.ts")).connectTcp(address);
     const { promise, resolve, reject } = Promise.withResolvers<Link>();
-    const timer = timeout(connectTimeoutMs, () => {
+    const cancelTimer = handshakeTimeout(connectTimeoutMs, () => {
       reject(timeoutError(address, connectTimeoutMs));
       socket.destroy();
     });
@@ -47,7 +47,7 @@ export class H2cClient implements Client {
     try {
       return await promise;
     } finally {
-      clearTimeout(timer);
+      cancelTimer();
       untrack?.();
       this.#connecting.delete(socket);
     }

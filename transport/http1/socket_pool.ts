@@ -5,7 +5,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { timeout, unref } from "../../kit/timeout.ts";
+import { handshakeTimeout, timeout, unref } from "../../kit/timeout.ts";
 import type { Connector } from "../conn/connector.ts";
 import { type LightSocket, nativeSocket } from "../conn/light_socket.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
@@ -164,7 +164,7 @@ export class SocketPool {
     const native = isBrief && tls === undefined ? nativeSocket(to) : undefined;
     const socket: LightSocket = native ?? this.#connect(to, credentials);
     const pooled: Pooled = { socket, credentials, idleSinceMs: 0, onData() {}, onClose() {} };
-    const timer = timeout(
+    const cancelTimer = handshakeTimeout(
       connectTimeoutMs,
       () => pooled.onClose(timeoutError(to, connectTimeoutMs)),
     );
@@ -173,13 +173,13 @@ export class SocketPool {
     this.#open.add(socket);
     socket.once(tls === undefined ? "connect" : "secureConnect", () => {
       isConnected = true;
-      clearTimeout(timer);
+      cancelTimer();
       socket.setNoDelay(true);
     });
     socket.on("data", (chunk: Uint8Array) => pooled.onData(chunk));
     socket.on("error", (error) => cause ??= error).on("end", () => socket.destroy());
     socket.on("close", async () => {
-      clearTimeout(timer);
+      cancelTimer();
       this.#open.delete(socket);
       cause ??= new Error("the socket was closed");
       pooled.onClose(isConnected ? cause : await connectFailure(to, cause));

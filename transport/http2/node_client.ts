@@ -7,7 +7,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:h
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { timeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/timeout.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
   type Client,
@@ -54,7 +54,7 @@ export class NodeClient implements Client {
     this.#connecting.add(attempt);
     const { keepAlive } = this.#options;
     if (keepAlive !== undefined) h2.once("close", keepAlive.add(h2));
-    const timer = timeout(connectTimeoutMs, () => {
+    const cancelTimer = handshakeTimeout(connectTimeoutMs, () => {
       reject(timeoutError(address, connectTimeoutMs));
       attempt.abort();
     });
@@ -75,7 +75,7 @@ export class NodeClient implements Client {
       resolve(link);
     });
     return promise.finally(() => {
-      clearTimeout(timer);
+      cancelTimer();
       this.#connecting.delete(attempt);
     });
   }

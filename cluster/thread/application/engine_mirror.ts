@@ -16,6 +16,7 @@ import { STORES } from "../../../store/client/endpoint.ts";
 import { defaultMaxDataBytes } from "../../../store/memory/default_budget.ts";
 import { RateLimiter } from "../../handoff/rate_limiter.ts";
 import type { ClusterHealth } from "../../observe/health.ts";
+import { memberPacer } from "../../observe/overload.ts";
 import type { ResolvedOptions } from "../../resolved_options.ts";
 import type { MemberEngine } from "../../runtime_context.ts";
 import type { Bridge } from "../bridge/bridge.ts";
@@ -69,6 +70,7 @@ export class EngineMirror implements MemberEngine {
   readonly shutdown: ShutdownWork = new ShutdownWork();
   readonly drains: Engine["drains"] = new Set();
   readonly services: Services = new Services();
+  readonly pacer: Engine["pacer"];
   readonly cache: ReadCache;
   /** Those of this thread. The engine reports its own. */
   readonly assertions: FailedAssertions;
@@ -106,6 +108,7 @@ export class EngineMirror implements MemberEngine {
       raise: control.raise,
     };
     this.assertions = new FailedAssertions(this.logger, control.raise);
+    this.pacer = memberPacer(this);
     this.sender = { rateLimiter: new RateLimiter(this.options.provide?.limits) };
     this.cache = new ReadCache(this, shared, this.connect(STORES));
     this.#endpoints.set(STORES.name, this.cache.stores);

@@ -92,7 +92,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     );
     this.simulatedHost = this.#thread.simulatedHost;
     this.#bridge = new Bridge({
-      schedule: () => microtask(this.#flush),
+      schedule: () => this.runtime ? this.runtime.pacer.batch(this.#flush) : microtask(this.#flush),
       find: (name, method) =>
         name === USER_CODE.name
           ? methodOf(USER_CODE, userCode, method)
@@ -322,6 +322,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.runtime?.forfeit();
     this.#bridge.close(failure, this.runtime ? new StoppedError("continue") : failure);
     this.runtime?.calls.stop();
+    this.runtime?.pacer.close();
     this.runtime?.watchers.end();
     for (const undo of this.#undo) undo();
     return this.#terminated;

@@ -313,6 +313,11 @@ export class Bootstrap {
     return [{ type: "bootstrap", from: own.cluster?.id }];
   }
 
+  /** Whether the last probe of an address found no process there. */
+  hasRefused(addr: string): boolean {
+    return this.#replies.get(addr)?.refused === true;
+  }
+
   #waitingFor(id: string, hellos: readonly Hello[]): readonly WaitReason[] {
     return [waitingFor(id, [this.#local.hello, ...hellos])];
   }

@@ -70,7 +70,7 @@ export type WaitReason =
   | {
     readonly type: "noMajority";
     readonly cluster: string;
-    /** Voters that do not answer. */
+    /** Voters that do not answer; none if a majority does. */
     readonly missing: ClusterSummary["voters"];
     /** The responding member with the newest state. */
     readonly newest: string;

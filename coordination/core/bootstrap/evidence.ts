@@ -48,7 +48,10 @@ export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReas
     };
   }
   const here = new Set(hellos.map(({ name, incarnation }) => memberId(name, incarnation)));
-  const missing = known.cluster!.voters.filter(([member]) => !here.has(member));
+  const { voters, outgoing = [] } = known.cluster!;
+  const absent = (group: typeof voters) => group.filter(([member]) => !here.has(member));
+  const isElecting = outgoing.length === 0 && 2 * absent(voters).length < voters.length;
+  const missing = isElecting ? [] : absent(voters);
   return { type: "noMajority", cluster, missing, newest: known.name };
 }
 

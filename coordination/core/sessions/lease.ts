@@ -66,14 +66,16 @@ export class SessionLease {
    *
    * @param sentMs From {@link timeOf}, when the request was sent.
    * @param readsFrom The state version from which it is also a read lease.
+   * @param extendedMs Its length, if the controller has granted more than the configured one.
    */
-  renewed(session: number, sentMs: number, readsFrom?: number): void {
+  renewed(session: number, sentMs: number, readsFrom?: number, extendedMs: number = 0): void {
     if (session < this.#session) return;
     if (session > this.#session) this.ended();
     this.#session = session;
-    this.#deadlineMs = Math.max(this.#deadlineMs, sentMs + this.#usableMs);
+    const usableMs = Math.max(this.#usableMs, extendedMs * USABLE_FRACTION);
+    this.#deadlineMs = Math.max(this.#deadlineMs, sentMs + usableMs);
     if (readsFrom === undefined) return;
-    const granted = { fromVersion: readsFrom, deadlineMs: sentMs + this.#usableMs };
+    const granted = { fromVersion: readsFrom, deadlineMs: sentMs + usableMs };
     this.#readLeases = [granted, ...this.#readLeases].slice(0, MAX_READ_LEASES);
   }
 

@@ -13,6 +13,7 @@ import { jsonMethod } from "../../../transport/rpc/method.ts";
 import { secured } from "../../../transport/rpc/secret.ts";
 import { type Process, runtimeOf } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
+import { Pacer } from "../../../kit/pacer.ts";
 
 const RELAY = jsonMethod<RelayRequest, string>("sim.relay", "control");
 const RETRY_MS = 50;
@@ -63,6 +64,7 @@ export class SimClient {
       wallMs: () => sim.wallMs(),
       random: world.random,
       isolation: new Isolation(),
+      pacer: new Pacer({ clock, defer }),
       logger: SILENT,
       request: (request, { timeoutMs, isIdempotent }) =>
         this.#request(request, timeoutMs, isIdempotent),

@@ -28,6 +28,8 @@ export interface JsonRpcOptions {
   readonly codec?: MessageCodec;
   /** Handles a request. If it throws, the caller gets a `NoResponseError` without the cause. */
   readonly handle: (request: unknown, from: string) => unknown;
+  /** Called when a peer has ended a stream that this side had opened. */
+  readonly onReset?: (addr: string) => void;
   /** Schedules a flush. Messages sent before it runs share one frame. @default {queueMicrotask} */
   readonly defer?: (act: () => void) => void;
 }
@@ -137,6 +139,7 @@ class Stream {
   readonly #addr: string;
   readonly #clock: Clock;
   readonly #onClose: () => void;
+  readonly #onReset: JsonRpcOptions["onReset"];
   readonly #pending = new Map<number, Pending>();
   readonly #conn = Promise.withResolvers<Conn>();
   readonly #bundles: Bundles;
@@ -150,7 +153,8 @@ class Stream {
   #dueMs = Infinity;
   #cancel: () => void = () => {};
 
-  constructor({ clock, defer }: JsonRpcOptions, addr: string, onClose: () => void) {
+  constructor({ clock, defer, onReset }: JsonRpcOptions, addr: string, onClose: () => void) {
+    this.#onReset = onReset;
     this.#addr = addr;
     this.#clock = clock;
     this.#onClose = onClose;
@@ -195,9 +199,11 @@ class Stream {
         if (value !== undefined) pending?.resolve(value);
         else pending?.reject(new NoResponseError(`${this.#addr} could not handle the request`));
       });
-      this.end(new ConnResetError(`${this.#addr} closed the stream`));
+      throw new ConnResetError(`${this.#addr} closed the stream`);
     } catch (error) {
+      if (this.#isClosed) return;
       this.end(error);
+      this.#onReset?.(this.#addr);
     }
   }
 

@@ -1,0 +1,197 @@
+// @ts-nocheck: test code
+import { describe, it } from "node:test";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { channel, queue } from "../../messaging/mod.ts";
+import { exclusive } from "../../objects/jobs/mod.ts";
+import { objects } from "../../objects/mod.ts";
+import { assertSays, Machines, untilAborted } from "./_harness.ts";
+
+const CALLS = 120, COST_MS = 30;
+const each = (call) => Array.from({ length: CALLS }, (_, i) => call(i));
+
+/** Each makes `CALLS` handlers due together. Run at once, they would outlast the lease. */
+const BURSTS = {
+  "writes": (cluster, work) => each((i) => cluster.store("s").set(`${i}`, i).then(work)),
+  "local reads": (cluster, work) =>
+    each(() => cluster.store("s").set("k", 1).then(() => cluster.store("s").get("k")).then(work)),
+  "callers of one getOrSet": (cluster, work) =>
+    each(() => cluster.store("s").getOrSet("k", () => 1).then(work)),
+  "loaders": (cluster, work) => each((i) => cluster.store("s").getOrSet(`${i}`, () => (work(), 1))),
+  "adds": (cluster, work) => each((i) => queue(cluster, "q").add(i).then(work)),
+  "tasks": async (cluster, work) => {
+    await Promise.all(each((i) => queue(cluster, "q").add(i)));
+    queue(cluster, "q").work(work, { concurrency: CALLS, timeoutMs: 1_000 });
+  },
+  "locks": (cluster, work) => each((i) => exclusive(cluster, `${i}`, work)),
+  "publishers": (cluster, work) => each((i) => channel(cluster, "c").publish(i).then(work)),
+  "messages": async (cluster, work) => {
+    await channel(cluster, "c").subscribe(work);
+    each((i) => channel(cluster, "c").publish(i));
+  },
+  "methods of one object": (cluster, work) => {
+    const kind = objects(cluster, "kind", () => ({ work }));
+    const key = each(String).find((key) => cluster.isLeader(key));
+    each(() => kind.get(key).work());
+  },
+  "callers of an object": (cluster, work) => {
+    const kind = objects(cluster, "kind", () => ({ ping() {} }));
+    const key = each(String).find((key) => cluster.isLeader(key));
+    each(() => kind.get(key).ping().then(work));
+  },
+};
+
+/** Starts a burst on the member `a`. */
+async function burst(start, thread) {
+  const machines = await Machines.with("abc", { thread });
+  const { cluster, sim, application } = machines.of("a");
+  const process = thread ? application : sim;
+  const seen = { runs: 0, maxLateMs: 0 };
+  const tick = () => {
+    const dueMs = process.clock.now() + 10;
+    process.clock.setTimer(10, () => {
+      seen.maxLateMs = Math.max(seen.maxLateMs, process.clock.now() - dueMs);
+      tick();
+    });
+  };
+  tick();
+  start(cluster, () => void (seen.runs++, process.work(COST_MS)));
+  return { machines, cluster, seen };
+}
+
+const assertLacks = (text, pattern) => assert(!pattern.test(text), text);
+
+function keepBlocking({ sim }, isBlocking) {
+  if (isBlocking()) sim.clock.setTimer(1, () => (sim.work(300), keepBlocking({ sim }, isBlocking)));
+}
+
+describe("handlers that become due together", () => {
+  for (const [name, start] of Object.entries(BURSTS)) {
+    for (const thread of [false, true]) {
+      it(`run in short turns: ${name}${thread ? ", with a thread" : ""}`, async () => {
+        const { machines, seen } = await burst(start, thread);
+        await machines.within(3 * CALLS * COST_MS, () => seen.runs >= CALLS, 250);
+        await machines.advance(500);
+        assert(seen.maxLateMs <= 10 * COST_MS, `a turn took ${seen.maxLateMs} ms`);
+        assertEquals(seen.runs, CALLS);
+        assertLacks(machines.all.flatMap(({ log }) => log).join("\n"), /expired|failed|lost/);
+      });
+    }
+  }
+
+  for (const thread of [false, true]) {
+    it(`show in isOverloaded, health and metrics while they wait${thread ? ", with a thread" : ""}`, async () => {
+      const { machines, cluster, seen } = await burst(BURSTS.writes, thread);
+      const gauge = async () => {
+        const response = await machines.time.during(
+          Promise.resolve(cluster.metricsRoutes().request("/metrics")),
+        );
+        return /^clusterkit_overloaded (\d)/m.exec(await machines.time.during(response.text()))[1];
+      };
+      await machines.advance(2_000);
+      assertEquals([cluster.isOverloaded, cluster.health.ready, await gauge()], [true, true, "1"]);
+      assertSays(machines.of("a"), /^a is overloaded, and its handlers wait \d\.\d s/);
+      await machines.within(3_000, () => seen.runs === CALLS);
+      await machines.advance(3_000);
+      assertEquals([cluster.isOverloaded, cluster.health.status, await gauge()], [
+        false,
+        "healthy",
+        "0",
+      ]);
+    });
+  }
+
+  it("keep no update waiting, reject on an abort, and release a lock that is dropped", async () => {
+    const { machines, cluster, seen } = await burst(BURSTS.writes, false);
+    await machines.within(1_000, () => seen.runs > 0);
+    const abort = new AbortController();
+    const { signal } = abort;
+    const outcomes = [];
+    let runsAtUpdate;
+    cluster.store("s").update("u", () => runsAtUpdate = seen.runs);
+    cluster.store("s").set("done", 1, { signal }).catch((reason) => outcomes.push(reason));
+    await machines.advance(1_000);
+    abort.abort("aborted");
+    await machines.advance(1);
+    assertEquals(outcomes, ["aborted"]);
+    assert(runsAtUpdate < CALLS / 3 && seen.runs < CALLS);
+
+    // The first lock's work uses up the slice, and aborts the second while that waits.
+    const second = new AbortController();
+    const [x, y] = each(String).filter((key) => cluster.partition(key) === cluster.partition("0"));
+    exclusive(cluster, x, () => (machines.of("a").sim.work(COST_MS), second.abort("dropped")));
+    exclusive(cluster, y, () => outcomes.push("ran"), { signal: second.signal })
+      .catch((reason) => outcomes.push(reason));
+    await machines.within(2_000, () => outcomes.length === 2);
+    exclusive(machines.of("b").cluster, y, () => outcomes.push("next"));
+    await machines.within(2_000, () => outcomes.length === 3);
+    assertEquals(outcomes, ["aborted", "dropped", "next"]);
+  });
+
+  it("do not start under a lease that an earlier handler has outlasted", async () => {
+    const machines = await Machines.with("abc");
+    const { cluster, sim } = machines.of("a");
+    const held = [];
+    const keys = each(String).filter((key) => cluster.partition(key) === cluster.partition("0"));
+    for (const key of keys.slice(0, 2)) {
+      exclusive(cluster, key, () => {
+        held.push(machines.of("a").strategy.holdsLease);
+        if (held.length === 1) sim.work(4_000);
+      });
+    }
+    await machines.within(15_000, () => held.length === 2);
+    assertEquals(held, [true, true]);
+    assertMatch(
+      machines.of("a").log.join("\n"),
+      /lease has expired, as its event loop was blocked/,
+    );
+  });
+});
+
+describe("members that block for 300 ms in every turn", () => {
+  it("keep their locks through a crash of the controller, and return to their configured lease", async () => {
+    const machines = await Machines.with("abc");
+    const controller = machines.all.find(({ strategy }) => strategy.controller.self);
+    const survivors = machines.all.filter((one) => one !== controller);
+    let [isBlocking, lost, writes] = [true, 0, 0];
+    for (const { cluster } of survivors) {
+      exclusive(cluster, cluster.self.name, ({ signal }) => untilAborted(signal)).finally(() =>
+        lost++
+      );
+    }
+    await machines.advance(1_000);
+    for (const one of machines.all) keepBlocking(one, () => isBlocking), await machines.advance(70);
+    await machines.advance(10_000);
+    machines.kill(controller.cluster.self.name);
+    each((i) => survivors[0].cluster.store("s").set(`${i}`, i).then(() => writes++));
+    await machines.within(15_000, () => writes === CALLS);
+    isBlocking = false;
+    await machines.advance(20_000);
+    assertEquals(lost, 0);
+    for (const { strategy, sim } of survivors) {
+      assert(strategy.leaseExpiresMs - sim.clock.now() < 2_500);
+    }
+  });
+});
+
+describe("a controller whose port is closed", () => {
+  it("is replaced before the election timeout", async () => {
+    const machines = await Machines.with("abc");
+    machines.kill(machines.all.find(({ strategy }) => strategy.controller.self).cluster.self.name);
+    await machines.within(
+      200,
+      () => machines.all.some(({ strategy }) => strategy.controller?.self),
+    );
+  });
+});
+
+describe("a member that waits for paused peers", () => {
+  it("does not call them absent, or suggest recover()", async () => {
+    const machines = await Machines.with("abc", { disk: true });
+    for (const name of "bc") machines.of(name).sim.pause(20_000);
+    machines.of("a").log.length = 0;
+    await machines.advance(10_000);
+    const { cluster, log } = machines.of("a");
+    assertSays(machines.of("a"), /no majority responds in time: b .* may be overloaded, paused or/);
+    assertLacks([...cluster.health.reasons, ...log].join("\n"), /recover\(\)|start |bootstraps/);
+  });
+});

@@ -1,0 +1,154 @@
+// @ts-nocheck: test code
+import { describe, it } from "node:test";
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { getEventListeners } from "node:events";
+import fc from "fast-check";
+import { Pacer } from "./pacer.ts";
+
+const settle = () => new Promise((resolve) => setImmediate(resolve));
+
+/** An event loop whose clock only handlers advance. */
+function loop() {
+  let deferred = [];
+  const own = {
+    nowMs: 0,
+    reports: [],
+    /** Runs turns until none is due, and returns their lengths. */
+    async run(each = () => {}) {
+      const lengths = [];
+      for (let startMs = own.nowMs; lengths.length < 10_000; startMs = own.nowMs) {
+        await settle();
+        lengths.push(own.nowMs - startMs);
+        if (deferred.length === 0) return lengths;
+        each();
+        own.turn();
+      }
+      throw new Error("the pacer keeps deferring");
+    },
+    turn() {
+      const due = deferred;
+      deferred = [];
+      for (const act of due) act();
+    },
+    /** Completes calls together, each with a handler that is `depth` awaits away. */
+    burst(costs, depth = 0, ran = []) {
+      costs.forEach(async (costMs, i) => {
+        await own.pacer.pace(Promise.resolve());
+        for (let hop = 0; hop < depth; hop++) await null;
+        own.nowMs += costMs;
+        ran.push(i);
+      });
+      return ran;
+    },
+  };
+  own.pacer = new Pacer({
+    clock: { now: () => own.nowMs },
+    defer: (act) => deferred.push(act),
+    onOverload: (waitMs) => own.reports.push([own.nowMs, waitMs]),
+  });
+  return own;
+}
+
+describe("Pacer", () => {
+  it("gives an idle member its results and errors in the same turn", async () => {
+    const { pacer } = loop();
+    assertEquals(await pacer.pace(Promise.resolve(1)), 1);
+    await assertRejects(() => pacer.pace(Promise.reject(new Error("no"))), Error, "no");
+    await pacer.start();
+    assertEquals([pacer.hasTime, pacer.isOverloaded, pacer.hasResults], [true, false, false]);
+  });
+
+  it("keeps turns short and results in order, whatever the handlers cost", async () => {
+    const costs = fc.array(fc.constantFrom(0, 0, 0, 1, 5), { maxLength: 400, size: "max" });
+    await fc.assert(
+      fc.asyncProperty(costs, fc.nat(8), async (costs, depth) => {
+        const own = loop();
+        const ran = own.burst(costs, depth);
+        assert(Math.max(...await own.run()) <= 25 + 5 * (depth + 2));
+        assertEquals(ran, costs.map((_, i) => i));
+      }),
+      { numRuns: 30 },
+    );
+  });
+
+  it("ends each slice with the handler that used it up, once handlers are known to be costly", async () => {
+    const own = loop();
+    own.burst(Array(100).fill(5), 10);
+    assertEquals(new Set((await own.run()).slice(1, -2)), new Set([25]));
+  });
+
+  it("rejects a waiting result at once when its signal aborts, and leaves no listener", async () => {
+    const own = loop();
+    const [aborted, kept] = [new AbortController(), new AbortController()];
+    own.burst([30, 30]);
+    const results = [aborted, aborted, kept].map(({ signal }) =>
+      own.pacer.pace(Promise.resolve("value"), signal).catch((reason) => reason)
+    );
+    await settle();
+    assertEquals(getEventListeners(aborted.signal, "abort").length, 1);
+    aborted.abort("reason");
+    assertEquals(await Promise.all(results.slice(0, 2)), ["reason", "reason"]);
+    assertEquals(await own.pacer.start(aborted.signal).catch((reason) => reason), "reason");
+    assertEquals(await own.pacer.pace(Promise.reject("own"), aborted.signal).catch(String), "own");
+    await own.run();
+    assertEquals(await results[2], "value");
+    assertEquals([aborted, kept].flatMap(({ signal }) => getEventListeners(signal, "abort")), []);
+  });
+
+  it("shares the slices between results and starts", async () => {
+    const own = loop();
+    const ran = own.burst(Array(20).fill(25));
+    await settle();
+    for (let i = 0; i < 3; i++) own.pacer.resume(() => (own.nowMs += 25, ran.push("start")));
+    await own.run();
+    assertEquals(ran.slice(0, 8), [0, "start", 1, "start", 2, "start", 3, 4]);
+  });
+
+  it("batches the calls of one slice", async () => {
+    const own = loop();
+    const ran = own.burst(Array(50).fill(0));
+    const sizes = [];
+    await null; // the first result is on its way
+    own.pacer.batch(() => sizes.push(ran.length));
+    await settle();
+    own.pacer.batch(() => sizes.push("idle"));
+    await null;
+    assertEquals(sizes, [50, "idle"]);
+  });
+
+  it("is overloaded while the wait exceeds a quarter of a second, and reports that once a second", async () => {
+    const own = loop();
+    own.burst(Array(700).fill(5));
+    const samples = [];
+    await own.run(() => samples.push([own.pacer.isOverloaded, own.pacer.hasBacklog]));
+    assertEquals([samples[1], samples.at(-1)], [[true, true], [false, false]]);
+    assertEquals(own.reports.map(([atMs]) => Math.floor(atMs / 1_000)), [1, 2, 3]);
+  });
+
+  it("is not overloaded by a short or a cheap backlog", async () => {
+    for (const costs of [Array(45).fill(5), Array(20_000).fill(0.01)]) {
+      const own = loop();
+      own.burst(costs);
+      await own.run(() => assert(!own.pacer.isOverloaded));
+    }
+  });
+
+  it("is overloaded in a long turn, and no longer after it", () => {
+    const own = loop();
+    assert(!own.pacer.isOverloaded);
+    own.nowMs += 251;
+    assertEquals([own.pacer.isOverloaded, own.pacer.hasBacklog], [true, false]);
+    own.turn();
+    assert(!own.pacer.isOverloaded);
+    assertEquals(own.reports, []);
+  });
+
+  it("delivers what waits when it is closed, without another turn", async () => {
+    const own = loop();
+    const ran = own.burst(Array(100).fill(5));
+    await settle();
+    own.pacer.close();
+    await settle();
+    assertEquals([ran.length, own.pacer.isOverloaded], [100, false]);
+  });
+});
