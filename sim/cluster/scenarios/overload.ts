@@ -1,0 +1,44 @@
+import { bug, type ClusterBug } from "../../planted/cluster.ts";
+import { Application } from "../application.ts";
+import { Overload } from "../overload.ts";
+import type { Scenario } from "../scenario.ts";
+
+const EXTENSIONS = "coordination/core/sessions/lease_extensions.ts";
+
+const bugs: readonly ClusterBug[] = [
+  {
+    ...bug("results-not-paced", "All waiting handlers run in one turn.", [
+      "kit/pacer.ts",
+      "const SLICE_MS = 25;",
+      "const SLICE_MS = 1e9;",
+    ]),
+    trips: "has lost its",
+  },
+  {
+    ...bug("overload-not-signalled", "`isOverloaded` ignores the handlers that wait.", [
+      "kit/pacer.ts",
+      "Math.max(this.#elapsedMs(nowMs), this.#waitMs(nowMs))",
+      "this.#elapsedMs(nowMs)",
+    ]),
+    trips: "no service",
+  },
+  {
+    ...bug("lease-not-extended", "A slow member keeps its configured lease.", [
+      EXTENSIONS,
+      "const EXTENSION_FACTOR = 3;",
+      "const EXTENSION_FACTOR = 1;",
+    ]),
+    trips: "has lost its",
+  },
+  bug("extension-not-awaited", "A controller expires an extended session by its own lease.", [
+    "coordination/core/controller_term.ts",
+    "nowMs, (one) => live.get(one)!.leaseMs);",
+    "nowMs);",
+  ]),
+];
+
+/** Hooks and slow phases under random faults, then a crash, a spike or blocking under load. */
+export const scenario: Scenario = {
+  workloads: (world) => [new Application(world), new Overload(world)],
+  bugs,
+};
