@@ -326,12 +326,12 @@ function blocksOf({ page, blocks }) {
 /** A line such as `console.log(count); // 3`. The comment is a literal, in which `…` matches any text. */
 const RESULT = /console\.log\((.*)\); \/\/ ((?:["'[{\d-]|true$|false$|undefined$).*)/gm;
 
-/** Whole programs without an entry above: those that show a result, or join with the default address. */
+/** Whole programs without an entry above: those that show a result, or are skipped for joining with the default address. */
 function examples() {
   const listed = [...PROGRAMS, ...ELSEWHERE].flatMap(blocksOf);
-  return codeBlocks().filter(({ page, code }) =>
+  return codeBlocks().filter(({ page, code, isSkipped }) =>
     !listed.includes(code) && !(page in WITH_SERVER) &&
-    (code.match(RESULT) !== null || code.includes("await Cluster.join();"))
+    (code.match(RESULT) !== null || (isSkipped && code.includes("await Cluster.join();")))
   );
 }
 
