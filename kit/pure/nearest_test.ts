@@ -31,6 +31,7 @@ describe("nearest", () => {
         dri: "dir",
         dur: "dir",
         duur: undefined,
+        idrx: undefined,
         MIN_REPLICAS_: "minReplicas",
         "L-E-A-S-E": "leaseMs",
         lea: "leaseMs",
