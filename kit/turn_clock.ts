@@ -19,7 +19,7 @@ const CALM_TICKS = 8;
  */
 export class TurnClock implements Clock {
   /** Called after each measured turn, with the time for which it held up timers. */
-  onTurn: ((blockedMs: number) => void) | undefined;
+  readonly turnListeners: Set<(blockedMs: number) => void> = new Set();
   readonly #clock: Clock;
   readonly #maxTurnMs: number;
   #skippedMs = 0;
@@ -52,7 +52,7 @@ export class TurnClock implements Clock {
         else fire();
       });
     };
-    arm(afterMs);
+    arm(Math.max(1, afterMs)); // also in virtual time, messages that have arrived are read first
     return () => cancel();
   }
 
@@ -61,7 +61,7 @@ export class TurnClock implements Clock {
     if (lateMs < LATE_MS || this.#cancelTick !== undefined || this.#isClosed) return;
     this.#calmTicks = 0;
     this.#scheduleTick();
-    this.onTurn?.(lateMs);
+    for (const listener of this.turnListeners) listener(lateMs);
   }
 
   /** Stops measuring. Timers keep working. */
@@ -86,7 +86,7 @@ export class TurnClock implements Clock {
       this.#cancelTick = undefined;
       this.#calmTicks = lateMs < LATE_MS ? this.#calmTicks + 1 : 0;
       if (this.#calmTicks < CALM_TICKS) this.#scheduleTick();
-      this.onTurn?.(lateMs);
+      for (const listener of this.turnListeners) listener(lateMs);
     });
   }
 }

@@ -48,7 +48,7 @@ describe("TurnClock", () => {
   it("counts turns once they are long, and returns to real time afterwards", () => {
     const own = loop();
     const blocked = [];
-    own.clock.onTurn = (ms) => blocked.push(ms);
+    own.clock.turnListeners.add((ms) => blocked.push(ms));
     own.clock.observe(290);
     assertEquals([own.turnsFor(500, 300), own.clock.now()], [5, 500]);
     assertEquals(blocked, [290, 275, 275, 275, 275, 275]);

@@ -86,7 +86,7 @@ export class MemberSession {
     this.#stateWatchdog = new StateWatchdog(options.leaseMs, options.clock.now());
     this.#demand = new ExtensionDemand(this.grantedMs = options.leaseMs);
     this.#started.promise.catch(() => {});
-    options.turns.onTurn = (blockedMs) => this.#turned(blockedMs);
+    options.turns.turnListeners.add((blockedMs) => this.#turned(blockedMs));
   }
 
   /** Whether this member's event loop has lately been too slow for the configured lease. */

@@ -230,6 +230,11 @@ export class RaftGroup {
     });
   }
 
+  /** Sends a round of heartbeats now, if this member is the leader. */
+  sendHeartbeats(): void {
+    if (this.node.status.role === "leader") this.node.verifyLeader().catch(() => {});
+  }
+
   /**
    * Gives up on the leader. Only one voter campaigns, as slow event loops would defeat a stagger. It
    * tries again in each of the next turns, since the others vote only once they have given up too.

@@ -67,9 +67,11 @@ export class RaftStrategy implements Strategy {
     this.#options = options;
     this.#loaded.promise.catch(() => {});
     const { clock, transport, leaseMs } = options;
-    const turns = this.turns = new TurnClock(
-      clock,
-      electionTimeoutOf(leaseMs) / MIN_ELECTION_TURNS,
+    const turnMs = electionTimeoutOf(leaseMs) / MIN_ELECTION_TURNS;
+    const turns = this.turns = new TurnClock(clock, turnMs);
+    // Its heartbeats would slow down with that clock, while the followers' timeouts may not.
+    turns.turnListeners.add((blockedMs) =>
+      blockedMs >= turnMs && this.#identity.group?.sendHeartbeats()
     );
     this.protocols = new Protocols(transport);
     const rpcTransport = this.protocols.transport("cluster");

@@ -401,7 +401,7 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
     "budget-evicts-nothing",
     "A cache without `maxBytes` is not evicted at the budget.",
     "memory/evictor",
-    "usage.dataBytes > maxBytes",
+    "usage.evictableBytes > cacheBytes",
     "false",
   ),
   bug(
