@@ -42,6 +42,7 @@ describe("tags", () => {
   it("may have exactly 512 bytes", () => {
     const value = "ü".repeat(252);
     assertEquals(decodeTags(encodeTags(checkTags("test", { k: value }))), { k: value });
+    assert(decodeTags(`{"k":"${"x".repeat(504)}"}`));
     assertThrows(() => checkTags("test", { kk: value }), RangeError, "513 bytes");
     assertEquals(decodeTags(`{"k":"${value}"} `), undefined);
   });

@@ -45,6 +45,14 @@ describe("SwimCore, when two names have one address,", () => {
     );
   });
 
+  it("checks at most 64 addresses at a time", () => {
+    const it = quiet();
+    for (let i = 1; i <= 70; i++) {
+      it.receive(alive(`a${i}`, `10.0.2.${i}:80`), alive(`b${i}`, `10.0.2.${i}:80`));
+    }
+    assertEquals(it.sent.filter(({ message }) => message.type === "ping").length, 2 * 64);
+  });
+
   it("spares a node that moved or refuted after the ping", () => {
     const meta = generationTag(1);
     for (
