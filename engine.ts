@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { RELEASE } from "./dashboard/software.ts";
+import { RELEASE } from "./kit/release.ts";
 import process from "node:process";
 import { parentPort, workerData } from "node:worker_threads";
 import { Cluster } from "./cluster/cluster.ts";
@@ -18,12 +18,12 @@ import { gossip, raft } from "./coordination/embedded.ts";
 import type { Endpoint } from "./coordination/engine.ts";
 import { etcd } from "./coordination/etcd/etcd.ts";
 import { postgres } from "./coordination/postgres/postgres.ts";
-import { JOB_CALLS } from "./jobs/endpoint.ts";
-import { QUEUES } from "./jobs/queue/endpoint.ts";
+import { JOB_CALLS } from "./jobs/engine/endpoint.ts";
+import { QUEUES } from "./messaging/queue/engine/endpoint.ts";
 import { ignoreMemberVariables } from "./kit/environment.ts";
-import { nextTurn } from "./kit/next_turn.ts";
+import { nextTurn } from "./kit/scheduling/next_turn.ts";
 import { CHANNELS } from "./messaging/channel/broker.ts";
-import { WORKERS } from "./messaging/queue/workers.ts";
+import { WORKERS } from "./messaging/queue/engine/workers.ts";
 import { OBJECT_DATA } from "./objects/engine/data.ts";
 import { PIPES } from "./objects/engine/pipes.ts";
 import { OBJECT_QUERIES } from "./objects/engine/queries.ts";

@@ -5,7 +5,7 @@
  */
 import process from "node:process";
 import { callGuarded } from "../kit/guard.ts";
-import { nextTurn } from "../kit/next_turn.ts";
+import { nextTurn } from "../kit/scheduling/next_turn.ts";
 
 export type Callback<T> = (error: unknown, result?: T) => void;
 

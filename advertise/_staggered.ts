@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { timeout } from "../kit/timeout.ts";
+import { timeout } from "../kit/scheduling/system_timeouts.ts";
 
 /** The delay before the next attempt starts in parallel, as RFC 8305 §5 recommends. */
 const headStartMs = 250;

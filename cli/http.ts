@@ -8,7 +8,7 @@ import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { duration } from "../dashboard/core/words.ts";
 import { abortable } from "@std/async";
-import { timeout } from "../kit/timeout.ts";
+import { timeout } from "../kit/scheduling/system_timeouts.ts";
 
 /** Far more than the status of the largest cluster. */
 const MAX_BYTES = 64 * 1024 * 1024;

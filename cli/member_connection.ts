@@ -10,7 +10,7 @@ import {
   type OperatorRequest,
 } from "../cluster/operator/protocol.ts";
 import { wordOf } from "../kit/pure/words.ts";
-import { timeout } from "../kit/timeout.ts";
+import { timeout } from "../kit/scheduling/system_timeouts.ts";
 import { dialWithin } from "../transport/conn/dial_within.ts";
 import { http2 } from "../transport/http2.ts";
 import { NotServedError } from "../transport/protocols/negotiation.ts";

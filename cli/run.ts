@@ -1,6 +1,6 @@
 import process from "node:process";
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
-import { RELEASE } from "../dashboard/software.ts";
+import { RELEASE } from "../kit/release.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { EXIT, Failure, type Outcome } from "./failure.ts";
 import { type CommandName, helpOf, PROGRAM } from "./grammar.ts";

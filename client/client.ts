@@ -1,5 +1,5 @@
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
-import type { QueueOptions } from "../jobs/queue/types.ts";
+import type { QueueOptions } from "../messaging/queue/engine/types.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";

@@ -19,8 +19,8 @@ export type {
   ResultOptions,
   TaskFailure,
   TaskOptions,
-} from "../jobs/queue/types.ts";
-export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/types.ts";
+} from "../messaging/queue/engine/types.ts";
+export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/api/types.ts";
 export type { LogFields, Logger } from "../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";
 export type { FetchOptions } from "./fetch.ts";

@@ -7,7 +7,7 @@ import { ClusterError } from "../coordination/errors.ts";
 import type { Member } from "../coordination/view.ts";
 import { assertInteger } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
-import { timeout } from "../kit/timeout.ts";
+import { timeout } from "../kit/scheduling/system_timeouts.ts";
 import type { Cache, Source } from "./cache.ts";
 import { MAX_TIMEOUT_MS, type Settings } from "./options.ts";
 

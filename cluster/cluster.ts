@@ -16,11 +16,11 @@ import {
 import type { Hono } from "../transport/http2.ts";
 import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
 import type { BackupOptions } from "./backup/types.ts";
-import type { CloseOptions } from "./handoff/request_drain.ts";
+import type { CloseOptions } from "./shutdown/request_drain.ts";
 import type { ApiOptions } from "./http/limits.ts";
 import { assertConsensus, backendOf } from "../coordination/coordination.ts";
-import type { ClusterEventMap, Rebalance } from "./observe/event_map.ts";
-import type { ClusterHealth } from "./observe/health.ts";
+import type { ClusterEventMap, Rebalance } from "./monitoring/event_map.ts";
+import type { ClusterHealth } from "./monitoring/health.ts";
 import { assertJoinOptions, type JoinOptions, listenAndJoin } from "./join.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { type ClusterOptions, loggerOf, resolveOptions } from "./options.ts";

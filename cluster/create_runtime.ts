@@ -1,6 +1,6 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import type { KeepAlive } from "../kit/keep_alive.ts";
-import { batchedDefer } from "../kit/turn.ts";
+import { batchedDefer } from "../kit/scheduling/batched_defer.ts";
 import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { ClusterAdmin } from "./facade.ts";

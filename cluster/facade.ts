@@ -6,8 +6,8 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import type { ClusterView, Member } from "../coordination/view.ts";
 import type { CallOptions } from "../kit/calls.ts";
-import type { Rebalance } from "./observe/event_map.ts";
-import type { ClusterHealth } from "./observe/health.ts";
+import type { Rebalance } from "./monitoring/event_map.ts";
+import type { ClusterHealth } from "./monitoring/health.ts";
 
 /** Read access, which also works before the member starts. */
 export interface ClusterReader extends ClusterView {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { RELEASE } from "../dashboard/software.ts";
+import { RELEASE } from "../kit/release.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
 import type { MemberRuntime } from "./member_runtime.ts";

@@ -9,9 +9,9 @@ import { withLongLivedStreams } from "../transport/conn/long_lived.ts";
 import { http2, type Http2Transport } from "../transport/http2.ts";
 import { KEEP_ALIVE, SERVER_CLOSED } from "../transport/http2/options.ts";
 import { assertFunction } from "../kit/pure/arguments.ts";
-import { type CloseOptions, RequestDrain } from "./handoff/request_drain.ts";
-import { Shutdown } from "./handoff/shutdown.ts";
-import type { ShutdownCause } from "./handoff/successors.ts";
+import { type CloseOptions, RequestDrain } from "./shutdown/request_drain.ts";
+import { Shutdown } from "./shutdown/shutdown.ts";
+import type { ShutdownCause } from "./shutdown/successors.ts";
 import { awaitLeaders, awaitPartitionTable } from "./operations.ts";
 import { MemberHttp } from "./http/member_http.ts";
 import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
@@ -23,7 +23,7 @@ import { AddressClaim } from "./start/hot_reload.ts";
 import { memberAddress } from "./start/member_address.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
-import { monitorOf } from "./status/monitor.ts";
+import { monitorOf } from "./monitoring/status/monitor.ts";
 import type { ClusterAdmin } from "./facade.ts";
 import { routeGuardOf } from "../transport/secure/route_guard.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
@@ -275,7 +275,7 @@ export class Lifecycle implements MemberLifecycle {
   #watchServer(): void {
     const { runtime, transport, direct } = this;
     if (!runtime || !transport || direct || !this.servesCalls) return;
-    this.#serverWatch ??= import("./handoff/server_watch.ts").then(({ watchServer }) =>
+    this.#serverWatch ??= import("./shutdown/server_watch.ts").then(({ watchServer }) =>
       watchServer(this.addr, () => {
         this.#serverClosed.abort();
         runtime.shutdown.stop("responses");

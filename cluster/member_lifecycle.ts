@@ -1,4 +1,4 @@
-import type { CloseOptions } from "./handoff/request_drain.ts";
+import type { CloseOptions } from "./shutdown/request_drain.ts";
 import type { SimulatedHost } from "../coordination/coordination.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { guardListeners } from "../kit/guard.ts";
@@ -6,7 +6,7 @@ import type { Http2Transport } from "../transport/http2.ts";
 import type { ClusterAdmin } from "./facade.ts";
 import type { MemberHttp } from "./http/member_http.ts";
 import type { Internals } from "./internals.ts";
-import { EVENT_TYPES } from "./observe/event_map.ts";
+import { EVENT_TYPES } from "./monitoring/event_map.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import type { MemberEngine } from "./runtime_context.ts";
 import type { EarlyCalls } from "./start/early_calls.ts";

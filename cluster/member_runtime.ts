@@ -14,15 +14,15 @@ import {
   type State,
 } from "../coordination/core/state.ts";
 import { Backups } from "./backup/backups.ts";
-import { LocalInventory } from "./inventory/local.ts";
+import { LocalInventory } from "./monitoring/inventory/local.ts";
 import { ClientService, type ClientServiceOptions } from "./clients/service.ts";
-import { confirmedView, downMembers } from "./observe/confirmed.ts";
-import type { ClusterEvent } from "./observe/event_map.ts";
-import { EventFeed, type LocalView } from "./observe/events.ts";
-import { type ClusterHealth, healthOf } from "./observe/health.ts";
-import { ClusterWarnings } from "./observe/cluster_warnings.ts";
-import { memberPacer } from "./observe/overload.ts";
-import { peerProblems } from "./observe/peer_health.ts";
+import { confirmedView, downMembers } from "./monitoring/confirmed.ts";
+import type { ClusterEvent } from "./monitoring/event_map.ts";
+import { EventFeed, type LocalView } from "./monitoring/events.ts";
+import { type ClusterHealth, healthOf } from "./monitoring/health.ts";
+import { ClusterWarnings } from "./monitoring/cluster_warnings.ts";
+import { memberPacer } from "./monitoring/overload.ts";
+import { peerProblems } from "./monitoring/peer_health.ts";
 import { PeerMonitor } from "../coordination/peer_monitor.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { type AssignmentCall, HandoffCoordinator } from "./handoff/assignments.ts";
@@ -34,15 +34,15 @@ import { isPageRequest, PAGE } from "./handoff/entries.ts";
 import { assertPersistentAssignments, createSender } from "./handoff/provider_transfer.ts";
 import type { PartitionSender } from "./handoff/sender.ts";
 import { SoleReplicas } from "./handoff/sole_replicas.ts";
-import { until } from "../kit/until.ts";
+import { until } from "../kit/scheduling/until_condition.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { DataPlane } from "../store/server/data_plane.ts";
 import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import { StoreClient } from "../store/client/client.ts";
 import type { Transfer } from "../store/transfer.ts";
-import { JOBS } from "../jobs/method.ts";
-import { serveQueues } from "../jobs/queue/method.ts";
+import { JOBS } from "../jobs/engine/method.ts";
+import { serveQueues } from "../messaging/queue/engine/method.ts";
 import { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
@@ -217,7 +217,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     // A partition's leader coordinates its locks and jobs, even if this process declares none.
     this.rpc.respond(JOBS, async (request) => {
-      const { jobServiceOf } = await import("../jobs/job_service.ts");
+      const { jobServiceOf } = await import("../jobs/engine/job_service.ts");
       return await jobServiceOf(this).handle(request);
     });
     serveQueues(this);

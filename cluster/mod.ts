@@ -6,7 +6,7 @@
 export { Cluster } from "./cluster.ts";
 export type { ClusterOptions } from "./options.ts";
 export type { MemberOptions } from "./resolved_options.ts";
-export type { CloseOptions, DrainContext } from "./handoff/request_drain.ts";
+export type { CloseOptions, DrainContext } from "./shutdown/request_drain.ts";
 export type { JoinOptions } from "./join.ts";
 export type { Coordination } from "../coordination/coordination.ts";
 export { gossip, raft, type RaftCoordinationOptions } from "../coordination/embedded.ts";
@@ -38,19 +38,19 @@ export type {
   WriteOptions,
 } from "../store/types.ts";
 export type { Held } from "../coordination/leaderships.ts";
-export type { ClusterHealth } from "./observe/health.ts";
+export type { ClusterHealth } from "./monitoring/health.ts";
 export type {
   ClusterEventMap,
   ClusterListeners,
   PartitionMove,
   Rebalance,
-} from "./observe/event_map.ts";
+} from "./monitoring/event_map.ts";
 export type {
   ChangeCause,
   EventContext,
   MemberPartitions,
   MembershipChange,
-} from "./observe/event_map.ts";
+} from "./monitoring/event_map.ts";
 export type { ClusterView, Member, Partition } from "../coordination/view.ts";
 export type { PartitionId } from "../coordination/placement/mod.ts";
 export { ClusterError, type ClusterFailure } from "../coordination/errors.ts";

@@ -13,7 +13,7 @@ import {
   type State,
 } from "../coordination/core/state.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import type { PartitionMove, Rebalance } from "./observe/event_map.ts";
+import type { PartitionMove, Rebalance } from "./monitoring/event_map.ts";
 import { dueUpgrade } from "../coordination/core/levels.ts";
 import { isPersistenceDue } from "../coordination/core/persistence/loads.ts";
 import type { Engine } from "../coordination/engine.ts";

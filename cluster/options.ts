@@ -17,7 +17,7 @@ import { raft } from "../coordination/embedded.ts";
 import { BALANCE_DELAY_MS } from "../coordination/core/replicas/rebalancer.ts";
 import type { Hooks } from "./hooks.ts";
 import type { DataProvider } from "./handoff/provider.ts";
-import type { ClusterListeners } from "./observe/event_map.ts";
+import type { ClusterListeners } from "./monitoring/event_map.ts";
 import {
   fail,
   hooksOf,

@@ -7,7 +7,7 @@ import { backendOf, type Coordination } from "../coordination/coordination.ts";
 import type { Profile } from "../coordination/core/state.ts";
 import type { MemberHooks } from "./hook_calls.ts";
 import type { DataProvider } from "./handoff/provider.ts";
-import type { ClusterListeners } from "./observe/event_map.ts";
+import type { ClusterListeners } from "./monitoring/event_map.ts";
 import type { Member } from "../coordination/view.ts";
 import type { Encryption } from "../kit/secrets.ts";
 

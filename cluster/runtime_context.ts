@@ -3,7 +3,7 @@ import type { Strategy } from "../coordination/strategy.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import type { Engine } from "../coordination/engine.ts";
 import type { RateLimiter } from "./handoff/rate_limiter.ts";
-import type { ClusterHealth } from "./observe/health.ts";
+import type { ClusterHealth } from "./monitoring/health.ts";
 
 /** What the components of the facade may use of a running member. */
 export interface RuntimeContext extends MemberContext {

@@ -4,7 +4,7 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
-import { pause } from "../kit/pause.ts";
+import { pause } from "../kit/scheduling/clock_waits.ts";
 import { jsonMethod, type Method } from "../transport/rpc/method.ts";
 import type { MemberContext } from "./member_context.ts";
 

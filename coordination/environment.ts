@@ -2,7 +2,7 @@ import { advertiseAddress } from "../advertise/mod.ts";
 import { systemClockOf } from "../kit/clock.ts";
 import type { KeepAlive } from "../kit/keep_alive.ts";
 import { hostPort, splitHostPort } from "../kit/pure/ip.ts";
-import { nextTurn } from "../kit/next_turn.ts";
+import { nextTurn } from "../kit/scheduling/next_turn.ts";
 import { cryptoRandom } from "../kit/random.ts";
 import type { Environment } from "./strategy.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { Calls } from "../kit/calls.ts";
 import type { Logger } from "../kit/logger.ts";
-import type { Pacer } from "../kit/pacer.ts";
+import type { Pacer } from "../kit/scheduling/pacer.ts";
 import type { Watchers } from "../kit/watch.ts";
 import type { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { Coordination } from "./coordination.ts";

@@ -15,7 +15,7 @@ import type { Instant } from "./core/sessions/lease.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
 import type { PartitionStorage } from "./core/persistence/partition_storage.ts";
-import type { TurnClock } from "../kit/turn_clock.ts";
+import type { TurnClock } from "../kit/scheduling/turn_clock.ts";
 
 /** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {

@@ -5,7 +5,7 @@
  */
 import { abortable } from "@std/async";
 import type { Clock } from "../kit/clock.ts";
-import { pause } from "../kit/pause.ts";
+import { pause } from "../kit/scheduling/clock_waits.ts";
 import type { Status } from "./status.ts";
 
 /** The shortest interval between rounds. */

@@ -7,7 +7,7 @@ import { VirtualTime } from "../coordination/memory/virtual_time.ts";
 import { needs } from "../tests/_needs.ts";
 import { reportOf } from "./_harness.ts";
 import { Feed, MAX_STREAMS } from "./feed.ts";
-import { RELEASE } from "./software.ts";
+import { RELEASE } from "../kit/release.ts";
 import type { Status } from "./status.ts";
 import { Survey } from "./survey.ts";
 

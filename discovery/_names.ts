@@ -5,7 +5,7 @@
  */
 import { parseIp } from "../kit/pure/ip.ts";
 import { abortable } from "@std/async";
-import { timeout } from "../kit/timeout.ts";
+import { timeout } from "../kit/scheduling/system_timeouts.ts";
 import { allFailed, NoRecordsError } from "./_outcome.ts";
 import type { DnsResolver } from "./dns_resolver.ts";
 

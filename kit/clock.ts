@@ -5,7 +5,7 @@
  * @module
  */
 import type { KeepAlive } from "./keep_alive.ts";
-import { timeout } from "./timeout.ts";
+import { timeout } from "./scheduling/system_timeouts.ts";
 
 /** Monotonic time. Readings of different clocks are not comparable. */
 export interface Clock {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { microtask } from "./microtask.ts";
+import { microtask } from "./scheduling/microtask.ts";
 
 /** An observable value. */
 export interface Watchable<T> {

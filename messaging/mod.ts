@@ -5,8 +5,8 @@
  */
 export { channel } from "./channel/channel.ts";
 export type { Channel, SubscribeOptions, Subscription } from "./channel/types.ts";
-export { queue } from "./queue/queue.ts";
-export type { Queue, QueueWorker, Task, TaskHandler, WorkOptions } from "./queue/types.ts";
+export { queue } from "./queue/api/queue.ts";
+export type { Queue, QueueWorker, Task, TaskHandler, WorkOptions } from "./queue/api/types.ts";
 export type {
   AddOptions,
   FailedTask,
@@ -18,4 +18,4 @@ export type {
   ResultOptions,
   TaskFailure,
   TaskOptions,
-} from "../jobs/queue/types.ts";
+} from "./queue/engine/types.ts";

@@ -9,7 +9,7 @@ import { RateLimiter } from "../cluster/handoff/rate_limiter.ts";
 import type { DataLimits, DataProvider } from "../cluster/handoff/provider.ts";
 import { abortable } from "@std/async";
 import { LogThrottle } from "../kit/logger.ts";
-import { nextTurn } from "../kit/next_turn.ts";
+import { nextTurn } from "../kit/scheduling/next_turn.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import type { MemberEngine } from "../cluster/runtime_context.ts";

@@ -1,7 +1,7 @@
-import type { LiveObjects } from "../cluster/inventory/objects.ts";
+import type { LiveObjects } from "../cluster/monitoring/inventory/objects.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { detached } from "../kit/context.ts";
-import { pause } from "../kit/pause.ts";
+import { pause } from "../kit/scheduling/clock_waits.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";

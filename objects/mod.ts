@@ -5,7 +5,7 @@
  */
 export { websocket } from "../transport/websocket/bun.ts";
 export { upgrade } from "../transport/websocket/node.ts";
-export * from "./jobs/mod.ts";
+export * from "../jobs/mod.ts";
 export { objects } from "./objects.ts";
 export type {
   Handlers,

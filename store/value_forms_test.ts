@@ -3,7 +3,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
-import { encodeData } from "../jobs/queue/data.ts";
+import { encodeData } from "../messaging/queue/engine/data.ts";
 import { channel } from "../messaging/mod.ts";
 import { clusterOf, MIB } from "./_harness.ts";
 import { deepStoredFormOf } from "./value_forms.ts";

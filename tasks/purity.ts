@@ -19,7 +19,7 @@ const PUBLISHED = new RegExp(
 const CLI = new RegExp(`(^|/)cli/${TEST}`);
 const ASSERTION_MODULES = /^(jsr:)?@std\/assert|^(node:)?assert(\/|$)/;
 const EDGES =
-  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver)\/|(^|\/)kit\/(?!pure\/)/;
+  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver|engine|api)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
   "Date",
   "performance",

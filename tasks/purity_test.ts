@@ -30,6 +30,8 @@ if ("Deno" in globalThis) {
       "a computed module": "export const load = (name: string) => import(name);",
       "an edge": 'import { listen } from "../../transport/mod.ts"; void listen;',
       "the store's driver": 'export * from "../../store/server/data_plane.ts";',
+      "its feature's engine": 'export * from "../engine/leader.ts";',
+      "its feature's API": 'export * from "../api/queue.ts";',
       "an edge passed on": 'export * from "../../membership/mod.ts";',
       "the runtime": "export const runtime = Deno.version;",
     };

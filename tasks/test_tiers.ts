@@ -15,20 +15,21 @@ const SLOW: readonly RegExp[] = [
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/data)_test/,
-  /^(objects\/jobs\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
+  /^(jobs\/api\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
-  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes)|handoff\/(durable|provide|successors)|status\/status)_test/,
+  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes)|handoff\/(durable|provide)|shutdown\/successors|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|gossip|join|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|membership|moves|partial_failures|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
-  /^objects\/(tests\/(alarms|lifecycle|member|sockets|storage)|jobs\/(cron|gaps|lock_failover))_test/,
+  /^objects\/tests\/(alarms|lifecycle|member|sockets|storage)_test/,
+  /^jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
   /^tests\/security\//,
-  /^cluster\/(inventory\/|thread\/surroundings_test)/,
+  /^cluster\/(monitoring\/inventory\/|thread\/surroundings_test)/,
   /^kit\/lock\//,
   /^(adapters\/socket\.io|messaging\/channel\/(channel|sockets))_test/,
-  /^messaging\/queue\/failures_test/,
+  /^messaging\/queue\/api\/failures_test/,
   /^membership\/tests\/node_interleavings_test/,
   /^objects\/(tests\/servers|\w+\/guarantees)_test/,
   /^raft\/node\/raft_node_(chaos|disk|http2|tls)_test/,
@@ -44,15 +45,15 @@ const SLOW: readonly RegExp[] = [
 
 /** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */
 const LONG: readonly RegExp[] = [
-  /^cluster\/(thread\/blocked|http\/(api|\w+_metrics)|backup\/format)_test/,
+  /^cluster\/(thread\/blocked|http\/api|monitoring\/metrics\/\w+|backup\/format)_test/,
   /^(cluster\/acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
   /^store\/(invalidation|operations|table\/table|wire\/methods)_test/,
   /^store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|snapshot_transfer))_test/,
   /^coordination\/(core\/bootstrap\/bootstrap|external\/secret_verifier)_test/,
   /^(raft\/snapshot\/(order|file_snapshot_store)|transport\/memory\/memory_conn)_test/,
   /^gossip\/(swim\/tests\/core_(exchanges|hostile)|scuttlebutt\/tests\/exchange)_test/,
-  /^messaging\/queue\/(batches|controls|idle|silent_workers|suspects)_test/,
-  /^(jobs\/loads|objects\/jobs\/exclusive|sim\/linearizability\/check)_test/,
+  /^messaging\/queue\/api\/(batches|controls|idle|silent_workers|suspects)_test/,
+  /^(jobs\/(engine\/loads|api\/exclusive)|sim\/linearizability\/check)_test/,
 ];
 
 /** Whether a plain `deno test` runs a test file. */
@@ -93,7 +94,8 @@ const IO =
   /\bneeds([A-Z]\w*)?\((?!"env"\))|"node:(fs|net|tls|dns|dgram|http|child_process|worker_threads)/;
 const REAL_TIMERS =
   /\b(setTimeout|setInterval|setImmediate|systemClock)\b|AbortSignal\.timeout|"node:timers/;
-const CODEC_PATH = /hash|codec|http|wire|format|encod|frame|vectors|crc|checksum|fuzz/;
+const CODEC_PATH =
+  /hash|codec|http|monitoring\/metrics|wire|format|encod|frame|vectors|crc|checksum|fuzz/;
 const PLATFORM_API =
   /"node:(?!test")|\b(Bun|Deno|globalThis|crypto|Intl|WebAssembly|Buffer|DataView|TextDecoder|structuredClone|WeakRef|(Compression|Decompression)Stream)\b/;
 
@@ -158,10 +160,10 @@ export function isAcceptance(file: string): boolean {
   return [
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
     /^cluster\/acceptance\/(bad_input|callbacks|events|exits|gossip|hooks|messages|moves|protocol)_test/,
-    /^cluster\/(cluster|backup\/backup|handoff\/(durable|provide|successors)|start\/early_calls)_test/,
-    /^cluster\/(http\/(api|\w+_metrics|streams)|inventory\/inventory|status\/status)_test/,
-    /^(messaging\/(channel\/(channel|faults)|queue\/(?!postgres)\w+)|migrate\/migrate)_test/,
-    /^objects\/(jobs|tests)\/(?!cron|servers)/,
+    /^cluster\/(cluster|backup\/backup|handoff\/(durable|provide)|shutdown\/successors|start\/early_calls)_test/,
+    /^cluster\/(http\/(api|streams)|monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
+    /^(messaging\/(channel\/(channel|faults)|queue\/api\/(?!postgres)\w+)|migrate\/migrate)_test/,
+    /^(jobs\/api|objects\/tests)\/(?!cron|servers)/,
     /^store\/((?!processes|values)\w+|memory\/budget)_test/,
   ].some((pattern) => pattern.test(file));
 }

@@ -22,10 +22,10 @@ import "../cluster/cluster_test.ts";
 import "../cluster/core/hook_queue_test.ts";
 import "../cluster/handoff/assignments_test.ts";
 import "../cluster/handoff/entries_test.ts";
-import "../cluster/handoff/write_back_test.ts";
 import "../cluster/http/streams_test.ts";
 import "../cluster/internals_test.ts";
-import "../cluster/observe/events_test.ts";
+import "../cluster/monitoring/events_test.ts";
+import "../cluster/shutdown/write_back_test.ts";
 import "../cluster/start/early_calls_test.ts";
 import "../cluster/start/listen_host_test.ts";
 import "../cluster/start/mount_errors_test.ts";
@@ -88,6 +88,7 @@ import "../gossip/phi_test.ts";
 import "../gossip/scuttlebutt/exchange/delta_test.ts";
 import "../gossip/scuttlebutt/exchange/digest_test.ts";
 import "../gossip/scuttlebutt/liveness/digest_coverage_test.ts";
+import "../gossip/scuttlebutt/liveness/shared_addresses_test.ts";
 import "../gossip/scuttlebutt/options_test.ts";
 import "../gossip/scuttlebutt/stats_test.ts";
 import "../gossip/scuttlebutt/tests/detector_test.ts";
@@ -124,21 +125,18 @@ import "../gossip/swim/wire/packet_test.ts";
 import "../gossip/swim/wire/stream_test.ts";
 import "../gossip/swim/wire/transforms/lzw_test.ts";
 import "../gossip/tags_test.ts";
-import "../jobs/codec_test.ts";
+import "../jobs/api/coordinator_test.ts";
+import "../jobs/api/elect_test.ts";
+import "../jobs/api/if_available_test.ts";
+import "../jobs/api/redeclare_test.ts";
+import "../jobs/api/standby_test.ts";
+import "../jobs/api/user_code_test.ts";
 import "../jobs/core/locks_test.ts";
 import "../jobs/core/schedule_test.ts";
-import "../jobs/cron_test.ts";
-import "../jobs/database_load_test.ts";
-import "../jobs/queue/core/claim_leases_test.ts";
-import "../jobs/queue/core/commands_test.ts";
-import "../jobs/queue/core/controls_test.ts";
-import "../jobs/queue/core/isolation_test.ts";
-import "../jobs/queue/core/key_line_test.ts";
-import "../jobs/queue/core/partition_queues_test.ts";
-import "../jobs/queue/core/suspects_test.ts";
-import "../jobs/queue/encoding_test.ts";
-import "../jobs/queue/trace_test.ts";
-import "../jobs/timeouts_test.ts";
+import "../jobs/engine/codec_test.ts";
+import "../jobs/engine/cron_test.ts";
+import "../jobs/engine/database_load_test.ts";
+import "../jobs/engine/timeouts_test.ts";
 import "../kit/addresses_test.ts";
 import "../kit/clock_test.ts";
 import "../kit/files/inline_sync_test.ts";
@@ -146,9 +144,6 @@ import "../kit/files/node_file_system_test.ts";
 import "../kit/guard_test.ts";
 import "../kit/logger_test.ts";
 import "../kit/machine_gcm_test.ts";
-import "../kit/next_turn_test.ts";
-import "../kit/pacer_test.ts";
-import "../kit/pause_test.ts";
 import "../kit/pure/arguments_test.ts";
 import "../kit/pure/crc32_test.ts";
 import "../kit/pure/durations_test.ts";
@@ -159,8 +154,11 @@ import "../kit/pure/names_test.ts";
 import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
 import "../kit/runtime_version_test.ts";
-import "../kit/timeout_test.ts";
-import "../kit/turn_clock_test.ts";
+import "../kit/scheduling/clock_waits_test.ts";
+import "../kit/scheduling/next_turn_test.ts";
+import "../kit/scheduling/pacer_test.ts";
+import "../kit/scheduling/system_timeouts_test.ts";
+import "../kit/scheduling/turn_clock_test.ts";
 import "../kit/watch_test.ts";
 import "../membership/driver/driver_exchanges_test.ts";
 import "../membership/driver/driver_test.ts";
@@ -189,19 +187,22 @@ import "../memconn/fetch_test.ts";
 import "../memconn/listener_test.ts";
 import "../messaging/channel/outbox_test.ts";
 import "../messaging/channel/wire_test.ts";
-import "../messaging/queue/keys_test.ts";
-import "../messaging/queue/queue_test.ts";
+import "../messaging/queue/api/keys_test.ts";
+import "../messaging/queue/api/queue_test.ts";
+import "../messaging/queue/core/claim_leases_test.ts";
+import "../messaging/queue/core/commands_test.ts";
+import "../messaging/queue/core/controls_test.ts";
+import "../messaging/queue/core/isolation_test.ts";
+import "../messaging/queue/core/key_line_test.ts";
+import "../messaging/queue/core/partition_queues_test.ts";
+import "../messaging/queue/core/suspects_test.ts";
+import "../messaging/queue/engine/encoding_test.ts";
+import "../messaging/queue/engine/trace_test.ts";
 import "../metrics/docs_test.ts";
 import "../metrics/event_loop_lag_test.ts";
 import "../metrics/node_metrics_test.ts";
 import "../metrics/routes_test.ts";
 import "../migrate/migrate_test.ts";
-import "../objects/jobs/coordinator_test.ts";
-import "../objects/jobs/elect_test.ts";
-import "../objects/jobs/if_available_test.ts";
-import "../objects/jobs/redeclare_test.ts";
-import "../objects/jobs/standby_test.ts";
-import "../objects/jobs/user_code_test.ts";
 import "../objects/owner/activation_limit_test.ts";
 import "../objects/owner/owned_data_test.ts";
 import "../objects/owner/socket_query_test.ts";
@@ -419,17 +420,17 @@ for (
     "cluster/backup/format_test.ts",
     "cluster/handoff/durable_test.ts",
     "cluster/handoff/provide_test.ts",
-    "cluster/handoff/successors_test.ts",
     "cluster/http/api_test.ts",
-    "cluster/http/cluster_metrics_test.ts",
-    "cluster/http/data_metrics_test.ts",
     "cluster/http/forward_test.ts",
-    "cluster/inventory/inventory_test.ts",
+    "cluster/monitoring/inventory/inventory_test.ts",
+    "cluster/monitoring/metrics/cluster_metrics_test.ts",
+    "cluster/monitoring/metrics/data_metrics_test.ts",
+    "cluster/monitoring/status/status_test.ts",
+    "cluster/shutdown/successors_test.ts",
     "cluster/start/environment_test.ts",
     "cluster/start/hot_reload_test.ts",
     "cluster/start/mistakes_test.ts",
     "cluster/start/processes_test.ts",
-    "cluster/status/status_test.ts",
     "cluster/strategies_test.ts",
     "cluster/thread/blocked_test.ts",
     "cluster/thread/processes_test.ts",
@@ -469,25 +470,25 @@ for (
     "gossip/swim/tests/scenarios_test.ts",
     "gossip/swim/wire/fuzz_test.ts",
     "gossip/swim/wire/msgpack_test.ts",
-    "jobs/loads_test.ts",
+    "jobs/api/cron_test.ts",
+    "jobs/api/exclusive_test.ts",
+    "jobs/api/gaps_test.ts",
+    "jobs/api/guarantees_test.ts",
+    "jobs/api/lock_failover_test.ts",
+    "jobs/api/once_test.ts",
+    "jobs/engine/loads_test.ts",
     "kit/lock/directory_lock_test.ts",
     "membership/tests/node_interleavings_test.ts",
     "messaging/channel/channel_test.ts",
     "messaging/channel/faults_test.ts",
     "messaging/channel/sockets_test.ts",
-    "messaging/queue/batches_test.ts",
-    "messaging/queue/controls_test.ts",
-    "messaging/queue/failures_test.ts",
-    "messaging/queue/idle_test.ts",
-    "messaging/queue/postgres_test.ts",
-    "messaging/queue/silent_workers_test.ts",
-    "messaging/queue/suspects_test.ts",
-    "objects/jobs/cron_test.ts",
-    "objects/jobs/exclusive_test.ts",
-    "objects/jobs/gaps_test.ts",
-    "objects/jobs/guarantees_test.ts",
-    "objects/jobs/lock_failover_test.ts",
-    "objects/jobs/once_test.ts",
+    "messaging/queue/api/batches_test.ts",
+    "messaging/queue/api/controls_test.ts",
+    "messaging/queue/api/failures_test.ts",
+    "messaging/queue/api/idle_test.ts",
+    "messaging/queue/api/postgres_test.ts",
+    "messaging/queue/api/silent_workers_test.ts",
+    "messaging/queue/api/suspects_test.ts",
     "objects/tests/alarms_test.ts",
     "objects/tests/guarantees_test.ts",
     "objects/tests/lifecycle_test.ts",

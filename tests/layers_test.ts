@@ -6,7 +6,12 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { needs } from "./_needs.ts";
 
-/** Lowest first. A module imports only from earlier rows; type-only and dynamic imports count. */
+/**
+ * Lowest first. A module imports only from earlier rows; type-only and dynamic imports count. A file
+ * belongs to the longest path listed.
+ *
+ * A feature's `core` is pure, its `engine` runs in the member, and its `api` takes a `Cluster`.
+ */
 const LAYERS = [
   ["kit"],
   ["shard"],
@@ -16,9 +21,14 @@ const LAYERS = [
   ["raft"],
   ["coordination"],
   ["store"],
-  ["jobs"],
+  ["jobs/core", "messaging/queue/core"],
+  ["jobs/engine"],
+  // Queues use the timeouts and the paced loads of jobs.
+  ["messaging/queue/engine"],
   ["cluster"],
-  ["objects", "migrate", "messaging"],
+  ["jobs/api", "messaging/queue/api", "messaging/channel"],
+  ["jobs/mod.ts", "messaging/mod.ts"],
+  ["objects", "migrate"],
   ["client"],
   // The entry point `@ck/cluster/metrics` re-exports Raft's metrics, so no module may import it.
   ["adapters", "cli", "mod.ts", "engine.ts", "metrics/mod.ts"],
@@ -71,8 +81,9 @@ function cycles(sources: Sources, withTypes: boolean) {
   });
 }
 
+const MODULES = LAYERS.flat().sort((a, b) => b.length - a.length);
 const moduleOf = (file: string) =>
-  LAYERS.flat().includes(file) ? file : file.replace(/^compat\//, "").split("/")[0]!;
+  MODULES.find((path) => `${file.replace(/^compat\//, "")}/`.startsWith(`${path}/`));
 const layerOf = (file: string) => LAYERS.findIndex((row) => row.includes(moduleOf(file)));
 
 function violations(sources: Sources) {
@@ -109,12 +120,26 @@ describe("imports", () => {
         "await import(%);",
       ]
     ) {
-      const source = form.replace("%", '"../jobs/b.ts"');
-      assertEquals(violations({ "store/a.ts": source }), ["store/a.ts imports jobs/b.ts"]);
+      const source = form.replace("%", '"../jobs/engine/b.ts"');
+      assertEquals(violations({ "store/a.ts": source }), ["store/a.ts imports jobs/engine/b.ts"]);
       assertEquals(violations({ "cluster/a.ts": source }), []);
     }
     assertEquals(violations({ "store/a.ts": 'import "../compat/store/b.ts";' }), []);
     assertEquals(violations({ "other/a.ts": "" }), ["other/a.ts is in no layer"]);
+  });
+
+  it("go from a feature's api to its engine to its core, and only the api sees the cluster", () => {
+    for (const feature of ["jobs", "messaging/queue"]) {
+      const order = [`${feature}/core`, `${feature}/engine`, "cluster", `${feature}/api`];
+      for (const [i, from] of order.entries()) {
+        for (const [j, to] of order.entries()) {
+          const source = `import "./${posix.relative(from, `${to}/b.ts`)}";`;
+          const expected = j > i ? [`${from}/a.ts imports ${to}/b.ts`] : [];
+          assertEquals(violations({ [`${from}/a.ts`]: source }), expected);
+        }
+      }
+      assertEquals(violations({ [`${feature}/a.ts`]: "" }), [`${feature}/a.ts is in no layer`]);
+    }
   });
 
   it("are reported when they form a runtime cycle or a large cycle", () => {
@@ -122,7 +147,7 @@ describe("imports", () => {
       violations(Object.fromEntries(
         Array.from(
           { length },
-          (_, i) => [`jobs/${i}.ts`, `${keyword} { A } from "./${(i + 1) % length}.ts";`],
+          (_, i) => [`store/${i}.ts`, `${keyword} { A } from "./${(i + 1) % length}.ts";`],
         ),
       )).length;
     assertEquals([ring(2, "import"), ring(4, "import type"), ring(5, "import type")], [1, 0, 1]);

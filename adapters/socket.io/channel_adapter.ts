@@ -7,7 +7,7 @@ import {
   MessageType,
 } from "socket.io-adapter";
 import { callGuarded } from "../../kit/guard.ts";
-import { timeout } from "../../kit/timeout.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import type { Host, Packet } from "./host.ts";
 import { NamespaceChannels, NOT_SENT } from "./namespace_channels.ts";
 import { encodablePart } from "./plain.ts";

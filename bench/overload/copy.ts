@@ -8,8 +8,8 @@ import { createServer } from "node:http";
 import { Hono } from "hono";
 import { Cluster, type JoinOptions, postgres } from "../../mod.ts";
 import { internalsOf } from "../../cluster/internals.ts";
-import { untilAborted } from "../../kit/pause.ts";
-import { exclusive, once } from "../../objects/jobs/mod.ts";
+import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
+import { exclusive, once } from "../../jobs/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 
 const RENDER_MS = 5;

@@ -4,7 +4,7 @@
  * @module
  */
 import { inspect } from "node:util";
-import type { ObjectListing } from "../../cluster/inventory/gather.ts";
+import type { ObjectListing } from "../../cluster/monitoring/inventory/gather.ts";
 import type { EncodedEntry } from "../../cluster/operator/protocol.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import { shown } from "../../kit/pure/words.ts";

@@ -7,7 +7,7 @@ import type { EncodedFailedTask } from "../../cluster/operator/protocol.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import { oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
-import { encodeData } from "../../jobs/queue/data.ts";
+import { encodeData } from "../../messaging/queue/engine/data.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { PROGRAM } from "../grammar.ts";

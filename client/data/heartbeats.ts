@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { RelayRequest, WorkerIdentity } from "../../jobs/queue/relay.ts";
+import type { RelayRequest, WorkerIdentity } from "../../messaging/queue/engine/relay.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
-import { pauseAtMost } from "../../kit/pause.ts";
+import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 
 const INTERVAL_MS = 1_000;
 const LOG_INTERVAL_MS = 30_000;

@@ -6,7 +6,7 @@ import { Hono } from "hono";
 import { after, before, describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { queue } from "../../messaging/mod.ts";
-import { EMPTY, gated } from "../../messaging/queue/_harness.ts";
+import { EMPTY, gated } from "../../messaging/queue/api/_harness.ts";
 import { Cluster } from "../../mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import { thisRuntime } from "../../tests/support/program.ts";

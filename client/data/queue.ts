@@ -1,7 +1,7 @@
-import { assertName, policyOf } from "../../jobs/queue/arguments.ts";
-import type { QueueOptions } from "../../jobs/queue/types.ts";
-import { settingsOf } from "../../messaging/queue/handle.ts";
-import type { TaskHandler } from "../../messaging/queue/types.ts";
+import { assertName, policyOf } from "../../messaging/queue/engine/arguments.ts";
+import type { QueueOptions } from "../../messaging/queue/engine/types.ts";
+import { settingsOf } from "../../messaging/queue/api/handle.ts";
+import type { TaskHandler } from "../../messaging/queue/api/types.ts";
 import { type DeclaredPolicies, queueCalls } from "./queue_calls.ts";
 import type { Session } from "./session.ts";
 import type { ClientQueue } from "./types.ts";

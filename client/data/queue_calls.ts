@@ -1,19 +1,19 @@
 import { abortable } from "@std/async";
 import { type ClientFailedPage, pack, type QueueCall } from "../../cluster/clients/protocol.ts";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
-import { ADD_OPTIONS, assertName, taskSettingsOf } from "../../jobs/queue/arguments.ts";
-import type { TaskOutcome } from "../../jobs/queue/core/commands.ts";
-import { encodeData } from "../../jobs/queue/data.ts";
-import { failedTaskOf, isOutage, resultOf } from "../../jobs/queue/responses.ts";
+import { ADD_OPTIONS, assertName, taskSettingsOf } from "../../messaging/queue/engine/arguments.ts";
+import type { TaskOutcome } from "../../messaging/queue/core/commands.ts";
+import { encodeData } from "../../messaging/queue/engine/data.ts";
+import { failedTaskOf, isOutage, resultOf } from "../../messaging/queue/engine/responses.ts";
 import type {
   QueueClient,
   QueueControls,
   QueueStats,
   TaskOptions,
-} from "../../jobs/queue/types.ts";
+} from "../../messaging/queue/engine/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { systemClock } from "../../kit/clock.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
 import type { RequestOptions, Session } from "./session.ts";
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { QueueClient, QueueControls } from "../../jobs/queue/types.ts";
-import type { QueueWorker, TaskHandler, WorkOptions } from "../../messaging/queue/types.ts";
+import type { QueueClient, QueueControls } from "../../messaging/queue/engine/types.ts";
+import type { QueueWorker, TaskHandler, WorkOptions } from "../../messaging/queue/api/types.ts";
 import type { Remote } from "../../objects/types.ts";
 import type { Store } from "../../store/types.ts";
 

@@ -5,15 +5,15 @@
  */
 import { setMaxListeners } from "node:events";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { MIN_CLIENT_SESSION } from "../../jobs/queue/core/claim_expiry.ts";
-import { encodeCommand } from "../../jobs/queue/core/commands.ts";
-import type { RelayRequest, WorkerIdentity } from "../../jobs/queue/relay.ts";
-import { WatchBatches } from "../../jobs/queue/watch_batches.ts";
-import type { WorkerHost } from "../../jobs/queue/worker_host.ts";
-import { within } from "../../kit/pause.ts";
+import { MIN_CLIENT_SESSION } from "../../messaging/queue/core/claim_expiry.ts";
+import { encodeCommand } from "../../messaging/queue/core/commands.ts";
+import type { RelayRequest, WorkerIdentity } from "../../messaging/queue/engine/relay.ts";
+import { WatchBatches } from "../../messaging/queue/engine/watch_batches.ts";
+import type { WorkerHost } from "../../messaging/queue/engine/worker_host.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { TaskWorker, type WorkerSettings } from "../../messaging/queue/worker.ts";
-import { runnerOf } from "../../messaging/queue/task_runner.ts";
+import { TaskWorker, type WorkerSettings } from "../../messaging/queue/engine/worker.ts";
+import { runnerOf } from "../../messaging/queue/engine/task_runner.ts";
 import { Heartbeats } from "./heartbeats.ts";
 
 const MIN_TIMEOUT_MS = 1_000;

@@ -1,17 +1,17 @@
-import { Isolation } from "../../jobs/queue/core/isolation.ts";
+import { Isolation } from "../../messaging/queue/core/isolation.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { detached } from "../../kit/context.ts";
 import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
-import { nextTurn } from "../../kit/next_turn.ts";
+import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/handle.ts";
-import type { QueueWorker } from "../../messaging/queue/types.ts";
-import type { WorkerSettings } from "../../messaging/queue/worker.ts";
+import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/api/handle.ts";
+import type { QueueWorker } from "../../messaging/queue/api/types.ts";
+import type { WorkerSettings } from "../../messaging/queue/engine/worker.ts";
 import type { DeclaredPolicies } from "./queue_calls.ts";
 import type { ClientContext } from "../scope.ts";
 import { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
-import { Pacer } from "../../kit/pacer.ts";
+import { Pacer } from "../../kit/scheduling/pacer.ts";
 
 /** The workers of one client. */
 export class ClientWorkers {

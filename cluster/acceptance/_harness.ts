@@ -14,7 +14,7 @@ import { coordination } from "../../coordination/coordination.ts";
 import type { ClusterOptions } from "../options.ts";
 import { RaftStrategy, type RaftStrategyOptions } from "../../coordination/raft/raft_strategy.ts";
 import { MemoryStorage } from "../../coordination/storage/member_storage.ts";
-import { EVENT_TYPES } from "../observe/event_map.ts";
+import { EVENT_TYPES } from "../monitoring/event_map.ts";
 import { SimNetwork } from "../../coordination/memory/network.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";

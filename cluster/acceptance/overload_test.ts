@@ -2,7 +2,7 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { channel, queue } from "../../messaging/mod.ts";
-import { exclusive } from "../../objects/jobs/mod.ts";
+import { exclusive } from "../../jobs/mod.ts";
 import { objects } from "../../objects/mod.ts";
 import { assertSays, Machines, untilAborted } from "./_harness.ts";
 

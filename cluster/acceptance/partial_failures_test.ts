@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { exclusive, objects } from "../../objects/mod.ts";
-import { describeTwoMembers } from "../observe/cluster_warnings.ts";
+import { describeTwoMembers } from "../monitoring/cluster_warnings.ts";
 import { Log } from "../../coordination/core/_harness.ts";
 import { addrOf, assertSays, ledBy, Machines } from "./_harness.ts";
 

@@ -9,7 +9,7 @@ import { APPLIED } from "../../coordination/applied.ts";
 import { memberOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { pause, within } from "../../kit/pause.ts";
+import { pause, within } from "../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import type { Write } from "../../store/core/change.ts";
 import { storeNamespace } from "../../store/core/keys.ts";

@@ -6,8 +6,8 @@
  */
 import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
-import type { FailedPage } from "../../jobs/queue/core/commands.ts";
-import type { RelayRequest } from "../../jobs/queue/relay.ts";
+import type { FailedPage } from "../../messaging/queue/core/commands.ts";
+import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
 import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 

@@ -4,13 +4,17 @@
  * @module
  */
 import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
-import { awaitOutcome, queueClientOf, servingContext } from "../../jobs/queue/client.ts";
-import type { AddOptions } from "../../jobs/queue/types.ts";
+import {
+  awaitOutcome,
+  queueClientOf,
+  servingContext,
+} from "../../messaging/queue/engine/client.ts";
+import type { AddOptions } from "../../messaging/queue/engine/types.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 import type { StoreHost } from "../../store/client/member.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
 import { type ClientFailedPage, type QueueCall, unpack } from "./protocol.ts";
-import { QUEUES } from "../../jobs/queue/endpoint.ts";
+import { QUEUES } from "../../messaging/queue/engine/endpoint.ts";
 
 const ACTION = "serve the client's request";
 /** Bounds the wait for a client that has gone. */

@@ -2,7 +2,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
-import { WorkerRelay } from "../../jobs/queue/relay.ts";
+import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
@@ -102,7 +102,7 @@ export class ClientService {
         return await this.callObject?.(request, this.#host.partition(request.key)) ??
           { type: "refused", why: "noObjects" };
       case "worker":
-        this.#relay ??= import("../../jobs/queue/relay.ts").then(({ WorkerRelay }) =>
+        this.#relay ??= import("../../messaging/queue/engine/relay.ts").then(({ WorkerRelay }) =>
           new WorkerRelay(this.#context)
         );
         return { type: "result", value: await (await this.#relay).handle(request.request) };

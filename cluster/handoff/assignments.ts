@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
 import type { Clock } from "../../kit/clock.ts";

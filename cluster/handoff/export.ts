@@ -3,7 +3,7 @@ import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { checksumOf, type Page, type WireEntry, wireOf } from "./entries.ts";
 import type { RateLimiter } from "./rate_limiter.ts";

@@ -5,7 +5,7 @@
  */
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { PartitionId } from "../../coordination/placement/mod.ts";
 import { checksumOf, entryOf, type Page, type PageRequest, type PageResponse } from "./entries.ts";
 import { type DataEntry, type DataProvider, INCOMPLETE_IMPORT } from "./provider.ts";

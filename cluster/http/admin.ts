@@ -7,7 +7,7 @@ import type { Context } from "hono";
 import { abortable } from "@std/async";
 import { shown } from "../../kit/pure/words.ts";
 import { decodeText } from "../../kit/text.ts";
-import { timeout } from "../../kit/timeout.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { parsePartition, type PartitionId } from "../../coordination/placement/partition_id.ts";
 import type { ClusterAdmin } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
@@ -73,7 +73,7 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
     async run(cluster, { queue, paused }, signal, runtime) {
       if (typeof queue !== "string") refuse("queue", "the name of a queue", queue);
       if (typeof paused !== "boolean") refuse("paused", "true or false", paused);
-      const { queueClientOf } = await import("../../jobs/queue/client.ts");
+      const { queueClientOf } = await import("../../messaging/queue/engine/client.ts");
       // Without a runtime there is no majority, which was refused before.
       assertConsensus(runtime!.coordination, "pause a queue");
       const handle = queueClientOf(queue, operatorHost(cluster, runtime!));

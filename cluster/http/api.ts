@@ -5,7 +5,7 @@
  */
 import { Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
-import { mountStatus } from "../status/monitor.ts";
+import { mountStatus } from "../monitoring/status/monitor.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
 import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";

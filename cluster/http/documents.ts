@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { confirmedController, confirmedView } from "../observe/confirmed.ts";
+import { confirmedController, confirmedView } from "../monitoring/confirmed.ts";
 import { partitionName } from "../../coordination/placement/partition_id.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
 import type { HttpContext } from "./http_context.ts";

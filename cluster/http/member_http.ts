@@ -11,7 +11,7 @@ import type { MemberRuntime } from "../member_runtime.ts";
 import { engineInternalsOf } from "../internals.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
 import { apiRoutes } from "./api.ts";
-import { clusterMetrics } from "./cluster_metrics.ts";
+import { clusterMetrics } from "../monitoring/metrics/cluster_metrics.ts";
 import { ClusterCounts } from "./counts.ts";
 import { metricsJson } from "./documents.ts";
 import type { ApiOptions } from "./limits.ts";

@@ -13,7 +13,7 @@ import {
   perMember,
   roleOf,
 } from "./documents.ts";
-import { confirmedController } from "../observe/confirmed.ts";
+import { confirmedController } from "../monitoring/confirmed.ts";
 import type { HttpContext } from "./http_context.ts";
 
 /** Handles one route. */

@@ -6,7 +6,7 @@
 import type { Context } from "hono";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
-import type { ClusterEvent } from "../observe/event_map.ts";
+import type { ClusterEvent } from "../monitoring/event_map.ts";
 import type { ClusterView } from "../../coordination/view.ts";
 import { eventStreamHeaders } from "../../dashboard/event_stream.ts";
 import type { HttpContext } from "./http_context.ts";

@@ -3,14 +3,14 @@
  *
  * @module
  */
-import { assertName } from "../../jobs/queue/arguments.ts";
-import { queueClientOf } from "../../jobs/queue/client.ts";
-import type { FailedPage } from "../../jobs/queue/core/commands.ts";
-import { parseTaskName, placementOf } from "../../jobs/queue/core/records.ts";
-import { encodeData } from "../../jobs/queue/data.ts";
-import { failureOf } from "../../jobs/queue/failures.ts";
-import { failedPage, sendCommand } from "../../jobs/queue/send.ts";
-import { traceOf } from "../../jobs/queue/trace.ts";
+import { assertName } from "../../messaging/queue/engine/arguments.ts";
+import { queueClientOf } from "../../messaging/queue/engine/client.ts";
+import type { FailedPage } from "../../messaging/queue/core/commands.ts";
+import { parseTaskName, placementOf } from "../../messaging/queue/core/records.ts";
+import { encodeData } from "../../messaging/queue/engine/data.ts";
+import { failureOf } from "../../messaging/queue/engine/failures.ts";
+import { failedPage, sendCommand } from "../../messaging/queue/engine/send.ts";
+import { traceOf } from "../../messaging/queue/engine/trace.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { pages } from "../../store/client/scans.ts";

@@ -7,10 +7,10 @@
 import { backendOf } from "../../coordination/coordination.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { systemClock } from "../../kit/clock.ts";
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import type { ClusterAdmin } from "../facade.ts";
-import type { CloseOptions } from "../handoff/request_drain.ts";
+import type { CloseOptions } from "../shutdown/request_drain.ts";
 import type { ResolvedOptions } from "../resolved_options.ts";
 import { startStep } from "./start_step.ts";
 

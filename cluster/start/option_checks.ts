@@ -12,7 +12,7 @@ import type { Backend } from "../../coordination/coordination.ts";
 import type { MemberHooks } from "../hook_calls.ts";
 import type { MemberOptions, ResolvedOptions } from "../resolved_options.ts";
 import type { DataProvider } from "../handoff/provider.ts";
-import { type ClusterListeners, EVENT_TYPES } from "../observe/event_map.ts";
+import { type ClusterListeners, EVENT_TYPES } from "../monitoring/event_map.ts";
 
 type Unchecked = Partial<
   Pick<ResolvedOptions, "listeners" | "hooks" | "secret" | "provide" | "replicas">

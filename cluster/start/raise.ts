@@ -9,7 +9,7 @@
 import { readFileSync } from "node:fs";
 import { systemClock } from "../../kit/clock.ts";
 import { isGranted } from "../../kit/environment.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 
 const WATCHER_GRACE_MS = 500;
 const COMMAND_LINE = "/proc/self/cmdline";

@@ -10,7 +10,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberEngine } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
-import { hasData, lastReplicaCount } from "../handoff/successors.ts";
+import { hasData, lastReplicaCount } from "../shutdown/successors.ts";
 import { raise } from "./raise.ts";
 import { MEMBER_LISTENER, passiveListenerCount, ProgramListeners } from "./program_listeners.ts";
 

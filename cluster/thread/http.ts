@@ -5,7 +5,7 @@
  */
 import { Hono } from "hono";
 import type { CallOptions } from "../../kit/calls.ts";
-import { untilAborted } from "../../kit/pause.ts";
+import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import type { ApiOptions } from "../http/limits.ts";

@@ -15,8 +15,8 @@ import type { ClientTlsOptions, TlsCredentials } from "../../transport/http2/opt
 import type { DataProvider } from "../handoff/provider.ts";
 import type { MemberHooks } from "../hook_calls.ts";
 import type { ForwardOutcome } from "../http/counts.ts";
-import type { ClusterEvent } from "../observe/event_map.ts";
-import type { ClusterHealth } from "../observe/health.ts";
+import type { ClusterEvent } from "../monitoring/event_map.ts";
+import type { ClusterHealth } from "../monitoring/health.ts";
 import type { MemberOptions } from "../resolved_options.ts";
 import type { Interface } from "./bridge/stubs.ts";
 import type { RelayedFetch } from "./http.ts";

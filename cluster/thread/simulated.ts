@@ -1,7 +1,7 @@
 import { backendOf, coordination } from "../../coordination/coordination.ts";
 import type { Endpoint } from "../../coordination/engine.ts";
 import { detached } from "../../kit/context.ts";
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { EngineThread, ThreadOptions } from "./application/thread.ts";
 import { EngineHost, type EngineHostOptions } from "./engine/engine_host.ts";
 import { SharedMemory } from "./shared_memory.ts";

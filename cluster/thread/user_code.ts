@@ -8,7 +8,7 @@ import type { PartitionId } from "../../coordination/placement/partition_id.ts";
 import type { Member } from "../../coordination/view.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { Clock } from "../../kit/clock.ts";
-import { pauseAtMost, untilAborted } from "../../kit/pause.ts";
+import { pauseAtMost, untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import type { ClusterReader } from "../facade.ts";
 import { type DataEntry, INCOMPLETE_IMPORT } from "../handoff/provider.ts";
 import type { MemberHooks } from "../hook_calls.ts";

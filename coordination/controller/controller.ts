@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { Pauses } from "../../kit/pause.ts";
+import { Pauses } from "../../kit/scheduling/clock_waits.ts";
 import { type Command, type Outcome, outdated } from "../core/commands.ts";
 import { partitionsInRecovery } from "../core/replicas/rebalancer.ts";
 import { ControllerTerm } from "../core/controller_term.ts";

@@ -6,7 +6,7 @@
 import { Calls } from "../../kit/calls.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { Pauses } from "../../kit/pause.ts";
+import { Pauses } from "../../kit/scheduling/clock_waits.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { type Instant, SessionLease } from "../core/sessions/lease.ts";
 import { hasSessionEnded, type MemberId, memberOf, type State } from "../core/state.ts";
@@ -18,7 +18,7 @@ import { LogWatchdog } from "../raft/log_watchdog.ts";
 import type { RaftNode } from "../../raft/mod.ts";
 import type { JoinRequest } from "./messages.ts";
 import { joinError, sendCommand } from "./send_command.ts";
-import type { TurnClock } from "../../kit/turn_clock.ts";
+import type { TurnClock } from "../../kit/scheduling/turn_clock.ts";
 import { extendedLeaseMs, ExtensionDemand } from "../core/sessions/lease_extensions.ts";
 
 /** A member's identity and the cluster that it belongs to. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { ControllerRequest, ControllerResponse, TermRequest } from "../controller/messages.ts";
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";

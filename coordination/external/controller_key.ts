@@ -13,7 +13,7 @@ import {
   MAX_SWAP_BYTES,
   sameValue,
 } from "./key_value.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Heartbeat } from "./core/admission.ts";
 

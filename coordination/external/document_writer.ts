@@ -5,7 +5,7 @@
  */
 import { InvariantError } from "../../kit/pure/assert.ts";
 import { type Change, MAX_SWAP_BYTES } from "./key_value.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";

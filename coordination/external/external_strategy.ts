@@ -6,7 +6,7 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { pause, pauseAtMost, within } from "../../kit/pause.ts";
+import { pause, pauseAtMost, within } from "../../kit/scheduling/clock_waits.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { MESSAGES } from "../codec.ts";
@@ -28,7 +28,7 @@ import { ExternalControllerClient } from "./controller_client.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
-import { TurnClock } from "../../kit/turn_clock.ts";
+import { TurnClock } from "../../kit/scheduling/turn_clock.ts";
 
 type PeerRequest =
   | TermRequest

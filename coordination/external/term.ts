@@ -4,7 +4,7 @@
  * @module
  */
 import type { KeyValueError } from "./key_value.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { NO_STATE, type State } from "../core/state.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";

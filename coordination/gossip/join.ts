@@ -1,7 +1,7 @@
 import { resolveAll } from "../../discovery/resolve_all.ts";
 import { scuttlebutt } from "../../gossip/scuttlebutt/scuttlebutt.ts";
 import { abortable } from "@std/async";
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import { listed } from "../../kit/pure/words.ts";
 import { JoinError } from "../../membership/errors.ts";
 import { Node } from "../../membership/node.ts";

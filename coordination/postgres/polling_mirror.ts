@@ -5,7 +5,7 @@
  * @module
  */
 import type { KeyValueError, Mirror, MirrorOptions } from "../external/key_value.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 
 /** The result of a poll, whose size does not depend on the cluster's state. */
 export interface Summary {

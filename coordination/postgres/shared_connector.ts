@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import type { Connector, OpenClient } from "./connector.ts";
 import { hasWireProtocol } from "./pipeline.ts";
 import type { PostgresPool } from "./pool.ts";

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 import { PostgresKeyValue } from "./mod.ts";
 

@@ -1,4 +1,4 @@
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import { COMMAND } from "../codec.ts";
 import { type BatchedCommand, type Command, type Outcome, outdated } from "../core/commands.ts";
 

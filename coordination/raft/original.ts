@@ -7,7 +7,7 @@
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";

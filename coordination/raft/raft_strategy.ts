@@ -19,7 +19,7 @@ import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
 import { awaitOriginalDown, dialingAfter, type Whereabouts } from "./original.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import { RaftIdentity } from "./identity.ts";
 import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
@@ -28,7 +28,7 @@ import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { commonLevel } from "../core/levels.ts";
-import { TurnClock } from "../../kit/turn_clock.ts";
+import { TurnClock } from "../../kit/scheduling/turn_clock.ts";
 import { electionTimeoutOf } from "./group.ts";
 
 /** Options of {@link RaftStrategy} beside those of every strategy. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
-import { DeadlineTimer } from "../../kit/deadline.ts";
+import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import { cryptoRandom } from "../../kit/random.ts";
 import type { ApiServer, ApiServerOptions } from "./api_server.ts";
 import { Reflector, type ReflectorEffect, type ReflectorInput } from "./core/reflector.ts";

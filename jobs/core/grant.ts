@@ -2,7 +2,7 @@
  * The protocol shared by locks, singleton tasks and jobs. The leader of a name stores a grant,
  * offers it to its member, and repeats the offer until the reply is final. A final reply never
  * changes, so a later leader may repeat the offer, and a late offer is harmless. Grants are stored
- * and sent as JSON, so a renamed field needs an entry in `../codec.ts`.
+ * and sent as JSON, so a renamed field needs an entry in `../engine/codec.ts`.
  *
  * @module
  */

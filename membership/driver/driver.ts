@@ -17,7 +17,7 @@ import type { Peer, PeerState } from "../../shard/peer.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { AcceptedExchanges } from "./accepted.ts";
-import { DeadlineTimer, isStall } from "../../kit/deadline.ts";
+import { DeadlineTimer, isStall } from "../../kit/scheduling/deadline_timer.ts";
 import type { NameConflict } from "../view/events.ts";
 import { exchange, Lingering } from "./exchanges.ts";
 import { Streams } from "./streams.ts";

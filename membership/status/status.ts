@@ -9,7 +9,7 @@ import type { Sharder } from "../../shard/sharder.ts";
 import { overallHealth } from "../../dashboard/core/reading.ts";
 import type { Report } from "../../dashboard/core/report.ts";
 import { Dashboard } from "../../dashboard/dashboard.ts";
-import { software } from "../../dashboard/software.ts";
+import { software } from "../../kit/release.ts";
 import type { Health, MemberStatus, Status } from "../../dashboard/status.ts";
 import { ANSWER_TIMEOUT_MS, Survey } from "../../dashboard/survey.ts";
 import type { NodeJournal } from "./journal.ts";

@@ -1,7 +1,7 @@
 import type { RuntimeContext } from "../../cluster/runtime_context.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { until } from "../../kit/until.ts";
+import { until } from "../../kit/scheduling/until_condition.ts";
 import { Watchers } from "../../kit/watch.ts";
 import { MAX_DELAY_MS, MAX_TURN_BYTES } from "./limits.ts";
 import { Mesh } from "./mesh.ts";

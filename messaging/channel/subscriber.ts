@@ -4,7 +4,7 @@ import { decodeValue } from "../../store/values.ts";
 import { MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES } from "./limits.ts";
 import { sizeOf } from "./wire.ts";
 import { detached } from "../../kit/context.ts";
-import type { Pacer } from "../../kit/pacer.ts";
+import type { Pacer } from "../../kit/scheduling/pacer.ts";
 
 /** Marks a gap in a backlog. No encoded value is empty. */
 const GAP = "";

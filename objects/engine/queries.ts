@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type LiveObjects, OBJECTS_SERVICE } from "../../cluster/inventory/objects.ts";
+import { type LiveObjects, OBJECTS_SERVICE } from "../../cluster/monitoring/inventory/objects.ts";
 import type { MemberRuntime } from "../../cluster/member_runtime.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import type { Endpoint, Returned } from "../../coordination/engine.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { groupOf } from "../../store/partition_data.ts";
-import { DeadlineTimer } from "../../kit/deadline.ts";
+import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { EventSink } from "./event.ts";

@@ -7,7 +7,7 @@ import { type ConnectionOwner, GatewayConnection } from "./gateway_connection.ts
 import { ActivationLimit } from "./activation_limit.ts";
 import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 import { type ProcessMemory, processMemory } from "../../store/memory/default_budget.ts";

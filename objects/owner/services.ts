@@ -1,7 +1,7 @@
 import type { Readers } from "../../store/values.ts";
 import { Buffer } from "node:buffer";
 import { nameOf } from "../../coordination/core/state.ts";
-import { type Loads, loadsOf } from "../../jobs/loads.ts";
+import { type Loads, loadsOf } from "../../jobs/engine/loads.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";

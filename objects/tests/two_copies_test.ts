@@ -9,7 +9,7 @@ import { Cluster, ClusterError } from "../../cluster/mod.ts";
 import { Client, HANDSHAKE } from "../../sim/objects/client.ts";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/server/listen.ts";
-import { elapse, Members, SLOW } from "../jobs/_harness.ts";
+import { elapse, Members, SLOW } from "../../jobs/api/_harness.ts";
 import * as first from "../mod.ts";
 import { assertFails, TestCluster } from "./_harness.ts";
 import { rawRequest, readUntil } from "./_harness_servers.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import { guardListeners } from "../../kit/guard.ts";
 import { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { lastResort, type LogFields, LogThrottle } from "../../kit/logger.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "../core/entry.ts";
 import type { AppliedCommand, StateMachine } from "../state_machine.ts";

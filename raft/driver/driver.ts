@@ -5,7 +5,7 @@
  */
 import { InconsistentLogError } from "../inconsistent_log_error.ts";
 import type { Clock } from "../../kit/clock.ts";
-import { DeadlineTimer, isStall } from "../../kit/deadline.ts";
+import { DeadlineTimer, isStall } from "../../kit/scheduling/deadline_timer.ts";
 import type { RaftCoreContract, RaftEffect, RaftInput } from "../core/contract.ts";
 import { Durations } from "../../kit/pure/durations.ts";
 import type { LogStore, Persist } from "../log_store.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { nextTurn } from "../../kit/next_turn.ts";
+import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import type { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { watch } from "../../kit/watch.ts";
 import type { Hono } from "../../transport/http2.ts";

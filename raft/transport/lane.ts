@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { MAX_VERSION } from "../wire/frame.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { NodeId } from "../core/entry.ts";
 import type { SnapshotSink, SnapshotSource } from "../log_store.ts";
 import type { SnapshotMessage } from "../core/message.ts";

@@ -6,7 +6,7 @@
 import { clearTimeout, setTimeout } from "node:timers";
 import { notify } from "../../kit/logger.ts";
 import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock.ts";
-import { nextTurn } from "../../kit/next_turn.ts";
+import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type {
   FoundSnapshots,

@@ -144,7 +144,7 @@ export const assertedQueueBugs: readonly ClusterBug[] = [
   tripping(
     "only a waiting task is claimed",
     bug("claimed-task-stays-ready", "A claimed task stays among the ready ones.", [
-      "jobs/queue/core/task_index.ts",
+      "messaging/queue/core/task_index.ts",
       "else if (line === undefined) this.#readyOf(task.isSuspect).delete(task);",
       "",
     ]),
@@ -159,7 +159,7 @@ export const assertedWorkerBugs: readonly ClusterBug[] = [
       "claims-expire-by-two-clocks",
       "The leases of claims are also measured on the wall clock.",
       [
-        "jobs/queue/recovery.ts",
+        "messaging/queue/engine/recovery.ts",
         "this.#expiry.advance(this.#context.clock.now(),",
         "this.#expiry.advance(this.#context.wallMs(), false);\n" +
         "this.#expiry.advance(this.#context.clock.now(),",

@@ -325,7 +325,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "down-event-missing",
     what: "No event reports that a member is down.",
     patches: [{
-      file: "cluster/observe/events.ts",
+      file: "cluster/monitoring/events.ts",
       search: 'else if (was.live && !member.live) emit("down", { member });',
       replace: "",
     }],

@@ -1,6 +1,6 @@
 import type { GossipCore, GossipEffect, GossipInput } from "../../gossip/strategy.ts";
 import type { Clock } from "../../kit/clock.ts";
-import { DeadlineTimer } from "../../kit/deadline.ts";
+import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import { ViolationError } from "../violation.ts";
 import type { EventLoop } from "./event_loop.ts";
 

@@ -2,7 +2,7 @@ import type { ConfigureStore } from "../../coordination/core/commands.ts";
 import { type Feature, hasFeature } from "../../coordination/core/features.ts";
 import { configured } from "../../coordination/core/reducer/stores.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
 import { warnOnce } from "./arguments.ts";

@@ -1,5 +1,5 @@
 import type { Environment } from "../../coordination/strategy.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 
 /** Other members' writes wait for this one's acknowledgements, so reads hold the event loop only briefly. */
 const SLICE_MS = 1;

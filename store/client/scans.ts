@@ -10,7 +10,7 @@ import type { Replica } from "../core/replica.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { TIMEOUT_MS } from "./client.ts";
 import type { StoreContext, StoreHost } from "./member.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 

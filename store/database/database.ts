@@ -13,7 +13,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { KeyValueError } from "../../coordination/external/key_value.ts";
 import { ProblemWarnings } from "../../coordination/external/warnings.ts";
 import type { Durability } from "../../coordination/strategy.ts";
-import { pause, pauseAtMost } from "../../kit/pause.ts";
+import { pause, pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { PersistencePolicy } from "../core/database/policy.ts";
 import { namespaceOf, storeNamespace } from "../core/keys.ts";

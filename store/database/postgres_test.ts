@@ -11,7 +11,7 @@ import { needsPostgres, sharedPool, startPostgres } from "../../coordination/pos
 import { PostgresKeyValue, PostgresStorage } from "../../coordination/postgres/mod.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
-import { assertControls, useControls } from "../../messaging/queue/_harness_controls.ts";
+import { assertControls, useControls } from "../../messaging/queue/api/_harness_controls.ts";
 import { Cluster, ClusterError, postgres, raft } from "../../mod.ts";
 import { Tables } from "../../sim/cluster/database/tables.ts";
 

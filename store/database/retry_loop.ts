@@ -1,5 +1,5 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { pauseAtMost } from "../../kit/pause.ts";
+import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 
 /** Runs rounds of database work one at a time, when woken, and repeats those that fail. */
 export class RetryLoop {

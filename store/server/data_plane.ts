@@ -1,6 +1,6 @@
 /**
- * The server side of a member's data: it leads some partitions, follows others, and routes
- * operations to their leaders.
+ * The server side of a member's data. It assembles the parts and gives them each new state:
+ * `Router` directs requests, `Leaders` runs the led partitions, and `Follower` the others.
  *
  * @module
  */
@@ -11,34 +11,26 @@ import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
-import { TICK_MS } from "../core/leader.ts";
-import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
-import {
-  ABSENT,
-  AWAIT_COMMIT,
-  done,
-  type Operation,
-  REFUSED,
-  type Result,
-} from "../core/operation.ts";
+import type { Operation, Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { ALL_DATA, MemoryBudget } from "../memory/budget.ts";
 import { Evictor } from "../memory/evictor.ts";
 import type { PartitionData } from "../partition_data.ts";
 import { StoreStats } from "../stats.ts";
-import { END_CURSOR } from "../table/table.ts";
 import type { Transfer } from "../transfer.ts";
 import { REPORT_PRESSURE, SESSION, WALL_TIME } from "../wire/methods.ts";
-import { type PeerHandlers, type Peers, peersOf } from "../wire/peers.ts";
+import { type Peers, peersOf } from "../wire/peers.ts";
 import { Assignments, parseReplicaId } from "./assignments.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
+import { Leaders, type LeadersHost } from "./leaders.ts";
 import { LocalReads } from "./local_reads.ts";
-import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
+import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
 import { Proposals } from "./proposals.ts";
 import type { Replicas } from "./replicas.ts";
 import { ReplicationRounds } from "./replication_rounds.ts";
 import { Revocations } from "./revocations.ts";
+import { Router, type RouterHost } from "./router.ts";
 import { Sweeper } from "./sweeper.ts";
 import { TransferLinks } from "./transfer_links.ts";
 import { TransferShare } from "./transfer_share.ts";
@@ -57,16 +49,8 @@ export interface DataPlaneOptions
   readonly checkHealth: () => void;
 }
 
-/** What a partition without data responds. Other operations first commit that it has data. */
-const EMPTY_RESULTS: Partial<Record<Operation["type"], Result>> = {
-  get: ABSENT,
-  query: done(null),
-  scan: { type: "page", entries: [], cursor: END_CURSOR },
-  clear: done(JSON.stringify([0, END_CURSOR])),
-};
-
 /** See the module. */
-export class DataPlane implements LeaderHost {
+export class DataPlane implements LeadersHost, RouterHost {
   readonly context: MemberContext;
   readonly replicas: Replicas;
   readonly assignments: Assignments;
@@ -89,7 +73,8 @@ export class DataPlane implements LeaderHost {
   isBusy: boolean = false;
   /** Called when {@link leaderOf} has changed, or a request needs a procedure that the leader lacks. */
   onLeader: (partition: number, isCalled: boolean) => void = () => {};
-  readonly #leaders = new Map<number, PartitionLeader>();
+  readonly #leaders: Leaders = new Leaders(this);
+  readonly #router: Router;
   readonly #follower: Follower;
   readonly #sweeper: Sweeper;
   readonly #peers: Peers;
@@ -100,11 +85,10 @@ export class DataPlane implements LeaderHost {
   #isMeasureDue = false;
   #isClosed = false;
   #cancelHeartbeat: (() => void) | undefined;
-  #cancelTick: (() => void) | undefined;
 
   constructor(context: MemberContext, options: DataPlaneOptions) {
     const { clock, defer, local, rpc } = this.context = context;
-    const leaders = this.#leaders;
+    const leaders = this.#leaders.all;
     const replicas = this.replicas = options.replicas;
     const assignments = this.assignments = new Assignments(clock, local.leaseMs / 4);
     const proposals = this.proposals = new Proposals(context);
@@ -133,21 +117,7 @@ export class DataPlane implements LeaderHost {
       member: () => local.member,
       abandonLeadership: (partition) => context.leaderships.abandon(partition),
     });
-    const handlers: PeerHandlers = {
-      execute: ({ partition, version, body }, reply) => {
-        if (assignments.has(partition, version)) this.#execute(partition, body, reply);
-        else {assignments.await(partition, version, () => {
-            // The caller may know that its store is persisted now.
-            if (this.database && !assignments.has(partition, version)) {
-              reply.resolve(REFUSED.notLeader);
-            } else this.#execute(partition, body, reply);
-          });}
-      },
-      replicate: ({ partition, version, body }, reply) => {
-        if (assignments.has(partition, version)) this.#replicate(partition, body, reply);
-        else assignments.await(partition, version, () => this.#replicate(partition, body, reply));
-      },
-    };
+    const { handlers } = this.#router = new Router(this, leaders, this.#follower);
     rpc.serve(REPORT_PRESSURE, (pressure) => {
       budget.record(pressure.member, pressure);
       // The heartbeat expires the report, also on a member that knows of no data.
@@ -197,12 +167,12 @@ export class DataPlane implements LeaderHost {
 
   /** This member's leader of a partition, which may not be ready. */
   leaderOf(partition: number): PartitionLeader | undefined {
-    return this.#leaders.get(partition);
+    return this.#leaders.all.get(partition);
   }
 
   /** This member's leader of a partition, if it can serve. */
   leading(partition: number): PartitionLeader | undefined {
-    const leader = this.#leaders.get(partition);
+    const leader = this.#leaders.all.get(partition);
     return leader?.ready === true ? leader : undefined;
   }
 
@@ -212,7 +182,7 @@ export class DataPlane implements LeaderHost {
   }
 
   isFull(partition: number): boolean {
-    return this.#leaders.get(partition)?.isFull(OBJECTS_GROUP) === true;
+    return this.#leaders.all.get(partition)?.isFull(OBJECTS_GROUP) === true;
   }
 
   /** The data of objects and jobs. A restore ends with a new epoch, so during one there is none. */
@@ -227,28 +197,13 @@ export class DataPlane implements LeaderHost {
   }
 
   /** Waits until everything in the partition's log is committed. `undefined`: that leadership has ended. */
-  async settledLeader(partition: number, epoch: number): Promise<PartitionLeader | undefined> {
-    if (this.epochOf(partition) !== epoch) return undefined;
-    if (!this.hasData(partition)) await this.proposals.markStored(partition, epoch);
-    if (this.database !== undefined) await this.database.loaded(partition);
-    const leader = this.#leaders.get(partition);
-    if (leader?.epoch !== epoch) return undefined;
-    await leader.settled(); // also when it is ready: earlier work in this epoch may have left changes
-    return leader.ready ? leader : undefined;
+  settledLeader(partition: number, epoch: number): Promise<PartitionLeader | undefined> {
+    return this.#leaders.settled(partition, epoch);
   }
 
   /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
   route(partition: number, body: Operation, callback: Callback<Result>): void {
-    if (this.database?.awaitsPolicy(body)) return callback.resolve(REFUSED.busy);
-    const leader = this.assignments.leaderOf(partition);
-    if (
-      this.#leaders.has(partition) || leader === undefined ||
-      leader.id === this.context.local.member
-    ) {
-      return this.#execute(partition, body, callback);
-    }
-    const version = this.assignments.state.partitions[partition]!.version;
-    this.peers.execute(leader.addr, { partition, version, body }, callback);
+    this.#router.route(partition, body, callback);
   }
 
   /** Applies a new state, or the same one after this member's lease has lapsed or been renewed. */
@@ -266,10 +221,10 @@ export class DataPlane implements LeaderHost {
       if (!hasChanged && state !== previous) continue;
       if (
         record.storeGeneration === undefined && !this.replicas.get(partition) &&
-        !this.#leaders.has(partition)
+        !this.#leaders.all.has(partition)
       ) continue;
       if (hasChanged) this.#follower.reconcile(partition);
-      this.#updateLeader(partition, hasChanged);
+      this.#leaders.update(partition, hasChanged);
       if (this.#cancelHeartbeat === undefined) this.#scheduleHeartbeat();
     }
     this.localReads.update(state);
@@ -291,14 +246,12 @@ export class DataPlane implements LeaderHost {
 
   loaded(partition: number): void {
     this.#follower.reconcile(partition);
-    this.#updateLeader(partition, true);
+    this.#leaders.update(partition, true);
     this.dataChanged();
   }
 
   scheduleTick(): void {
-    if (this.#cancelTick === undefined) {
-      this.#cancelTick = this.context.clock.setTimer(TICK_MS, this.#tick);
-    }
+    this.#leaders.scheduleTick();
   }
 
   dataChanged(): void {
@@ -312,13 +265,13 @@ export class DataPlane implements LeaderHost {
 
   close(): void {
     this.#isClosed = true;
+    this.#router.close();
     this.database?.close();
     this.batches.flush();
     this.rounds.release();
     this.revocations.close();
-    for (const leader of this.#leaders.values()) leader.step({ type: "close" });
+    this.#leaders.close();
     this.#cancelHeartbeat?.();
-    this.#cancelTick?.();
     this.assignments.resume(true);
     for (const part of [this.#sweeper, this.expiryClock, this.transferShare, this.#peersV1]) {
       part.close();
@@ -332,85 +285,11 @@ export class DataPlane implements LeaderHost {
     this.budget.update(this.assignments.state, level);
   }
 
-  #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
-    if (this.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
-    const awaitsWrites = operation.type === "get" && operation.argument === AWAIT_COMMIT;
-    const storing = awaitsWrites ? this.proposals.storing(partition) : undefined;
-    if (storing !== undefined) {
-      return void storing.then(() => this.#execute(partition, operation, reply));
-    }
-    const leader = this.#leaders.get(partition);
-    if (leader !== undefined) {
-      const isCall = operation.type === "call" || operation.type === "query";
-      if (isCall && leader.core.executor.procedure === undefined) this.onLeader(partition, true);
-      // A handoff has begun its last flush, which this write would miss.
-      if (operation.leaderOnly && this.database && !this.context.leaderships.of(partition)) {
-        operation = { ...operation, leaderOnly: false };
-      }
-      return leader.execute(operation, reply);
-    }
-    const epoch = this.epochOf(partition);
-    if (epoch === undefined || this.hasData(partition)) return reply.resolve(REFUSED.notLeader);
-    const result = EMPTY_RESULTS[operation.type];
-    if (result !== undefined) return reply.resolve(result);
-    void this.proposals.markStored(partition, epoch).then(() => {
-      if (this.#leaders.has(partition)) this.#execute(partition, operation, reply);
-      else reply.resolve(REFUSED.notLeader);
-    });
-  }
-
-  #replicate(partition: number, request: ReplicaRequest, reply: Callback<ReplicaResponse>): void {
-    const { journal, hasDiskFailed } = this.replicas;
-    const isAvailable = !hasDiskFailed && !this.#isClosed && this.assignments.has(partition, 1);
-    const response = isAvailable ? this.#follower.handle(partition, request) : undefined;
-    if (response === undefined) {
-      return reply.reject(new NoResponseError("This member accepts no data now"));
-    }
-    this.dataChanged();
-    if (journal === undefined) reply.resolve(response);
-    else journal.afterSync(() => reply.resolve(response));
-  }
-
-  #updateLeader(partition: number, hasChanged: boolean): void {
-    const epoch = this.epochOf(partition);
-    const local = this.replicas.get(partition);
-    const current = this.#leaders.get(partition);
-    const mayLead = epoch !== undefined &&
-      epoch === this.assignments.state.partitions[partition]!.leader?.epoch &&
-      local?.isInSync === true && local.replica.epoch <= epoch;
-    if (mayLead && this.assignments.state.persistence !== undefined) {
-      this.database!.writer.attach(partition, epoch, local.replica);
-    }
-    if (
-      mayLead && current?.epoch === epoch && current.replica === local.replica &&
-      !current.core.isClosed
-    ) {
-      return hasChanged ? current.reassign() : undefined;
-    }
-    this.#leaders.delete(partition);
-    current?.step({ type: "close" });
-    if (mayLead) {
-      const leader = new PartitionLeader(this, partition, local);
-      this.#leaders.set(partition, leader);
-      leader.reassign();
-    }
-    if (mayLead || current !== undefined) this.onLeader(partition, false);
-  }
-
   readonly #measure = (): void => {
     this.#isMeasureDue = false;
     if (this.#isClosed) return;
     this.budget.measure();
     this.evictor.enforce();
-  };
-
-  readonly #tick = (): void => {
-    const nowMs = this.context.clock.now();
-    this.#cancelTick = undefined;
-    for (const leader of this.#leaders.values()) {
-      if (leader.core.deadline < nowMs + TICK_MS / 2) leader.step({ type: "tick" });
-      else if (leader.core.deadline < Infinity) this.scheduleTick();
-    }
   };
 
   #scheduleHeartbeat(): void {
@@ -422,14 +301,7 @@ export class DataPlane implements LeaderHost {
 
   #heartbeat(): void {
     this.#scheduleHeartbeat();
-    let commitSum = 0;
-    for (const [partition, local] of this.replicas.all) {
-      const leader = this.#leaders.get(partition);
-      leader?.step({ type: "heartbeat" });
-      if (leader === undefined) this.replicas.trimLog(local);
-      else leader.trimLog();
-      commitSum += local.replica.log.commitIndex;
-    }
+    const commitSum = this.#leaders.heartbeat();
     this.isBusy = commitSum !== this.#commitSum &&
       !this.assignments.state.members.some(({ leaving }) => leaving === "permanently");
     this.#commitSum = commitSum;

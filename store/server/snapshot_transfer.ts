@@ -1,5 +1,5 @@
 import type { Clock } from "../../kit/clock.ts";
-import { pause } from "../../kit/pause.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { SnapshotChunk, SnapshotStart } from "../core/messages.ts";
 import type { Replica } from "../core/replica.ts";
 import { chunksOf } from "../core/snapshot.ts";

@@ -1,6 +1,6 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { detached } from "../../kit/context.ts";
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import type { PartitionLeader } from "./partition_leader.ts";
 
 /** Leaves a late timer some of the 20 ms that are promised. */

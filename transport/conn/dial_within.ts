@@ -1,4 +1,4 @@
-import { handshakeTimeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type Conn, type Transport, UnreachableError } from "../transport.ts";
 
 /** Limits only the dialling. `DialOptions.timeoutMs` would end the open stream too. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { handshakeTimeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/scheduling/system_timeouts.ts";
 
 /** Options of {@link Inbox}. */
 export interface InboxOptions {

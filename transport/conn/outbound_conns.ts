@@ -4,7 +4,7 @@
  * @module
  */
 import type { KeepAlive } from "../../kit/keep_alive.ts";
-import { timeout } from "../../kit/timeout.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type Conn, type DialOptions, UnreachableError } from "../transport.ts";
 
 /** The cancellation scope of one connection. */

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
-import { unref } from "../../kit/timeout.ts";
+import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import { Inbox } from "../conn/inbox.ts";
-import { DATA, encodeRecord, PADDING, PROGRESS, RecordReader } from "../http1/records.ts";
+import { DATA, encodeRecord, PADDING, PROGRESS, RecordReader } from "../conn/records.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
 import { ACK_DELAY_MS, DelayedAck } from "../liveness/delayed_ack.ts";
 import type { LivenessMonitor, Watch } from "../liveness/monitor.ts";

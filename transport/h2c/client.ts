@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { handshakeTimeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type LightSocket, nativeSocket } from "../conn/light_socket.ts";
 import type { Client, Link } from "../http2/client.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";

@@ -1,5 +1,5 @@
 import type { Context } from "hono";
-import { unref } from "../../kit/timeout.ts";
+import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { Counters } from "../_counters.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
@@ -16,7 +16,7 @@ import {
   SEQUENCE_HEADER,
 } from "./protocol.ts";
 import { RecordConn } from "./record_conn.ts";
-import { encodeRecord, PADDING, PROGRESS } from "./records.ts";
+import { encodeRecord, PADDING, PROGRESS } from "../conn/records.ts";
 import { readBody, wasBodyRead } from "./request_body.ts";
 
 /** The acceptor's end of one connection over HTTP/1.1. */

@@ -10,7 +10,7 @@ import { LivenessMonitor } from "../liveness/monitor.ts";
 import { Accepted } from "./accepted.ts";
 import { Http1Client } from "./client.ts";
 import { HEARTBEAT_MS, ID_HEADER, OFFSET_HEADER, SEQUENCE_HEADER } from "./protocol.ts";
-import { PADDING } from "./records.ts";
+import { PADDING } from "../conn/records.ts";
 import { BULK_BYTES, SocketPool } from "./socket_pool.ts";
 
 const OPTIONS = {

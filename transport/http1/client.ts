@@ -1,4 +1,4 @@
-import { timeout, unref } from "../../kit/timeout.ts";
+import { timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
 import { connectorFor } from "../conn/connector.ts";
 import type { Counters } from "../_counters.ts";
 import type { DialScope } from "../conn/outbound_conns.ts";

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
-import { CREDIT, DATA, encodeRecord, END, PROGRESS, RecordReader } from "./records.ts";
+import { CREDIT, DATA, encodeRecord, END, PROGRESS, RecordReader } from "../conn/records.ts";
 import { ResponseParser } from "./response_parser.ts";
 
 const RUNS = { seed: 42, numRuns: 300 };

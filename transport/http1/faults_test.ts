@@ -22,7 +22,7 @@ import {
   WINDOW_BYTES,
 } from "./protocol.ts";
 import { RecordConn } from "./record_conn.ts";
-import { CREDIT, DATA, encodeRecord } from "./records.ts";
+import { CREDIT, DATA, encodeRecord } from "../conn/records.ts";
 
 const withHttp2 = async (fetch) => {
   const { addr, close } = await listen({ fetch });

@@ -1,11 +1,11 @@
-import { unref } from "../../kit/timeout.ts";
+import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Counters } from "../_counters.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
 import { type Conn, ConnResetError, UnreachableError } from "../transport.ts";
 import { WINDOW_BYTES } from "./protocol.ts";
-import { CREDIT, DATA, encodeRecord, END, RecordReader } from "./records.ts";
+import { CREDIT, DATA, encodeRecord, END, RecordReader } from "../conn/records.ts";
 
 const WRITTEN = Promise.resolve();
 

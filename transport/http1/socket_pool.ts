@@ -5,7 +5,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { handshakeTimeout, timeout, unref } from "../../kit/timeout.ts";
+import { handshakeTimeout, timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { Connector } from "../conn/connector.ts";
 import { type LightSocket, nativeSocket } from "../conn/light_socket.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { unref } from "../../kit/timeout.ts";
+import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 

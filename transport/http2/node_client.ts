@@ -7,7 +7,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:h
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { handshakeTimeout } from "../../kit/timeout.ts";
+import { handshakeTimeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
   type Client,

@@ -7,7 +7,7 @@
 import type { Counters } from "../_counters.ts";
 import { PacketQueue } from "../_packet_queue.ts";
 import { joined } from "../_joined.ts";
-import { timeout } from "../../kit/timeout.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { encodeFrame, payloadBytes } from "../frame.ts";
 import type { Negotiator } from "../http1/negotiator.ts";
 import { mayLackHttp2 } from "./connect_failure.ts";

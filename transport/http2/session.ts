@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { timeout } from "../../kit/timeout.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import type { Watch, Watched } from "../liveness/monitor.ts";
 import type { Link, PacketRequest, StreamRequest } from "./client.ts";
 import { ResetBudget } from "./resets.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { unref } from "../../kit/timeout.ts";
+import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
 import type { Client, Link } from "./client.ts";

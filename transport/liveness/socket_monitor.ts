@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Clock } from "../../kit/clock.ts";
 import { detached } from "../../kit/context.ts";
-import { timeout, unref } from "../../kit/timeout.ts";
+import { timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
 import { isRefused } from "../http2/connect_failure.ts";
 import { PING_PATH } from "../http2/protocol.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { Inbox } from "../conn/inbox.ts";
-import { timeout } from "../../kit/timeout.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 

@@ -1,4 +1,4 @@
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { InvariantError } from "../../kit/pure/assert.ts";
 import { Queue } from "../../kit/pure/queue.ts";

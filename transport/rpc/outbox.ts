@@ -1,4 +1,4 @@
-import { microtask } from "../../kit/microtask.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import { joined } from "../../transport/_joined.ts";
 import type { Conn } from "../../transport/transport.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { allocate } from "../http1/records.ts";
+import { allocate } from "../conn/records.ts";
 import { type CipherState, TAG_BYTES } from "./cipher_state.ts";
 
 const HEADER_BYTES = 2;

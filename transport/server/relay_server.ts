@@ -10,7 +10,7 @@
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { systemClock } from "../../kit/clock.ts";
-import { within } from "../../kit/pause.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
 import { hostPort } from "../../kit/pure/ip.ts";
 import { reportHandshake } from "./guard.ts";
 import { pipeDelayingFin } from "./half_close.ts";

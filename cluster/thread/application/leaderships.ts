@@ -1,6 +1,6 @@
 import type { Engine } from "../../../coordination/engine.ts";
 import type { Held, LeaderWork, Tier } from "../../../coordination/leaderships.ts";
-import { untilAborted } from "../../../kit/pause.ts";
+import { untilAborted } from "../../../kit/scheduling/clock_waits.ts";
 import type { Control } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";
 import { assert } from "../../../kit/pure/assert.ts";

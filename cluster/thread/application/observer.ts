@@ -7,7 +7,7 @@ import { ClusterCounts } from "../../http/counts.ts";
 import { type ApiOptions, limitsOf } from "../../http/limits.ts";
 import { forward } from "../../http/member_http.ts";
 import { addListeners } from "../../member_lifecycle.ts";
-import type { ClusterEvent } from "../../observe/event_map.ts";
+import type { ClusterEvent } from "../../monitoring/event_map.ts";
 import type { ResolvedOptions } from "../../resolved_options.ts";
 import { relayedRoutes } from "../http.ts";
 import { type MetricHead, relayedMetrics, SharedMetrics } from "../metrics.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { RELEASE } from "../../../dashboard/software.ts";
+import { RELEASE } from "../../../kit/release.ts";
 import process from "node:process";
 import { runInNewContext } from "node:vm";
 import { Worker } from "node:worker_threads";

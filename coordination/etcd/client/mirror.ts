@@ -10,7 +10,7 @@ import {
   type MirrorOptions,
   sameValue,
 } from "../../external/key_value.ts";
-import { pause } from "../../../kit/pause.ts";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { EtcdClient } from "./etcd_client.ts";
 
 type WatchMirrorOptions = MirrorOptions & { readonly etcd: EtcdClient };

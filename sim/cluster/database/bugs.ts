@@ -116,7 +116,7 @@ export const databaseBugs: readonly ClusterBug[] = [
     trips: "declared lost",
   },
   bug("close-without-repair", "A shutdown does not write back what the database has just lost.", [
-    "cluster/handoff/write_back.ts",
+    "cluster/shutdown/write_back.ts",
     "while (!signal.aborted &&",
     "while (signal.aborted &&",
   ]),
@@ -148,12 +148,12 @@ export const databaseBugs: readonly ClusterBug[] = [
   ]),
   // Locks and singleton tasks
   bug("ticket-trusted-after-load", "A caller waits on a ticket that the database has lost.", [
-    "jobs/lock_client.ts",
+    "jobs/engine/lock_client.ts",
     "load = latestLoadOf(context, partition)",
     "load = 0",
   ]),
   bug("singleton-survives-load", "A singleton task runs on, although its grant may be lost.", [
-    "jobs/grants.ts",
+    "jobs/engine/grants.ts",
     'hold.grant.kind === "duty"',
     "false",
   ]),

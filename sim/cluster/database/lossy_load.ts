@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { jobServiceOf } from "../../../jobs/job_service.ts";
-import { elect, exclusive } from "../../../objects/jobs/mod.ts";
+import { jobServiceOf } from "../../../jobs/engine/job_service.ts";
+import { elect, exclusive } from "../../../jobs/mod.ts";
 import { onEngineStart, partitionOf, runtimeOf, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { DatabaseFaults } from "./faults.ts";

@@ -1,8 +1,8 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const CORE = "jobs/queue/core/partition_queues.ts";
-const INDEX = "jobs/queue/core/task_index.ts";
-const LOAD = "jobs/queue/core/load.ts";
+const CORE = "messaging/queue/core/partition_queues.ts";
+const INDEX = "messaging/queue/core/task_index.ts";
+const LOAD = "messaging/queue/core/load.ts";
 
 /** The bugs that the trials of the controls must find. */
 export const controlBugs: readonly ClusterBug[] = [
@@ -12,7 +12,7 @@ export const controlBugs: readonly ClusterBug[] = [
     "line.candidate(concurrency > 1 ? concurrency + 1 : 1)",
   ]),
   bug("key-keeps-its-turn", "The key with the oldest task always goes first.", [
-    "jobs/queue/core/ready_tasks.ts",
+    "messaging/queue/core/ready_tasks.ts",
     "++this.#lastTurn",
     "task.sequence",
   ]),
@@ -42,7 +42,7 @@ export const controlBugs: readonly ClusterBug[] = [
     "return;",
   ]),
   bug("pause-resolves-early", "A pause or a policy is acknowledged before the leaders have it.", [
-    "jobs/queue/policies.ts",
+    "messaging/queue/engine/policies.ts",
     "await appliedByLeaders(context, signal);",
     "",
   ]),
@@ -62,12 +62,12 @@ export const controlBugs: readonly ClusterBug[] = [
     "false",
   ]),
   bug("failed-tasks-never-expire", "A leader sets no timer for the retention of failed tasks.", [
-    "jobs/queue/leader.ts",
+    "messaging/queue/engine/leader.ts",
     "expiring.has(queue) ? Infinity : index.nextExpiryMs",
     "Infinity",
   ]),
   bug("batch-mixes-priorities", "A batch gives all its tasks the priority of the first.", [
-    "jobs/queue/add_batches.ts",
+    "messaging/queue/engine/add_batches.ts",
     " && first.priority === add.priority",
     "",
   ]),
@@ -77,7 +77,7 @@ export const controlBugs: readonly ClusterBug[] = [
     'type !== "call" && !this.#order.isNext(stamp)',
   ]),
   bug("keyed-batch-overtakes", "A batch of one key does not wait for earlier adds.", [
-    "jobs/queue/add_batches.ts",
+    "messaging/queue/engine/add_batches.ts",
     "isOrdered: key !== undefined",
     "isOrdered: false",
   ]),

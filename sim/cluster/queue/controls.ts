@@ -8,7 +8,7 @@ import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import { Trial } from "./trial.ts";
 import { TRIALS } from "./trials.ts";
-import { QUEUE_SERVICE } from "../../../jobs/queue/method.ts";
+import { QUEUE_SERVICE } from "../../../messaging/queue/engine/method.ts";
 
 /** Runs the trials of the queue controls at random under faults, and all of them afterwards. */
 export class ControlsWorkload implements Workload {

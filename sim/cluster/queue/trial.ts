@@ -1,10 +1,10 @@
-import { policyOf } from "../../../jobs/queue/arguments.ts";
-import type { Claimed, ClaimScope, Report } from "../../../jobs/queue/core/commands.ts";
-import { policiesOf } from "../../../jobs/queue/policies.ts";
-import { sendCommand } from "../../../jobs/queue/send.ts";
+import { policyOf } from "../../../messaging/queue/engine/arguments.ts";
+import type { Claimed, ClaimScope, Report } from "../../../messaging/queue/core/commands.ts";
+import { policiesOf } from "../../../messaging/queue/engine/policies.ts";
+import { sendCommand } from "../../../messaging/queue/engine/send.ts";
 import { SILENT } from "../../../kit/logger.ts";
 import { type Queue, queue, type QueueOptions } from "../../../messaging/mod.ts";
-import { Attempt } from "../../../messaging/queue/attempt.ts";
+import { Attempt } from "../../../messaging/queue/engine/attempt.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { keyIn, type Process, runtimeOf, sleep } from "../process.ts";
 

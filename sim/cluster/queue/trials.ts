@@ -5,12 +5,12 @@
  */
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { addBatchesOf } from "../../../jobs/queue/add_batches.ts";
-import { taskSettingsOf } from "../../../jobs/queue/arguments.ts";
-import { MIN_CLIENT_SESSION } from "../../../jobs/queue/core/claim_expiry.ts";
-import type { TaskOutcome } from "../../../jobs/queue/core/commands.ts";
-import { taskName } from "../../../jobs/queue/core/records.ts";
-import { sendCommand, sendQuery } from "../../../jobs/queue/send.ts";
+import { addBatchesOf } from "../../../messaging/queue/engine/add_batches.ts";
+import { taskSettingsOf } from "../../../messaging/queue/engine/arguments.ts";
+import { MIN_CLIENT_SESSION } from "../../../messaging/queue/core/claim_expiry.ts";
+import type { TaskOutcome } from "../../../messaging/queue/core/commands.ts";
+import { taskName } from "../../../messaging/queue/core/records.ts";
+import { sendCommand, sendQuery } from "../../../messaging/queue/engine/send.ts";
 import { CallStats } from "../../../store/stats.ts";
 import type { Trial } from "./trial.ts";
 

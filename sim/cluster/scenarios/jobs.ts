@@ -14,7 +14,7 @@ export const scenario: Scenario = {
       name: "offer-before-save",
       what: "A grant is offered before it is stored.",
       patches: [{
-        file: "jobs/scheduler.ts",
+        file: "jobs/engine/scheduler.ts",
         search: "if (!await store.committed(after)) return;",
         replace: "",
       }],
@@ -23,7 +23,7 @@ export const scenario: Scenario = {
       name: "unreachable-is-dead",
       what: "An unreachable lock holder is treated as dead.",
       patches: [{
-        file: "jobs/scheduler.ts",
+        file: "jobs/engine/scheduler.ts",
         search: "if (sessions.hasEnded(grant.session)) return",
         replace: "return",
       }],
@@ -32,7 +32,7 @@ export const scenario: Scenario = {
       name: "holder-not-notified",
       what: "Work is not aborted when the lease ends.",
       patches: [{
-        file: "jobs/grants.ts",
+        file: "jobs/engine/grants.ts",
         search: "Math.min(CHECK_INTERVAL_MS, leftMs)",
         replace: "10_000",
       }],
@@ -50,7 +50,7 @@ export const scenario: Scenario = {
       name: "held-locks-not-reported",
       what: "A new leader does not learn of the locks that were granted without a write.",
       patches: [{
-        file: "jobs/scheduler.ts",
+        file: "jobs/engine/scheduler.ts",
         search: '{ type: "reported", session, held }',
         replace: '{ type: "reported", session, held: [] }',
       }],
@@ -68,7 +68,7 @@ export const scenario: Scenario = {
       name: "singleton-not-awaited",
       what: "A leadership moves before its singleton tasks have ended.",
       patches: [{
-        file: "jobs/runner.ts",
+        file: "jobs/engine/runner.ts",
         search: "singletons.map(({ ended }) => ended)",
         replace: "[]",
       }],
@@ -77,7 +77,7 @@ export const scenario: Scenario = {
       name: "offer-taken-again",
       what: "A finished run starts again when a new leader queries it.",
       patches: [{
-        file: "jobs/runner.ts",
+        file: "jobs/engine/runner.ts",
         search: "execution === undefined || newer !== 0",
         replace: "execution === undefined || newer !== 0 || execution.hold.hasEnded",
       }],
@@ -86,7 +86,7 @@ export const scenario: Scenario = {
       name: "declared-only-once",
       what: "Members do not redeclare their jobs to a new leader.",
       patches: [{
-        file: "jobs/lock_client.ts",
+        file: "jobs/engine/lock_client.ts",
         search: "this.#declarations.size + this.#waiters.size > 0",
         replace: "false",
       }],
@@ -104,7 +104,7 @@ export const scenario: Scenario = {
       name: "if-available-waits",
       what: "A call with ifAvailable waits for the holder.",
       patches: [{
-        file: "jobs/scheduler.ts",
+        file: "jobs/engine/scheduler.ts",
         search: '=== "busy") return true',
         replace: '=== "busy") return null',
       }],
@@ -113,7 +113,7 @@ export const scenario: Scenario = {
       name: "poll-frees-lock",
       what: "A holder that is polled reports its lock as released.",
       patches: [{
-        file: "jobs/job_service.ts",
+        file: "jobs/engine/job_service.ts",
         search: 'isPoll ? { outcome: "busy" }',
         replace: 'isPoll ? { outcome: "done" }',
       }],
@@ -122,7 +122,7 @@ export const scenario: Scenario = {
       name: "inline-grant-before-commit",
       what: "A response grants a lock before its token and session are committed.",
       patches: [{
-        file: "jobs/scheduler.ts",
+        file: "jobs/engine/scheduler.ts",
         search: "return await store.committed() &&",
         replace: 'return request.type === "wishes" || await store.committed() &&',
       }],

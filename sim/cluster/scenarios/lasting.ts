@@ -26,7 +26,7 @@ const bugs: readonly ClusterBug[] = [
     "if (!isConfirmed || to.quarantine !== undefined) continue;",
   ]),
   bug("quarantined-stays-ready", "A quarantined member stays ready.", "no progress", [
-    "cluster/observe/health.ts",
+    "cluster/monitoring/health.ts",
     '["is quarantined"]',
     "[]",
   ]),

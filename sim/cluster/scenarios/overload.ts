@@ -8,7 +8,7 @@ const EXTENSIONS = "coordination/core/sessions/lease_extensions.ts";
 const bugs: readonly ClusterBug[] = [
   {
     ...bug("results-not-paced", "All waiting handlers run in one turn.", [
-      "kit/pacer.ts",
+      "kit/scheduling/pacer.ts",
       "const SLICE_MS = 25;",
       "const SLICE_MS = 1e9;",
     ]),
@@ -16,7 +16,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("overload-not-signalled", "`isOverloaded` ignores the handlers that wait.", [
-      "kit/pacer.ts",
+      "kit/scheduling/pacer.ts",
       "Math.max(this.#elapsedMs(nowMs), this.#waitMs(nowMs))",
       "this.#elapsedMs(nowMs)",
     ]),

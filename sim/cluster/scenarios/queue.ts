@@ -5,8 +5,8 @@ import { QueueWorkload } from "../queue/workload.ts";
 import type { Scenario } from "../scenario.ts";
 import { assertedQueueBugs } from "../../planted/assertions.ts";
 
-const CORE = "jobs/queue/core/partition_queues.ts";
-const WORKER = "messaging/queue/worker.ts";
+const CORE = "messaging/queue/core/partition_queues.ts";
+const WORKER = "messaging/queue/engine/worker.ts";
 
 /** A queue: no acknowledged task is lost, none is active under two live leases, each key's order is kept, and the controls hold. */
 export const scenario: Scenario = {
@@ -34,7 +34,7 @@ export const scenario: Scenario = {
       "claims-forgotten",
       "A new leader treats active tasks as waiting.",
       [
-        "jobs/queue/core/load.ts",
+        "messaging/queue/core/load.ts",
         'if (state.claim !== undefined) task.status = "active";',
         'if (state.claim !== undefined) task.status = "waiting";',
       ],
@@ -42,12 +42,12 @@ export const scenario: Scenario = {
     bug(
       "order-forgotten",
       "A new leader restarts sequence numbers at 0, which reorders a key's tasks.",
-      ["jobs/queue/core/load.ts", "Math.max(queues.lastSequence, task.sequence)", "0"],
+      ["messaging/queue/core/load.ts", "Math.max(queues.lastSequence, task.sequence)", "0"],
     ),
     bug(
       "adds-overtake",
       "The adds of one key are sent concurrently, so retries can reorder them.",
-      ["jobs/queue/endpoint.ts", "{ signal, stats, isOrdered }", "{ signal, stats }"],
+      ["messaging/queue/engine/endpoint.ts", "{ signal, stats, isOrdered }", "{ signal, stats }"],
     ),
     bug(
       "tokens-forgotten",
@@ -67,23 +67,31 @@ export const scenario: Scenario = {
     bug(
       "live-session-recovered",
       "A leader takes tasks from members that still hold their lease.",
-      ["jobs/queue/recovery.ts", 'session)) return "live";', 'session)) return "exited";'],
+      [
+        "messaging/queue/engine/recovery.ts",
+        'session)) return "live";',
+        'session)) return "exited";',
+      ],
     ),
     bug(
       "running-claim-disowned",
       "A member tells a new leader that its running tasks have ended.",
-      ["messaging/queue/workers.ts", "of worker.running)", "of [] as never[])"],
+      ["messaging/queue/engine/workers.ts", "of worker.running)", "of [] as never[])"],
     ),
     bug(
       "ended-session-kept",
       "A leader does not notice that a worker's session has ended.",
-      ["jobs/queue/recovery.ts", "!hasSessionEnded(this.#context.state, session)", "true"],
+      [
+        "messaging/queue/engine/recovery.ts",
+        "!hasSessionEnded(this.#context.state, session)",
+        "true",
+      ],
     ),
     bug(
       "handler-not-aborted",
       "A task is not aborted when its member's lease ends.",
       [
-        "messaging/queue/lease_keeper.ts",
+        "messaging/queue/engine/lease_keeper.ts",
         "for (const [attempt] of live) attempt.abort(leaseExpired());",
         "",
       ],
@@ -92,7 +100,7 @@ export const scenario: Scenario = {
       "aborted-task-completes",
       "A handler that returns after its signal aborted has succeeded.",
       [
-        "messaging/queue/attempt.ts",
+        "messaging/queue/engine/attempt.ts",
         "if (this.abortReason !== undefined) throw this.abortReason;",
         "",
       ],

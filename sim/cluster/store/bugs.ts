@@ -31,7 +31,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "follower-acks-unsynced",
     "A follower acknowledges before its disk has the change.",
-    "server/data_plane",
+    "server/router",
     "journal.afterSync(() => reply.resolve(response))",
     "reply.resolve(response)",
   ),

@@ -5,7 +5,7 @@ import type { ClusterWorld } from "../world.ts";
 import type { Threads } from "./threads.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import type { SimProcess } from "../../../coordination/memory/process.ts";
-import { untilAborted } from "../../../kit/pause.ts";
+import { untilAborted } from "../../../kit/scheduling/clock_waits.ts";
 
 /** Longer than a lease and than `drainTimeoutMs`, but within `maxBlockMs`. */
 const BLOCK_MS = 6_500;

@@ -1,19 +1,19 @@
 import { ClientWorker, type WorkerEnvironment } from "../../../client/data/worker.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { SimProcess } from "../../../coordination/memory/process.ts";
-import { Isolation } from "../../../jobs/queue/core/isolation.ts";
-import { type RelayRequest, WorkerRelay } from "../../../jobs/queue/relay.ts";
+import { Isolation } from "../../../messaging/queue/core/isolation.ts";
+import { type RelayRequest, WorkerRelay } from "../../../messaging/queue/engine/relay.ts";
 import { SILENT } from "../../../kit/logger.ts";
-import { pause, within } from "../../../kit/pause.ts";
-import { settingsOf } from "../../../messaging/queue/handle.ts";
-import type { TaskHandler, WorkOptions } from "../../../messaging/queue/types.ts";
+import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
+import { settingsOf } from "../../../messaging/queue/api/handle.ts";
+import type { TaskHandler, WorkOptions } from "../../../messaging/queue/api/types.ts";
 import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
 import { jsonMethod } from "../../../transport/rpc/method.ts";
 import { secured } from "../../../transport/rpc/secret.ts";
 import { type Process, runtimeOf } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
-import { Pacer } from "../../../kit/pacer.ts";
+import { Pacer } from "../../../kit/scheduling/pacer.ts";
 
 const RELAY = jsonMethod<RelayRequest, string>("sim.relay", "control");
 const RETRY_MS = 50;

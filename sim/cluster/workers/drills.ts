@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pause } from "../../../kit/pause.ts";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
 import { keyIn, type Process, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";

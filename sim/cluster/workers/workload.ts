@@ -1,6 +1,6 @@
 import type { State } from "../../../coordination/core/state.ts";
 import { announceExit } from "../../../coordination/exits.ts";
-import { pause } from "../../../kit/pause.ts";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { queue, type Task, type WorkOptions } from "../../../messaging/mod.ts";
 import { Losses } from "../losses.ts";

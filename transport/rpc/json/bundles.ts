@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { microtask } from "../../../kit/microtask.ts";
+import { microtask } from "../../../kit/scheduling/microtask.ts";
 import type { Conn } from "../../transport.ts";
 import { frameOfText, Frames, MAX_FRAME_BYTES } from "./frames.ts";
 import type { Outbox } from "../outbox.ts";

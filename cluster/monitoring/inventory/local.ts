@@ -1,0 +1,169 @@
+/**
+ * Reports what this member keeps for the application.
+ *
+ * @module
+ */
+import { nameOf } from "../../../coordination/core/state.ts";
+import {
+  type HolderStatus,
+  type Inventory,
+  type InventoryQuery,
+  MAX_LISTED,
+  type MemoryStatus,
+  type StoreStatus,
+} from "../../../dashboard/core/inventory.ts";
+import { mergeInventories } from "../../../dashboard/core/inventory_merge.ts";
+import { JOB_SERVICE, type JobsInventory } from "../../../jobs/engine/method.ts";
+import type { StoreContext } from "../../../store/client/member.ts";
+import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../../../store/core/keys.ts";
+import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
+import {
+  type LiveObjects,
+  OBJECTS_SERVICE,
+  type ObjectsQuery,
+  type ObjectStatus,
+  ownedObjects,
+} from "./objects.ts";
+import { localQueues, withLastFailures } from "./queues.ts";
+import { failuresOf, Traffic } from "./traffic.ts";
+
+/** From protocol level 2. */
+export const INVENTORY: Method<InventoryQuery, unknown> = jsonMethod("inventory", "bulk");
+/** From protocol level 2. */
+export const OBJECTS: Method<ObjectsQuery, readonly ObjectStatus[]> = jsonMethod(
+  "object keys",
+  "bulk",
+);
+
+const NO_JOBS: JobsInventory = { jobs: [], held: [], wanted: [] };
+const OBJECT_DATA = namespaceOf(groupOf("object"));
+
+/** Serves {@link INVENTORY} and {@link OBJECTS}. */
+export class LocalInventory {
+  readonly traffic: Traffic;
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    this.traffic = new Traffic(context, context.data.stats);
+    context.rpc.respond(INVENTORY, (query) => this.#report(query));
+    context.rpc.respond(
+      OBJECTS,
+      (query) => ownedObjects(context, this.#name, this.#objects, query),
+    );
+  }
+
+  get #name(): string {
+    return nameOf(this.#context.local.member);
+  }
+
+  get #objects(): LiveObjects | undefined {
+    // A report does not wait for a blocked application.
+    return this.#context.application?.blockedMs
+      ? undefined
+      : this.#context.services.find(OBJECTS_SERVICE);
+  }
+
+  async #report({ details, prefix, limit }: InventoryQuery): Promise<Inventory> {
+    const kinds = await this.#objects?.kinds() ?? [];
+    const service = this.#context.services.find(JOB_SERVICE);
+    const work = service?.inventory ?? NO_JOBS;
+    const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
+      rows.filter(({ name }) => name.startsWith(prefix));
+    const queues = selected(localQueues(this.#context));
+    const own: Inventory = {
+      jobs: selected(work.jobs).map((job) =>
+        details ? job : { ...job, runs: job.runs.map(({ error: _, ...run }) => run) }
+      ),
+      counts: {
+        locks: work.held.filter(({ grant }) => grant.kind === "lock").length,
+        lockWaiters: work.wanted.filter(({ kind }) => kind === "lock").length,
+        singletons: work.held.filter(({ grant }) => grant.kind === "duty").length,
+      },
+      ...(details && {
+        locks: selected(this.#holders(work, "lock")),
+        singletons: selected(this.#holders(work, "duty")),
+      }),
+      stores: selected(this.#stores()),
+      kinds: selected(kinds),
+      queues: details ? withLastFailures(this.#context, queues) : queues,
+      memory: [this.#memory()],
+      traffic: this.traffic.samples,
+      truncated: [],
+      missing: [],
+    };
+    return mergeInventories([own], limit, MAX_LISTED);
+  }
+
+  #holders({ held, wanted }: JobsInventory, kind: "lock" | "duty"): readonly HolderStatus[] {
+    const [member, nowMs] = [this.#name, this.#context.wallMs()];
+    const waiting = Map.groupBy(wanted.filter((one) => one.kind === kind), ({ name }) => name);
+    return [
+      ...held.filter(({ grant }) => grant.kind === kind).map(({ grant, ageMs }) => ({
+        name: grant.name,
+        holder: member,
+        sinceMs: Math.round(nowMs - ageMs),
+        token: grant.token,
+        waiters: [],
+      })),
+      ...[...waiting].map(([name, { length }]) => ({ name, waiters: [{ member, count: length }] })),
+    ];
+  }
+
+  /** Sizes are those of the partitions that this member leads, so that each entry counts once. */
+  #stores(): readonly StoreStatus[] {
+    const { data, state } = this.#context;
+    const sizes = new Map<string, { entries: number; bytes: number }>();
+    const sizeOf = (name: string) => {
+      if (!sizes.has(name)) sizes.set(name, { entries: 0, bytes: 0 });
+      return sizes.get(name)!;
+    };
+    for (const partition of data.replicas.all.keys()) {
+      for (const table of data.leading(partition)?.replica.entries.tables.values() ?? []) {
+        if (isGrouped(table.prefix)) continue;
+        const size = sizeOf(table.prefix.slice(0, -1));
+        size.entries += table.size;
+        size.bytes += table.bytes;
+      }
+    }
+    const policies = new Map(state.stores?.map((policy) => [policy.name, policy]));
+    for (const name of [...policies.keys(), ...data.stats.all.keys()]) sizeOf(name);
+    return [...sizes].map(([name, size]) => {
+      const counters = data.stats.all.get(name);
+      return {
+        name,
+        ...size,
+        reads: counters?.reads.count ?? 0,
+        hits: counters?.hits ?? 0,
+        writes: counters?.writes.count ?? 0,
+        failures: counters ? failuresOf([counters.reads, counters.writes]) : 0,
+        evictions: counters?.evictions ?? 0,
+        evict: policies.get(name)?.evict ? "lru" : undefined,
+        maxBytes: policies.get(name)?.maxBytes,
+      };
+    });
+  }
+
+  #memory(): MemoryStatus {
+    const { database } = this.#context.data;
+    const { usage, maxBytes } = this.#context.data.replicas;
+    return {
+      member: this.#name,
+      dataBytes: usage.dataBytes,
+      evictableBytes: usage.evictableBytes,
+      objectBytes: usage.bytesOf(OBJECT_DATA),
+      taskBytes: QUEUE_NAMESPACES.reduce((sum, namespace) => sum + usage.bytesOf(namespace), 0),
+      budgetBytes: maxBytes < Infinity ? maxBytes : undefined,
+      ...(database &&
+        {
+          database: {
+            commitMs: database.writer.commitMs,
+            writtenRows: database.writer.writtenRows,
+            loadedRows: database.loader.loadedRows,
+            loading:
+              this.#context.state.partitions.filter((_, id) => database.loader.epochOf(id)).length,
+          },
+        }),
+    };
+  }
+}

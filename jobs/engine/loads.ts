@@ -1,0 +1,67 @@
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { Queue } from "../../kit/pure/queue.ts";
+import type { ServiceKey } from "../../coordination/services.ts";
+
+const LOADS: ServiceKey<Loads> = { name: "loads" };
+
+/** Entries that a member reads or indexes in one turn of the event loop, over all its partitions. */
+const ENTRIES_PER_TURN = 4_096;
+
+interface Load {
+  readonly slices: Iterator<number>;
+  readonly isWanted: () => boolean;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The member's one instance, which tasks and alarms share. */
+export function loadsOf(context: Pick<MemberContext, "services" | "defer">): Loads {
+  return context.services.get(LOADS, () => new Loads(context.defer));
+}
+
+/**
+ * Runs the loads of a member's partitions one after another, within one budget for each turn. A failover
+ * starts many at once. Together they could block the member past its lease, which would start them again elsewhere.
+ */
+export class Loads {
+  readonly #defer: (act: () => void) => void;
+  readonly #waiting = new Queue<Load>();
+  #spent = 0;
+  #isTurnDue = false;
+
+  constructor(defer: (act: () => void) => void) {
+    this.#defer = defer;
+  }
+
+  /**
+   * Resolves when the load has ended or is no longer wanted.
+   *
+   * @param slices Yields the number of entries in each slice.
+   */
+  run(slices: Iterator<number>, isWanted: () => boolean): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ slices, isWanted, resolve, reject });
+      this.#advance();
+    });
+  }
+
+  #advance(): void {
+    while (this.#waiting.size > 0 && this.#spent < ENTRIES_PER_TURN) {
+      const { slices, isWanted } = this.#waiting.at(0)!;
+      try {
+        const slice = isWanted() ? slices.next() : undefined;
+        if (slice === undefined || slice.done) this.#waiting.shift().resolve();
+        else this.#spent += slice.value;
+      } catch (error) {
+        this.#waiting.shift().reject(error);
+      }
+    }
+    if (this.#spent === 0 || this.#isTurnDue) return;
+    this.#isTurnDue = true;
+    this.#defer(() => {
+      this.#isTurnDue = false;
+      this.#spent = 0;
+      this.#advance();
+    });
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * The requests between members about locks, singleton tasks and jobs. They are sent as JSON, so
+ * a renamed tag or field needs an entry in `codec.ts`.
+ *
+ * @module
+ */
+import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
+import type { State } from "../../coordination/core/state.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { Claim } from "../core/claims.ts";
+import type { Declaration } from "../core/declarations.ts";
+import type { AnyGrant } from "../core/grant.ts";
+
+/** A session's declarations and lock requests for one partition. */
+export interface SessionUpdate {
+  readonly type: "wishes";
+  readonly session: number;
+  /** Sequence number, so that a late message cannot replace newer declarations. */
+  readonly number: number;
+  /** All declarations for the partition; omitted while the leader knows them. */
+  readonly declarations?: readonly Declaration[] | undefined;
+  readonly waits: readonly (readonly [id: number, name: string])[];
+  readonly cancels: readonly number[];
+  /** Protocol level 2: asks for free locks to be granted in the response. */
+  readonly inline?: true | undefined;
+}
+
+/** With `inline`, a token for each of `waits` that is granted, and `null` for each that is queued. */
+export type UpdateResponse = true | "full" | readonly (number | null)[];
+
+export type LeaderRequest =
+  | SessionUpdate
+  | { readonly type: "claim"; readonly name: string } & Claim
+  | { readonly type: "reliesOn"; readonly session: number }
+  /** Protocol level 2: `true` if the ticket waits for a holder; otherwise retry until it is granted. */
+  | { readonly type: "isBlocked"; readonly session: number; readonly id: number }
+  /** Protocol level 2: starts a run of a job now. */
+  | { readonly type: "run"; readonly name: string; readonly by: string }
+  | { readonly type: "stats"; readonly name: string };
+
+export type PartitionRequest = LeaderRequest & {
+  readonly partition: number;
+  readonly epoch: number;
+};
+
+/** Protocol level 2: a new leader asks a session for the locks that it holds. */
+export interface HeldLocksRequest {
+  readonly type: "heldLocks";
+  readonly partition: number;
+  readonly epoch: number;
+  readonly session: number;
+  /** Asks the receiver to forward it to that session. */
+  readonly relay: boolean;
+}
+
+export type JobsRequest =
+  | PartitionRequest
+  | HeldLocksRequest
+  /** `poll`, from protocol level 2, is an offer of a lock whose reply does not wait for the release. */
+  | { readonly type: "offer" | "poll"; readonly partition: number; readonly grant: AnyGrant }
+  | { readonly type: "clock" };
+
+/**
+ * Sends a request to the member with a session, which may be this one. `null` means retry. Never
+ * rejects.
+ */
+export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<T | null>;
+
+/** How long a call tries to reach a leader. */
+export const LEADER_TIMEOUT_MS = 30_000;
+
+/** How long a leader waits for a polled holder, in leases. A holder reports a release by itself within half that time. */
+export const POLL_TIMEOUT_LEASES = 0.25;
+
+/** The delay after a number of consecutive failures. */
+export function backoffMs(failures: number): number {
+  return Math.min(250, 5 * 2 ** failures);
+}
+
+/** The error of a call that no leader acknowledged. */
+export function leaderTimeoutError(
+  action: string,
+  name: string,
+  { state, partition }: { readonly state: State; readonly partition: number },
+): ClusterError {
+  const cause = tooFewReplicas(state, partition) ?? "see cluster.health";
+  return new ClusterError(
+    "noMajority",
+    `Cannot ${action} as no leader of "${name}" acknowledged it in time: ${cause}`,
+  );
+}
+
+/** The error of a call that exceeds a replica's storage limit. */
+export function fullError(action: string, name: string): ClusterError {
+  return new ClusterError(
+    "full",
+    `Cannot ${action} as a member with a replica of "${name}" is full: delete data, or add members`,
+  );
+}

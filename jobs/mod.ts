@@ -1,0 +1,10 @@
+/**
+ * Work that must happen once in a cluster: scheduled jobs, locks and singleton tasks.
+ *
+ * @module
+ */
+export { coordinator, type RunCoordinator } from "./api/coordinator.ts";
+export type { JobStats } from "./core/runs.ts";
+export { elect } from "./api/elect.ts";
+export { exclusive, type ExclusiveOptions } from "./api/exclusive.ts";
+export { type Job, type JobRun, once, type OnceOptions } from "./api/once.ts";

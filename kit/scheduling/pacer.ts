@@ -1,0 +1,238 @@
+/**
+ * Runs user code in slices, so that many short handlers never form one long turn of the event loop.
+ *
+ * Calls that have piled up, as in a failover, complete together. Run at once, their handlers would
+ * outlast elections and leases, and so cause the next failover.
+ *
+ * @module
+ */
+import type { Clock } from "../clock.ts";
+import { microtask } from "./microtask.ts";
+import { Queue } from "../pure/queue.ts";
+
+/** Shorter slices let Node accept more connections than it can serve, as it accepts one in each turn. */
+const SLICE_MS = 25;
+const OVERLOAD_MS = 250;
+/** An overload is reported once it has lasted this long, and then again at this interval. */
+const REPORT_INTERVAL_MS = 1_000;
+/** The mean cost follows about this many handlers. */
+const COST_SAMPLES = 32;
+/**
+ * A handler resumes some microtasks after its result, and its cost shows only then. Costly handlers
+ * therefore get this many before the next result; cheap ones get one.
+ */
+const COSTLY_MICROTASKS = 16;
+const COSTLY_MS = 0.05;
+
+/** Options of {@link Pacer}. */
+export interface PacerOptions {
+  readonly clock: Clock;
+  /** Calls back in a later turn, after sockets were polled. */
+  readonly defer: (act: () => void) => void;
+  /** Called about once a second while an overload lasts, with the current wait. */
+  readonly onOverload?: (waitMs: number) => void;
+}
+
+interface Waiter {
+  /** Cleared by an abort. */
+  settle: ((value: never) => void) | undefined;
+  readonly value: unknown;
+  readonly sinceMs: number;
+  readonly abort: Abort | undefined;
+}
+
+interface Abort {
+  readonly signal: AbortSignal;
+  readonly reject: (reason: unknown) => void;
+}
+
+/**
+ * See the module. Results wait in one line, in order. Starts of user code wait in another, since they
+ * hold a lock, a claim or a bounded backlog. The lines take turns to be first in a slice.
+ *
+ * The lines have no bound of their own: a waiting result is smaller than its caller's state.
+ */
+export class Pacer {
+  readonly #options: PacerOptions;
+  readonly #results = new Queue<Waiter>();
+  readonly #starts = new Queue<Waiter>();
+  /** One listener serves all waiters of a signal, as an `EventTarget` takes linear time for each. */
+  readonly #bySignal = new Map<AbortSignal, Set<Waiter>>();
+  #sliceMs = SLICE_MS;
+  /** When user code first ran in this turn. */
+  #sliceStartMs: number | undefined;
+  #areStartsFirst = false;
+  #isReleasing = false;
+  #releasedMs = 0;
+  #microtasksLeft = 0;
+  #meanCostMs = 0;
+  #overloadedMs = -Infinity;
+  #reportDueMs = Infinity;
+  readonly #afterResults: (() => void)[] = [];
+
+  constructor(options: PacerOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a result waits, which a later one must not overtake. */
+  get hasResults(): boolean {
+    return this.#results.size > 0;
+  }
+
+  /** Whether a callback may run now. If not, {@link resume} tells when. */
+  get hasTime(): boolean {
+    return this.#elapsedMs(this.#options.clock.now()) < this.#sliceMs;
+  }
+
+  /** Whether new work would wait for more than a quarter of a second, in the lines or behind this turn. */
+  get isOverloaded(): boolean {
+    const nowMs = this.#options.clock.now();
+    return this.#sliceMs < Infinity &&
+      this.#checkOverload(Math.max(this.#elapsedMs(nowMs), this.#waitMs(nowMs)), nowMs);
+  }
+
+  /** {@link isOverloaded}, for the lines alone. */
+  get hasBacklog(): boolean {
+    return this.#waitMs(this.#now()) > OVERLOAD_MS;
+  }
+
+  /** Settles as `promise` does, when its turn has come. Until then, an abort rejects it at once. */
+  pace<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const abort = signal && { signal, reject };
+      promise.then(
+        (value) => this.#add(this.#results, resolve, value, abort),
+        (error) => signal?.aborted ? reject(error) : this.#add(this.#results, reject, error, abort),
+      );
+    });
+  }
+
+  /** Resolves when user code may start. @throws The reason of `signal`. */
+  start(signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) =>
+      this.#add(this.#starts, resolve, undefined, signal && { signal, reject })
+    );
+  }
+
+  /** Calls `act` in a later slice, after {@link hasTime} was false. */
+  resume(act: () => void): void {
+    this.#starts.push({ settle: act, value: undefined, sinceMs: this.#now(), abort: undefined });
+    if (!this.#isReleasing) this.#releaseSoon();
+  }
+
+  /** Calls `act` in this turn, after the results that fit its slice, so that their handlers' calls form one batch. */
+  batch(act: () => void): void {
+    if (this.#isReleasing) this.#afterResults.push(act);
+    else microtask(act);
+  }
+
+  /** Stops pacing, as there is no lease left to protect. */
+  close(): void {
+    this.#sliceMs = Infinity;
+    if (!this.#isReleasing) this.#releaseSoon();
+  }
+
+  #now(): number {
+    return this.#options.clock.now();
+  }
+
+  /** The age of this turn's slice, which begins with the first call. */
+  #elapsedMs(nowMs: number): number {
+    if (this.#sliceStartMs === undefined) {
+      this.#sliceStartMs = nowMs;
+      this.#options.defer(this.#endTurn);
+    }
+    return nowMs - this.#sliceStartMs;
+  }
+
+  #waitMs(nowMs: number): number {
+    const oldestMs = Math.min(
+      this.#results.at(0)?.sinceMs ?? nowMs,
+      this.#starts.at(0)?.sinceMs ?? nowMs,
+    );
+    return Math.max(nowMs - oldestMs, (this.#results.size + this.#starts.size) * this.#meanCostMs);
+  }
+
+  #add(line: Queue<Waiter>, settle: Waiter["settle"], value: unknown, abort?: Abort): void {
+    if (abort?.signal.aborted) return abort.reject(abort.signal.reason);
+    const nowMs = this.#now();
+    const waiter = { settle, value, sinceMs: nowMs, abort };
+    line.push(waiter);
+    if (!this.#isReleasing) this.#release(nowMs);
+    if (abort === undefined || waiter.settle === undefined) return;
+    if (this.#bySignal.get(abort.signal)?.add(waiter)) return;
+    this.#bySignal.set(abort.signal, new Set([waiter]));
+    abort.signal.addEventListener("abort", this.#onAbort);
+  }
+
+  /** Releases one waiter if the slice has time, and returns for the next after its handler. */
+  #release(nowMs: number): void {
+    const isStart = this.#starts.size > 0 && (this.#areStartsFirst || this.#results.size === 0);
+    const line = isStart ? this.#starts : this.#results;
+    this.#isReleasing = line.size > 0 && this.#elapsedMs(nowMs) < this.#sliceMs;
+    if (!this.#isReleasing) {
+      if (this.#afterResults.length > 0) this.#afterResults.splice(0).forEach(microtask);
+      return;
+    }
+    const waiter = line.shift();
+    const { settle, value } = waiter;
+    this.#forget(waiter);
+    this.#releasedMs = nowMs;
+    this.#microtasksLeft = this.#meanCostMs < COSTLY_MS ? 0 : COSTLY_MICROTASKS;
+    try {
+      settle?.(value as never);
+    } finally {
+      microtask(this.#afterHandler);
+    }
+  }
+
+  readonly #afterHandler = (): void => {
+    if (this.#microtasksLeft-- > 0) return microtask(this.#afterHandler);
+    const nowMs = this.#now();
+    this.#meanCostMs += (nowMs - this.#releasedMs - this.#meanCostMs) / COST_SAMPLES;
+    this.#release(nowMs);
+  };
+
+  #releaseSoon(): void {
+    this.#isReleasing = true;
+    microtask(() => this.#release(this.#now()));
+  }
+
+  readonly #endTurn = (): void => {
+    this.#sliceStartMs = undefined;
+    if (this.#results.size + this.#starts.size === 0) return;
+    this.#areStartsFirst = !this.#areStartsFirst;
+    if (!this.#isReleasing) this.#releaseSoon();
+    const nowMs = this.#now();
+    this.#checkOverload(this.#waitMs(nowMs), nowMs);
+  };
+
+  /** An application that refuses requests keeps the wait near the limit, so short dips end no overload. */
+  #checkOverload(waitMs: number, nowMs: number): boolean {
+    if (waitMs <= OVERLOAD_MS) return false;
+    const isNew = nowMs - this.#overloadedMs > REPORT_INTERVAL_MS;
+    this.#overloadedMs = nowMs;
+    if (isNew || nowMs >= this.#reportDueMs) {
+      this.#reportDueMs = nowMs + REPORT_INTERVAL_MS;
+      if (!isNew) this.#options.onOverload?.(waitMs);
+    }
+    return true;
+  }
+
+  readonly #onAbort = ({ target }: Event): void => {
+    const signal = target as AbortSignal;
+    for (const waiter of this.#bySignal.get(signal) ?? []) {
+      this.#forget(waiter);
+      waiter.abort!.reject(signal.reason);
+    }
+  };
+
+  #forget(waiter: Waiter): void {
+    waiter.settle = undefined;
+    const signal = waiter.abort?.signal;
+    const waiters = signal && this.#bySignal.get(signal);
+    if (!waiters?.delete(waiter) || waiters.size > 0) return;
+    this.#bySignal.delete(signal!);
+    signal!.removeEventListener("abort", this.#onAbort);
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * The engine's side of a queue's handle. Arguments are valid, and data is encoded.
+ *
+ * @module
+ */
+import { hasFeature } from "../../../coordination/core/features.ts";
+import type { Endpoint } from "../../../coordination/engine.ts";
+import type { CallOptions } from "../../../kit/calls.ts";
+import type { StoreContext } from "../../../store/client/member.ts";
+import { addBatchesOf } from "./add_batches.ts";
+import type { Add, Command, FailedPage, Query, TaskOutcome } from "../core/commands.ts";
+import { queueCountersOf } from "./counters.ts";
+import { type Policies, policiesOf } from "./policies.ts";
+import { addErrorOf } from "./responses.ts";
+import { outcomeOf } from "./results.ts";
+import { failedPage, sendCommand, sendQuery } from "./send.ts";
+
+interface Settings {
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const QUEUES: Endpoint<QueueEndpoint> = {
+  name: "queues",
+  create: (context: StoreContext) => new QueueEndpoint(context),
+  methods: {
+    add: "request",
+    command: "request",
+    query: "request",
+    failedPage: "request",
+    outcome: "request",
+    configure: "request",
+    isPaused: "request",
+    declare: "notification",
+  },
+};
+
+/** See the module. */
+export class QueueEndpoint {
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+  }
+
+  /** Resolves to the id. @param isGenerated Whether no other task can have that id. */
+  async add(
+    partition: number,
+    command: Add,
+    id: string,
+    key: string | undefined,
+    isGenerated: boolean,
+    settings?: Settings,
+  ): Promise<string> {
+    const context = this.#context;
+    const { queue, onDuplicate } = command;
+    const signal = settings?.signal;
+    const stats = queueCountersOf(context).of(queue).adds;
+    stats.count++;
+    const isOrdered = key !== undefined || onDuplicate === "replace";
+    const isBatched = isGenerated && onDuplicate !== "replace" && signal === undefined &&
+      hasFeature(context.data, "addBatches");
+    const batches = addBatchesOf(context);
+    const refusal =
+      await (isBatched
+        ? batches.add(partition, command, stats, key)
+        : batches.addAlone(partition, command, { signal, stats, isOrdered }));
+    if (refusal === null) return id;
+    const error = addErrorOf(refusal, queue, id);
+    stats.addFailure(error);
+    throw error;
+  }
+
+  command(partition: number, command: Command, settings: Settings): Promise<string | null> {
+    return sendCommand(this.#afterAdds(), partition, command, settings);
+  }
+
+  /** Resolves to the results of the partitions that have tasks of the queue. */
+  async query<Part>(query: Query, { signal }: Settings): Promise<readonly Part[]> {
+    const context = this.#afterAdds();
+    const results = await Promise.all(
+      context.state.partitions.map((_, partition) =>
+        sendQuery<Part>(context, partition, query, signal)
+      ),
+    );
+    return results.filter((result) => result !== undefined);
+  }
+
+  failedPage(
+    queue: string,
+    partition: number,
+    cursor: number,
+    { signal }: Settings,
+  ): Promise<FailedPage> {
+    return failedPage(this.#afterAdds(), queue, partition, cursor, signal);
+  }
+
+  outcome(
+    task: Parameters<typeof outcomeOf>[1],
+    maxWaitMs: number | undefined,
+    { signal }: Required<CallOptions>,
+  ): Promise<TaskOutcome> {
+    return outcomeOf(this.#context, task, signal, maxWaitMs);
+  }
+
+  configure(...args: Parameters<Policies["commit"]>): Promise<void> {
+    return policiesOf(this.#afterAdds()).commit(...args);
+  }
+
+  async isPaused(queue: string, { signal }: Settings): Promise<boolean> {
+    const context = this.#afterAdds();
+    // After a commit, this member's state is current.
+    await context.propose({ type: "advance", past: 0 }, signal);
+    return policiesOf(context).recordOf(queue)?.paused === true;
+  }
+
+  declare(...args: Parameters<Policies["declare"]>): void {
+    policiesOf(this.#context).declare(...args);
+  }
+
+  /** Sends the open batch, so that no later call overtakes it. */
+  #afterAdds(): StoreContext {
+    addBatchesOf(this.#context).flush();
+    return this.#context;
+  }
+}

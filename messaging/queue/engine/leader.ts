@@ -1,0 +1,270 @@
+/**
+ * Drives the queues of the partitions that this member leads: it loads their indexes, lets delayed
+ * tasks come due, wakes workers, and recovers the tasks of members that have stopped.
+ *
+ * @module
+ */
+import { setMaxListeners } from "node:events";
+import { hasFeature } from "../../../coordination/core/features.ts";
+import type { State } from "../../../coordination/core/state.ts";
+import { detached } from "../../../kit/context.ts";
+import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
+import type { StoreContext } from "../../../store/client/member.ts";
+import type { Procedure } from "../../../store/core/procedure.ts";
+import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
+import { type Loads, loadsOf } from "../../../jobs/engine/loads.ts";
+import { type Command, decodeCommand, type Query } from "../core/commands.ts";
+import { loadTasks } from "../core/load.ts";
+import { PartitionQueues } from "../core/partition_queues.ts";
+import { evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
+import { stateKey, taskKey, type TaskState } from "../core/records.ts";
+import { failureOf } from "./failures.ts";
+import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
+import { policiesOf } from "./policies.ts";
+import { Recovery } from "./recovery.ts";
+import { ENDED, ResultWaiters, type TaskAddress } from "./results.ts";
+import { sendCommand } from "./send.ts";
+import { traceOf, withoutMessage } from "./trace.ts";
+import { Watches } from "./watches.ts";
+
+/** Timers do not follow the wall clock, so due times are checked at least this often. */
+const MAX_TIMER_MS = 1_000;
+/** Per queue, partition and turn of the event loop. */
+const MAX_PROMOTED = 1_024;
+const RETRY_MS = 50;
+
+interface Led {
+  readonly partition: number;
+  readonly leader: PartitionLeader;
+  /** Set once the tasks are loaded. */
+  queues: PartitionQueues | undefined;
+  /** The queues with an `expire` in flight. */
+  readonly expiring: Set<string>;
+}
+
+/** For `queueLeaderOf`. */
+export function createQueueLeader(context: StoreContext): QueueLeader {
+  return detached(() => new Leader(context));
+}
+
+class Leader implements QueueLeader {
+  readonly #context: StoreContext;
+  readonly #led = new Map<number, Led>();
+  readonly #loads: Loads;
+  readonly #watches: Watches;
+  readonly #closed = new AbortController();
+  readonly #recovery: Recovery;
+  readonly #waiters: ResultWaiters;
+  #records: State["queues"];
+  #timerDueMs = Infinity;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    this.#loads = loadsOf(context);
+    this.#watches = new Watches(context.clock, context.local.leaseMs);
+    setMaxListeners(0, this.#closed.signal);
+    this.#recovery = new Recovery(context, this.#closed.signal);
+    this.#waiters = new ResultWaiters(context.clock, context.local.leaseMs);
+    context.rpc.respond(ENDED, (task) => this.#ended(task));
+    context.watchers.subscribe(() => this.#checkPolicies(), () => this.#close());
+    for (const partition of context.state.partitions.keys()) this.update(partition);
+  }
+
+  get queues(): readonly LedQueue[] {
+    const indexes = [...this.#led.values()].flatMap(({ queues }) => [
+      ...queues?.indexes.values() ?? [],
+    ]);
+    return [...Map.groupBy(indexes, ({ queue }) => queue)].map(([name, parts]) => {
+      const sum = { name, bytes: 0, waiting: 0, delayed: 0, active: 0, failed: 0 };
+      let sinceMs = Infinity;
+      for (const { counts, bytes, ready, suspects } of parts) {
+        sum.bytes += bytes;
+        sum.waiting += counts.waiting;
+        sum.delayed += counts.delayed;
+        sum.active += counts.active;
+        sum.failed += counts.failed;
+        sinceMs = Math.min(sinceMs, ready.sinceMs, suspects.sinceMs);
+      }
+      return { ...sum, readySinceMs: sinceMs < Infinity ? sinceMs : undefined };
+    });
+  }
+
+  lastFailureOf(queue: string): ReturnType<QueueLeader["lastFailureOf"]> {
+    let atMs = -Infinity, text: string | null = null;
+    for (const { queues, leader } of this.#led.values()) {
+      const task = queues?.indexes.get(queue)?.latestFailed;
+      if (task === undefined || task.timeMs <= atMs) continue;
+      atMs = task.timeMs;
+      text = leader.core.tail.get(stateKey(queue, task.name)).text;
+    }
+    if (text === null) return undefined;
+    const { error = "", details }: TaskState = JSON.parse(text);
+    return { atMs, trace: traceOf(failureOf(error, details), withoutMessage) };
+  }
+
+  watch(request: Watch): Promise<Ready | null> {
+    const isServed = request.session === this.#context.local.session &&
+      !this.#closed.signal.aborted;
+    return isServed ? this.#watches.watch(request) : Promise.resolve(null);
+  }
+
+  update(partition: number): void {
+    const leader = this.#context.data.leaderOf(partition);
+    const before = this.#led.get(partition);
+    if (before?.leader === leader) return;
+    this.#led.delete(partition);
+    this.#recovery.delete(partition);
+    for (const queue of before?.queues?.indexes.keys() ?? []) {
+      this.#watches.update(queue, partition, undefined);
+    }
+    if (before?.queues?.indexes.size) this.#waiters.checkAll();
+    if (leader === undefined) return;
+    const led = { partition, leader, queues: undefined, expiring: new Set<string>() };
+    this.#led.set(partition, led);
+    detached(() => this.#load(led)).catch((error) =>
+      this.#context.logger.error("a partition's tasks could not be loaded", { partition, error })
+    );
+  }
+
+  #isCurrent({ leader }: Led): boolean {
+    return !leader.core.isClosed && !this.#closed.signal.aborted;
+  }
+
+  /** Until this ends the partition refuses commands, so its committed entries show the end of its log. */
+  async #load(led: Led): Promise<void> {
+    const { partition, leader } = led;
+    const context = this.#context;
+    while (await context.data.lead(partition, leader.epoch) !== leader) {
+      if (!this.#isCurrent(led)) return;
+      await pauseAtMost(context.clock, RETRY_MS, this.#closed.signal);
+    }
+    const queues = new PartitionQueues(
+      leader.epoch,
+      (key) => leader.core.tail.get(key).text,
+      policiesOf(context).recordOf,
+    );
+    await this.#loads.run(loadTasks(leader.replica.entries, queues), () => this.#isCurrent(led));
+    if (!this.#isCurrent(led) || this.#led.get(partition) !== led) return;
+    led.queues = queues;
+    leader.core.executor.procedure = this.#procedureOf(led, queues);
+    for (const queue of queues.indexes.keys()) this.#publish(led, queue);
+    this.#recovery.add(partition, queues, () => this.#isCurrent(led));
+  }
+
+  #procedureOf(led: Led, queues: PartitionQueues): Procedure {
+    const { data } = this.#context;
+    const { tail } = led.leader.core;
+    const { isAbandoned } = this.#recovery;
+    return {
+      call: ({ text }, { wallMs }, isFull) => {
+        const command = decodeCommand(text ?? "");
+        if (command === undefined || command.type === "renew" || isQuery(command)) {
+          return { writes: [], result: null };
+        }
+        const outcome = queues.step(command, {
+          wallMs: Math.floor(wallMs),
+          queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
+          keepsDetails: hasFeature(data, "failureDetails"),
+          marksSuspects: hasFeature(data, "suspectTasks"),
+          isFull,
+          isAbandoned,
+        });
+        this.#publish(led, command.queue);
+        this.#recovery.executed(command);
+        this.#waiters.written(outcome.writes);
+        return outcome;
+      },
+      grows({ text }) {
+        const command = decodeCommand(text ?? "");
+        return command?.type === "add" ? queues.grows(command) : command?.type === "addBatch";
+      },
+      budgetKeyOf({ key, text }) {
+        const command = decodeCommand(text ?? "");
+        return command === undefined ? key : taskKey(command.queue, "");
+      },
+      respond({ text }, result) {
+        const command = result.startsWith("[") ? decodeCommand(text ?? "") : undefined;
+        return command?.type === "claim" ? withData(tail, command.queue, result) : result;
+      },
+      query: ({ text }, { wallMs }) => {
+        const query = decodeCommand(text ?? "");
+        if (query?.type === "result") {
+          return JSON.stringify(evaluateResult(tail, queues, query, wallMs));
+        }
+        const index = query && queues.indexes.get(query.queue);
+        if (query?.type === "renew") return JSON.stringify(this.#recovery.renew(index, query));
+        return index && isQuery(query) ? JSON.stringify(evaluateQuery(tail, index, query)) : null;
+      },
+    };
+  }
+
+  #ended(task: TaskAddress): boolean | Promise<boolean> {
+    const led = this.#led.get(task.partition);
+    if (led?.queues === undefined || !this.#isCurrent(led)) return false;
+    return this.#waiters.wait(task, () => {
+      const status = led.queues!.indexes.get(task.queue)?.tasks.get(task.name)?.status;
+      return status === undefined || status === "failed" || this.#led.get(task.partition) !== led;
+    });
+  }
+
+  /** The clock that commands are evaluated with. */
+  get #wallMs(): number {
+    return this.#context.data.expiryClock.now(false).wallMs;
+  }
+
+  #publish({ partition, queues, expiring }: Led, queue: string): void {
+    const index = queues!.indexes.get(queue);
+    index?.configure(queues!.recordOf(queue));
+    this.#watches.update(queue, partition, index);
+    if (index === undefined) return;
+    const dueMs = Math.min(index.nextDueMs, expiring.has(queue) ? Infinity : index.nextExpiryMs);
+    if (dueMs >= this.#timerDueMs || this.#closed.signal.aborted) return;
+    const wallMs = this.#wallMs;
+    const waitMs = Math.max(0, Math.min(dueMs - wallMs, MAX_TIMER_MS));
+    this.#timerDueMs = Math.min(dueMs, wallMs + waitMs);
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#context.clock.setTimer(Math.ceil(waitMs), this.#promote);
+  }
+
+  readonly #promote = (): void => {
+    const wallMs = this.#wallMs;
+    this.#timerDueMs = Infinity;
+    for (const led of this.#led.values()) {
+      for (const index of led.queues?.indexes.values() ?? []) {
+        index.promote(wallMs, MAX_PROMOTED);
+        if (index.nextExpiryMs <= wallMs) void this.#expire(led, index.queue);
+        this.#publish(led, index.queue);
+      }
+    }
+  };
+
+  async #expire(led: Led, queue: string): Promise<void> {
+    if (led.expiring.has(queue)) return;
+    led.expiring.add(queue);
+    await sendCommand(this.#context, led.partition, { type: "expire", queue }).catch(() => {});
+    // Spaces the retries, and lets tasks that expire close together share a command.
+    await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal);
+    led.expiring.delete(queue);
+    if (this.#led.get(led.partition) === led) this.#publish(led, queue);
+  }
+
+  #checkPolicies(): void {
+    if (this.#records === (this.#records = this.#context.state.queues)) return;
+    for (const led of this.#led.values()) {
+      for (const queue of led.queues?.indexes.keys() ?? []) this.#publish(led, queue);
+    }
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#cancelTimer?.();
+    this.#watches.close();
+    this.#waiters.close();
+  }
+}
+
+function isQuery(command: Command | Query): command is Query {
+  return command.type === "stats" || command.type === "failed" || command.type === "find" ||
+    command.type === "result";
+}

@@ -1,0 +1,77 @@
+import { encodeResult } from "./data.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { parseTaskName } from "../core/records.ts";
+import { decodeMutable } from "../../../store/values.ts";
+import type { TaskHandler } from "./task_handler.ts";
+import type { Held } from "../../../coordination/leaderships.ts";
+import { callGuarded } from "../../../kit/guard.ts";
+import type { Pacer } from "../../../kit/scheduling/pacer.ts";
+
+/** The result of a task whose claim ended while it waited for its turn. */
+export const DECLINED = false;
+
+/**
+ * Runs a task on the application side, and resolves to its encoded result if that is kept.
+ *
+ * @param startByMs The wall time after which the task may have gone to another worker.
+ * @param onStart Called just before the handler.
+ */
+export type TaskRunner = (
+  name: string,
+  attempt: number,
+  token: number,
+  data: string,
+  keepsResult: boolean,
+  startByMs: number,
+  abort: { readonly signal: AbortSignal },
+  onStart?: () => unknown,
+) => Promise<string | undefined | typeof DECLINED>;
+
+/** The tasks that come from an engine on another thread. */
+export interface RelayedTasks {
+  /** Gets their signals. */
+  readonly running: Set<Pick<Held, "signal">>;
+  readonly pacer: Pacer;
+}
+
+/** Wraps a user's handler. */
+export function runnerOf(
+  handler: TaskHandler<unknown>,
+  wallMs: () => number,
+  relayed?: RelayedTasks,
+): TaskRunner {
+  return async (name, attempt, token, data, keepsResult, startByMs, abort, onStart) => {
+    if (startByMs < Infinity && wallMs() >= startByMs) throw leaseExpired();
+    const { id, key } = parseTaskName(name);
+    try {
+      if (startByMs < Infinity && relayed !== undefined) {
+        relayed.running.add(abort);
+        await relayed.pacer.start();
+        if (abort.signal.aborted || wallMs() >= startByMs) return DECLINED;
+      }
+      if (onStart !== undefined) callGuarded(onStart, () => {}); // the engine has ended
+      const returned = await handler(
+        Object.freeze({
+          id,
+          key,
+          data: decodeMutable(data),
+          attempt,
+          token,
+          get signal() {
+            return abort.signal;
+          },
+        }),
+      );
+      return keepsResult ? encodeResult(returned) : undefined;
+    } finally {
+      relayed?.running.delete(abort);
+    }
+  };
+}
+
+export function leaseExpired(): ClusterError {
+  return new ClusterError(
+    "gone",
+    "The worker's lease has expired: it could not reach the cluster, or was blocked for 'stalledAfterMs'",
+  );
+}

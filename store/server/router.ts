@@ -1,0 +1,140 @@
+/**
+ * Routes each operation to its partition's leader, on this member or a peer, and each replication
+ * request to the follower.
+ *
+ * @module
+ */
+import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
+import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import {
+  ABSENT,
+  AWAIT_COMMIT,
+  done,
+  type Operation,
+  REFUSED,
+  type Result,
+} from "../core/operation.ts";
+import { END_CURSOR } from "../table/table.ts";
+import type { PeerHandlers } from "../wire/peers.ts";
+import type { Follower } from "./follower.ts";
+import type { LeadersHost } from "./leaders.ts";
+import type { PartitionLeader } from "./partition_leader.ts";
+
+/** The parts of the data plane that {@link Router} uses. */
+export type RouterHost = Pick<
+  LeadersHost,
+  | "assignments"
+  | "context"
+  | "dataChanged"
+  | "database"
+  | "epochOf"
+  | "hasData"
+  | "onLeader"
+  | "peers"
+  | "proposals"
+  | "replicas"
+>;
+
+/** What a partition without data responds. Other operations first commit that it has data. */
+const EMPTY_RESULTS: Partial<Record<Operation["type"], Result>> = {
+  get: ABSENT,
+  query: done(null),
+  scan: { type: "page", entries: [], cursor: END_CURSOR },
+  clear: done(JSON.stringify([0, END_CURSOR])),
+};
+
+/** See the module. */
+export class Router {
+  /** Serves peers. A request waits for the version of the assignment that its sender has seen. */
+  readonly handlers: PeerHandlers;
+  readonly #host: RouterHost;
+  readonly #leaders: ReadonlyMap<number, PartitionLeader>;
+  readonly #follower: Follower;
+  #isClosed = false;
+
+  constructor(host: RouterHost, leaders: ReadonlyMap<number, PartitionLeader>, follower: Follower) {
+    const { assignments } = this.#host = host;
+    this.#leaders = leaders;
+    this.#follower = follower;
+    this.handlers = {
+      execute: ({ partition, version, body }, reply) => {
+        if (assignments.has(partition, version)) this.#execute(partition, body, reply);
+        else {assignments.await(partition, version, () => {
+            // The caller may know that its store is persisted now.
+            if (this.#host.database && !assignments.has(partition, version)) {
+              reply.resolve(REFUSED.notLeader);
+            } else this.#execute(partition, body, reply);
+          });}
+      },
+      replicate: ({ partition, version, body }, reply) => {
+        if (assignments.has(partition, version)) this.#replicate(partition, body, reply);
+        else assignments.await(partition, version, () => this.#replicate(partition, body, reply));
+      },
+    };
+  }
+
+  /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
+  route(partition: number, body: Operation, callback: Callback<Result>): void {
+    if (this.#host.database?.awaitsPolicy(body)) return callback.resolve(REFUSED.busy);
+    const leader = this.#host.assignments.leaderOf(partition);
+    if (
+      this.#leaders.has(partition) || leader === undefined ||
+      leader.id === this.#host.context.local.member
+    ) {
+      return this.#execute(partition, body, callback);
+    }
+    const version = this.#host.assignments.state.partitions[partition]!.version;
+    this.#host.peers.execute(leader.addr, { partition, version, body }, callback);
+  }
+
+  /** Refuses further replication requests. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
+    if (this.#host.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
+    const awaitsWrites = operation.type === "get" && operation.argument === AWAIT_COMMIT;
+    const storing = awaitsWrites ? this.#host.proposals.storing(partition) : undefined;
+    if (storing !== undefined) {
+      return void storing.then(() => this.#execute(partition, operation, reply));
+    }
+    const leader = this.#leaders.get(partition);
+    if (leader !== undefined) {
+      const isCall = operation.type === "call" || operation.type === "query";
+      if (isCall && leader.core.executor.procedure === undefined) {
+        this.#host.onLeader(partition, true);
+      }
+      // A handoff has begun its last flush, which this write would miss.
+      if (
+        operation.leaderOnly && this.#host.database && !this.#host.context.leaderships.of(partition)
+      ) {
+        operation = { ...operation, leaderOnly: false };
+      }
+      return leader.execute(operation, reply);
+    }
+    const epoch = this.#host.epochOf(partition);
+    if (epoch === undefined || this.#host.hasData(partition)) {
+      return reply.resolve(REFUSED.notLeader);
+    }
+    const result = EMPTY_RESULTS[operation.type];
+    if (result !== undefined) return reply.resolve(result);
+    void this.#host.proposals.markStored(partition, epoch).then(() => {
+      if (this.#leaders.has(partition)) this.#execute(partition, operation, reply);
+      else reply.resolve(REFUSED.notLeader);
+    });
+  }
+
+  #replicate(partition: number, request: ReplicaRequest, reply: Callback<ReplicaResponse>): void {
+    const { journal, hasDiskFailed } = this.#host.replicas;
+    const isAvailable = !hasDiskFailed && !this.#isClosed &&
+      this.#host.assignments.has(partition, 1);
+    const response = isAvailable ? this.#follower.handle(partition, request) : undefined;
+    if (response === undefined) {
+      return reply.reject(new NoResponseError("This member accepts no data now"));
+    }
+    this.#host.dataChanged();
+    if (journal === undefined) reply.resolve(response);
+    else journal.afterSync(() => reply.resolve(response));
+  }
+}
