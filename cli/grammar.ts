@@ -85,7 +85,7 @@ const DEFINITIONS = {
     options: ["prefix", "limit", "all", ...SECRET_OPTIONS],
   },
   locks: {
-    help: "show who holds and awaits locks and singleton tasks",
+    help: "show who holds and awaits locks and singletons",
     options: ["prefix", ...SECRET_OPTIONS],
   },
   stores: {

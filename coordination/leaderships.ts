@@ -11,7 +11,7 @@ import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
 import { changedPartitions } from "./core/replicas/changed_partitions.ts";
 
-/** Exclusive ownership of a leadership, lock or singleton task. */
+/** Exclusive ownership of a leadership, lock or singleton. */
 export interface Held {
   /**
    * Fencing token, larger than every previous owner's. Pass it to external systems and have them
@@ -249,7 +249,7 @@ export class Leaderships {
     void ending.then(release);
   }
 
-  /** Tasks that ignore their signal are abandoned, but not those that a blocked thread has yet to abort. */
+  /** Work that ignores its signal is abandoned, but not work that a blocked thread has yet to abort. */
   #afterDrainTimeout(act: () => void): () => void {
     const { clock, drainTimeoutMs, caughtUp } = this.#options;
     if (caughtUp === undefined) return clock.setTimer(drainTimeoutMs, act);

@@ -1,5 +1,5 @@
 /**
- * Work that must happen once in a cluster: scheduled jobs, locks and singleton tasks.
+ * Work that must happen once in a cluster: scheduled jobs, locks and singletons.
  *
  * @module
  */

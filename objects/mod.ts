@@ -1,5 +1,5 @@
 /**
- * Stateful objects, scheduled jobs, locks and singleton tasks, each on one member at a time.
+ * Stateful objects, scheduled jobs, locks and singletons, each on one member at a time.
  *
  * @module
  */

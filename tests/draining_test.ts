@@ -18,7 +18,7 @@ const KINDS = {
     return queue(cluster, "q").add(1);
   },
   "a job": ({ cluster, key, work }) => once(cluster, key, "* * * * * *", work),
-  "a singleton task": ({ cluster, key, work }) =>
+  "a singleton": ({ cluster, key, work }) =>
     elect(cluster, key, ({ signal }) => untilAborted(signal).then(work)),
   "a lock's holder": ({ cluster, key, work }) => exclusive(cluster, key, work),
   "a hook": ({ callbacks, work }) => callbacks.hook = work,

@@ -114,7 +114,7 @@ async function runJob(invocation: Invocation, name: string): Promise<Outcome> {
   return "done";
 }
 
-/** `locks`: locks and singleton tasks. */
+/** `locks`: locks and singletons. */
 export async function locks(invocation: Invocation): Promise<Outcome> {
   const inventory = await detailedInventory(invocation);
   const nowMs = Date.now();
@@ -131,8 +131,8 @@ export async function locks(invocation: Invocation): Promise<Outcome> {
     );
   return report(invocation, inventory, ["locks", "singletons"], [
     holders("LOCK", "WAITERS", inventory.locks),
-    holders("SINGLETON TASK", "STANDBY", inventory.singletons),
-  ], "No lock is held, and there are no singleton tasks.");
+    holders("SINGLETON", "STANDBY", inventory.singletons),
+  ], "No lock is held, and there are no singletons.");
 }
 
 /** `stores`: what fills the memory. */

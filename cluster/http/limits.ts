@@ -4,7 +4,7 @@ import { assertBoolean, optionsOf } from "../../kit/pure/arguments.ts";
 /** Options of `cluster.api()`. Each limit is an integer of 1 or more; those for headers and connections are your server's. */
 export interface ApiOptions {
   /**
-   * Whether the dashboard and `/status` show the names of locks and singleton tasks, and what jobs threw. Everyone who reaches
+   * Whether the dashboard and `/status` show the names of locks and singletons, and what jobs threw. Everyone who reaches
    * these routes then sees them, so put them behind your login. It has no effect in a cluster without a `secret`.
    *
    * @default {false}

@@ -32,7 +32,7 @@ async function setUp(mode) {
 }
 
 describe("a module that Vite loads again", needs("env"), () => {
-  it("replaces its workers, objects, singleton tasks and subscriptions", async () => {
+  it("replaces its workers, objects, singletons and subscriptions", async () => {
     await using dev = await setUp("development");
     const { cluster, coordination } = dev;
     const [mail, news] = [

@@ -5,14 +5,14 @@
  */
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 
-/** A lock or a singleton task. */
+/** A lock or a singleton. */
 export interface HolderStatus {
   readonly name: string;
   /** `undefined` between two holders, or while the holder does not respond. */
   readonly holder?: string | undefined;
   readonly sinceMs?: number | undefined;
   readonly token?: number | undefined;
-  /** The calls that wait for a lock, or the members that could take over a task. */
+  /** The calls that wait for a lock, or the members that could take over a singleton. */
   readonly waiters: readonly { readonly member: string; readonly count: number }[];
 }
 
@@ -130,7 +130,7 @@ export interface Inventory {
 
 /** Selects from an inventory. */
 export interface InventoryQuery {
-  /** Whether to include the names of locks and singleton tasks, and error texts. */
+  /** Whether to include the names of locks and singletons, and error texts. */
   readonly details: boolean;
   /** Of names. */
   readonly prefix: string;

@@ -190,10 +190,10 @@ ${scrolling("Object kinds", facts(["Kind", "Live", "Events", "Members"], rows))}
 
 function locks(inventory: Inventory, nowMs: number): Markup {
   const { counts, locks, singletons = [] } = inventory;
-  const title = head("Locks and singleton tasks", inventory, ["locks", "singletons"]);
+  const title = head("Locks and singletons", inventory, ["locks", "singletons"]);
   const totals = markup`<p>${counted(counts.locks, "lock")} held, ${
     counted(counts.lockWaiters, "call")
-  } waiting, ${counted(counts.singletons, "singleton task")} running</p>`;
+  } waiting, ${counted(counts.singletons, "singleton")} running</p>`;
   if (locks === undefined) {
     return markup`${title}${totals}<p><small>Names and holders need the secret: run <code>ck-cluster locks</code>.</small></p>`;
   }
@@ -203,9 +203,9 @@ function locks(inventory: Inventory, nowMs: number): Markup {
     one.sinceMs !== undefined && relative(one.sinceMs, nowMs),
     waitersOf(one),
   ];
-  const rows = [...locks.map(row("lock")), ...singletons.map(row("task"))];
+  const rows = [...locks.map(row("lock")), ...singletons.map(row("singleton"))];
   return markup`${title}${
-    scrolling("Locks and singleton tasks", facts(["Name", "Holder", "Since", "Waiting"], rows))
+    scrolling("Locks and singletons", facts(["Name", "Holder", "Since", "Waiting"], rows))
   }`;
 }
 

@@ -62,7 +62,7 @@ function runOf(engine: Engine, { run }: Work, disposed: AbortSignal): Work["run"
   };
 }
 
-/** Declares a job or singleton task, now or as soon as the member has started. */
+/** Declares a job or singleton, now or as soon as the member has started. */
 export function declare(
   cluster: Cluster,
   action: string,

@@ -3,10 +3,10 @@ import type { Held } from "../../coordination/leaderships.ts";
 import { assertFunction } from "../../kit/pure/arguments.ts";
 import { declare } from "./access.ts";
 
-const ACTION = "declare a singleton task";
+const ACTION = "declare a singleton";
 
 /**
- * Keeps a singleton task running on one member at a time: on the leader of its name if that has declared it, else on another member that has. The task is
+ * Keeps a singleton running on one member at a time: on the leader of its name if that has declared it, else on another member that has. The singleton is
  * this member's until `lead.signal` aborts; `task` may return at once, or work until then. The next member begins when its promise has settled,
  * or this member's lease is over. What it throws is logged, and it is restarted after 1 s. May be called before the member starts.
  *
@@ -19,7 +19,7 @@ const ACTION = "declare a singleton task";
  * const coordination = memory();
  * await using cluster = await Cluster.join({ coordination });
  * let polls = false;
- * using _task = elect(cluster, "poller", ({ signal }) => {
+ * using _singleton = elect(cluster, "poller", ({ signal }) => {
  *   polls = true;
  *   signal.addEventListener("abort", () => polls = false);
  * });
@@ -29,9 +29,9 @@ const ACTION = "declare a singleton task";
  * ```
  *
  * @param name The same on all members. 1 to 512 characters.
- * @returns A handle whose disposal stops the task and withdraws this member's candidacy.
+ * @returns A handle whose disposal stops the singleton and withdraws this member's candidacy.
  * @throws {TypeError} When an argument is wrong.
- * @throws {Error} When this member has a task of that name.
+ * @throws {Error} When this member has a singleton of that name.
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function elect(cluster: Cluster, name: string, task: (lead: Held) => unknown): Disposable {

@@ -6,7 +6,7 @@ import type { Cluster, Held } from "../../cluster/mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { elect } from "../mod.ts";
 
-/** Singleton tasks that take a while to stop, and the violations that they observed. */
+/** Singletons that take a while to stop, and the violations that they observed. */
 class Tasks {
   readonly running = new Map<string, Cluster>();
   readonly violations: string[] = [];

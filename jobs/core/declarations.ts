@@ -8,7 +8,7 @@ export interface Plan {
   readonly retry: boolean;
 }
 
-/** A singleton task (tagged `duty`) or a job that a member can run. */
+/** A singleton (tagged `duty`) or a job that a member can run. */
 export type Declaration =
   | { readonly kind: "duty"; readonly name: string }
   | {

@@ -1,5 +1,5 @@
 /**
- * The protocol shared by locks, singleton tasks and jobs. The leader of a name stores a grant,
+ * The protocol shared by locks, singletons and jobs. The leader of a name stores a grant,
  * offers it to its member, and repeats the offer until the reply is final. A final reply never
  * changes, so a later leader may repeat the offer, and a late offer is harmless. Grants are stored
  * and sent as JSON, so a renamed field needs an entry in `../engine/codec.ts`.
@@ -21,7 +21,7 @@ export interface LockGrant extends Grant {
   readonly id: number;
 }
 
-/** One term of a singleton task. */
+/** One term of a singleton. */
 export interface SingletonGrant extends Grant {
   readonly kind: "duty";
   /** The leader epoch that issued it. Orders grants even after a partition has lost its data. */

@@ -16,7 +16,7 @@ const PREFIX = "duty ";
 const LAST_TOKEN = "duties";
 
 /**
- * The singleton tasks of one partition. The first term that the leader grants itself uses the
+ * The singletons of one partition. The first term that the leader grants itself uses the
  * leader epoch as its token and ends with the leadership, so it needs no write. Every other term is
  * stored, and the next leader waits for it.
  */
@@ -63,7 +63,7 @@ export class Singletons {
     else this.#lastToken = Math.max(this.#lastToken, epoch) + 1;
     const token = needsNoWrite ? epoch : this.#lastToken;
     const grant: SingletonGrant = { kind: "duty", name, session, epoch, token };
-    assert(!this.#grants.has(name), "a singleton task has one grant at a time");
+    assert(!this.#grants.has(name), "a singleton has one grant at a time");
     assert(!(token < epoch), "a singleton's token is at least its leader epoch");
     assert(needsNoWrite === (token === epoch), "only an unstored grant has the epoch as its token");
     this.#grants.set(name, grant);

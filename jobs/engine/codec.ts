@@ -1,5 +1,5 @@
 /**
- * The stored and sent names of locks, singleton tasks and jobs, where they differ from those in the
+ * The stored and sent names of locks, singletons and jobs, where they differ from those in the
  * code. This continues `coordination/codec.ts`, which cannot import this layer's types.
  *
  * @module

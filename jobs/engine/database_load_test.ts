@@ -43,7 +43,7 @@ describe("each load of a partition from the database", () => {
     assertEquals(epochs, [1, 4, 6]);
   });
 
-  it("aborts singleton tasks, but neither locks nor runs", () => {
+  it("aborts singletons, but neither locks nor runs", () => {
     const context = newContext();
     const grants = new Grants(context, undefined, () => {});
     const aborted = HISTORY.map((state) => {

@@ -1,5 +1,5 @@
 /**
- * The engine's side of locks, jobs and singleton tasks. The application side chooses the ids.
+ * The engine's side of locks, jobs and singletons. The application side chooses the ids.
  *
  * @module
  */
@@ -51,7 +51,7 @@ export class JobEndpoint {
     this.#locks.delete(id);
   }
 
-  /** Declares a job or singleton task until `signal` aborts. */
+  /** Declares a job or singleton until `signal` aborts. */
   async declare(
     partition: number,
     declaration: Declaration,

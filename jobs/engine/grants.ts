@@ -11,7 +11,7 @@ import { LazyHeld } from "../../coordination/lazy_held.ts";
 /** Names the kinds of grants in messages. */
 export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = Object.freeze({
   lock: "lock",
-  duty: "singleton task",
+  duty: "singleton",
   job: "job",
 });
 
@@ -189,10 +189,10 @@ export class Grants {
     } else if (
       hold.grant.kind === "duty" && hold.latestLoad !== latestLoadOf(this.#context, hold.partition)
     ) {
-      // Other work ends by itself, but an unrecorded singleton task would run beside its successor forever.
+      // Other work ends by itself, but an unrecorded singleton would run beside its successor forever.
       this.#lose(
         hold,
-        new ClusterError("gone", "The task's partition is loaded from the database"),
+        new ClusterError("gone", "The singleton's partition is loaded from the database"),
       );
     }
   }

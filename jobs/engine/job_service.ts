@@ -1,5 +1,5 @@
 /**
- * One member's side of locks, singleton tasks and jobs.
+ * One member's side of locks, singletons and jobs.
  *
  * @module
  */
@@ -120,7 +120,7 @@ export class JobService {
   }
 
   /**
-   * Declares that this member can run a job or singleton task. @returns Withdraws the declaration.
+   * Declares that this member can run a job or singleton. @returns Withdraws the declaration.
    */
   declare(partition: number, declaration: Declaration, work: Work): () => void {
     if (this.#isDraining || this.#context.shutdown.hasBegun) return () => {};

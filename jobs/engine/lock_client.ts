@@ -69,7 +69,7 @@ export class LockClient {
     return [...locks, ...this.#declarations];
   }
 
-  /** Declares a job or singleton task. @returns Withdraws the declaration. */
+  /** Declares a job or singleton. @returns Withdraws the declaration. */
   declare(declaration: Declaration): () => void {
     const changed = () => {
       this.#mustDeclare = true;

@@ -1,5 +1,5 @@
 /**
- * The requests between members about locks, singleton tasks and jobs. They are sent as JSON, so
+ * The requests between members about locks, singletons and jobs. They are sent as JSON, so
  * a renamed tag or field needs an entry in `codec.ts`.
  *
  * @module

@@ -9,7 +9,7 @@ export const JOBS: Method<unknown, unknown> = jsonMethod("jobs", "control");
 /** The member's `JobService`. */
 export const JOB_SERVICE: ServiceKey<{ readonly inventory: JobsInventory }> = { name: "jobs" };
 
-/** One member's part in jobs, locks and singleton tasks, for operators. */
+/** One member's part in jobs, locks and singletons, for operators. */
 export interface JobsInventory {
   /** Those that it schedules. */
   readonly jobs: readonly JobStatus[];

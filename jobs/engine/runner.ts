@@ -9,9 +9,9 @@ import type { Declaration } from "../core/declarations.ts";
 import type { GrantOutcome, Reply, RunGrant, SingletonGrant } from "../core/grant.ts";
 import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
 
-/** The code of a job or singleton task. */
+/** The code of a job or singleton. */
 export interface Work {
-  /** Resolves to `declined` if it has not started. A singleton task settles only after its abort. */
+  /** Resolves to `declined` if it has not started. A singleton settles only after its abort. */
   readonly run: (held: Held, grant: SingletonGrant | RunGrant) => unknown;
   /** After this long the grant fails, whether or not `run` has settled. Default: no limit. */
   readonly timeoutMs?: number | undefined;
@@ -22,11 +22,11 @@ interface Execution {
   readonly grant: SingletonGrant | RunGrant;
   readonly hold: HeldGrant;
   readonly ended: Promise<void>;
-  /** Ends the restart delay of a failed singleton task. */
+  /** Ends the restart delay of a failed singleton. */
   readonly stop: AbortController;
 }
 
-/** Delay before a singleton task that threw is restarted. */
+/** Delay before a singleton that threw is restarted. */
 const RESTART_DELAY_MS = 1_000;
 /** A run without `timeoutMs` counts as hung after this long, if it has also displaced {@link HUNG_AFTER_RUNS}. */
 const HUNG_AFTER_MS = 600_000;
@@ -42,12 +42,12 @@ class RunTimeout extends Error {
   }
 }
 
-/** A key that is unique across jobs and singleton tasks. */
+/** A key that is unique across jobs and singletons. */
 export function keyOf({ kind, name }: Pick<Declaration, "kind" | "name">): string {
   return `${kind} ${name}`;
 }
 
-/** Runs the jobs and singleton tasks that leaders offer to this member. */
+/** Runs the jobs and singletons that leaders offer to this member. */
 export class Runner {
   readonly #context: MemberContext;
   readonly #grants: Grants;
@@ -60,7 +60,7 @@ export class Runner {
     this.#grants = grants;
   }
 
-  /** Whether a job or singleton task is running. */
+  /** Whether a job or singleton is running. */
   get isBusy(): boolean {
     return this.#executions.values().some(({ hold }) => !hold.hasEnded);
   }
@@ -73,7 +73,7 @@ export class Runner {
   }
 
   /**
-   * Accepts offers for a declaration. @returns Stops that: a singleton task is aborted, a run
+   * Accepts offers for a declaration. @returns Stops that: a singleton is aborted, a run
    * continues.
    */
   add(declaration: Declaration, work: Work): () => void {
@@ -109,7 +109,7 @@ export class Runner {
     return execution.hold.reply();
   }
 
-  /** Aborts the singleton tasks of a partition, and resolves when they have ended. */
+  /** Aborts the singletons of a partition, and resolves when they have ended. */
   stopSingletons(partition: number): Promise<unknown> {
     const singletons = [...this.#executions.values()]
       .filter(({ grant, hold }) => grant.kind === "duty" && hold.partition === partition);
@@ -194,6 +194,6 @@ export class Runner {
 }
 
 function stop(execution: Execution): void {
-  execution.hold.abort(new ClusterError("gone", "The singleton task was revoked from this member"));
+  execution.hold.abort(new ClusterError("gone", "The singleton was revoked from this member"));
   execution.stop.abort();
 }

@@ -14,7 +14,7 @@ import type { Timeouts } from "./timeouts.ts";
 export interface SchedulersOptions extends Pick<SchedulerOptions, "context" | "sessions" | "warn"> {
   readonly timeouts: Timeouts;
   /**
-   * Aborts a partition's singleton tasks on this member synchronously, and resolves when they have
+   * Aborts a partition's singletons on this member synchronously, and resolves when they have
    * ended.
    */
   readonly stopSingletons: (partition: number) => Promise<unknown>;
@@ -122,7 +122,7 @@ export class Schedulers {
     scheduler.assign(isWindingDown ? { ...assignments, singletons: new Map() } : assignments);
   }
 
-  /** In a shutdown, singleton tasks end while their partition still serves locks and objects. */
+  /** In a shutdown, singletons end while their partition still serves locks and objects. */
   async #windDown(partition: number, { token, signal }: Held): Promise<void> {
     const { context, stopSingletons } = this.#options;
     await new Promise((resolve) => signal.addEventListener("abort", resolve));

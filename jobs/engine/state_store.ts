@@ -17,7 +17,7 @@ export interface StateStoreOptions {
 }
 
 /**
- * Persists the locks, singleton tasks and jobs of one partition. Saves with no `await` between them
+ * Persists the locks, singletons and jobs of one partition. Saves with no `await` between them
  * are one atomic write.
  */
 export class StateStore {

@@ -82,8 +82,8 @@ export const assertedJobBugs: readonly ClusterBug[] = [
     ]),
   ),
   tripping(
-    "a singleton task has one grant",
-    bug("singleton-granted-twice", "A running singleton task is granted again.", [
+    "a singleton has one grant",
+    bug("singleton-granted-twice", "A running singleton is granted again.", [
       "jobs/core/singletons.ts",
       " || this.#grants.has(name)",
       "",

@@ -1,5 +1,5 @@
 /**
- * A small application for `demo:page`, with stores, jobs, queues, a lock, a singleton task and objects.
+ * A small application for `demo:page`, with stores, jobs, queues, a lock, a singleton and objects.
  *
  * @module
  */

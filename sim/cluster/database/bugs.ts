@@ -146,13 +146,13 @@ export const databaseBugs: readonly ClusterBug[] = [
     "this.pendingPolicies.size > 0",
     "false",
   ]),
-  // Locks and singleton tasks
+  // Locks and singletons
   bug("ticket-trusted-after-load", "A caller waits on a ticket that the database has lost.", [
     "jobs/engine/lock_client.ts",
     "load = latestLoadOf(context, partition)",
     "load = 0",
   ]),
-  bug("singleton-survives-load", "A singleton task runs on, although its grant may be lost.", [
+  bug("singleton-survives-load", "A singleton runs on, although its grant may be lost.", [
     "jobs/engine/grants.ts",
     'hold.grant.kind === "duty"',
     "false",

@@ -10,7 +10,7 @@ import { onEngineStart, partitionOf, runtimeOf, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { DatabaseFaults } from "./faults.ts";
 
-/** Names a store, its key, a lock and a singleton task, which therefore share a partition. */
+/** Names a store, its key, a lock and a singleton, which therefore share a partition. */
 const NAME = "lossy";
 const POLL_MS = 10;
 
@@ -46,7 +46,7 @@ export async function lossyLoadTrial(faults: DatabaseFaults): Promise<void> {
   await scanDuringLoad(faults);
   await faults.wait(10 * TIMES.leaseMs);
   if (!hasLocked) world.fail("a caller still waits for a free lock after a load");
-  if (!singleton.aborted) world.fail("a singleton task runs on a grant that the database has lost");
+  if (!singleton.aborted) world.fail("a singleton runs on a grant that the database has lost");
 }
 
 /** A member would otherwise import the service with its first request, which takes real time. */

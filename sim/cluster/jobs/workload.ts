@@ -20,7 +20,7 @@ interface Holder extends Held {
   readonly session: number;
 }
 
-/** Locks, singleton tasks, jobs and claims, on members with differing declarations. */
+/** Locks, singletons, jobs and claims, on members with differing declarations. */
 export class JobsWorkload implements Workload {
   readonly #world: ClusterWorld;
   readonly #holders = new Map<string, Set<Holder>>();
@@ -34,7 +34,7 @@ export class JobsWorkload implements Workload {
   readonly #lost = new Set<number>();
   /** Partitions that were loaded after the database lost writes, with the `stored` number of that load. */
   readonly #rewound = new Map<number, number | undefined>();
-  /** Singleton tasks whose grants the database may have lost. They must end. */
+  /** Singletons whose grants the database may have lost. They must end. */
   readonly #unrecorded: Holder[] = [];
   /** The version of each partition's latest load. */
   readonly #loads = new Map<number, number>();
@@ -121,7 +121,7 @@ export class JobsWorkload implements Workload {
     if (waiter !== undefined) return `${waiter.name} waits for a lock or a claim`;
     const stale = this.#unrecorded.find(isRunning);
     if (stale !== undefined) {
-      return `${stale.process.name} runs a singleton task from before a load`;
+      return `${stale.process.name} runs a singleton from before a load`;
     }
     const idle = SINGLETONS.find((name) => ![...this.#holders.get(name) ?? []].some(isRunning)) ??
       [JOB, RETRIED].find((name) => !this.#recovered.has(name));

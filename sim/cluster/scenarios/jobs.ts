@@ -3,7 +3,7 @@ import { JobsWorkload } from "../jobs/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
 /**
- * Locks, singleton tasks, jobs and claims: mutual exclusion, increasing tokens, no duplicate run,
+ * Locks, singletons, jobs and claims: mutual exclusion, increasing tokens, no duplicate run,
  * and progress after faults.
  */
 export const scenario: Scenario = {
@@ -57,7 +57,7 @@ export const scenario: Scenario = {
     },
     {
       name: "singleton-grant-not-stored",
-      what: "A singleton task's grant to a non-leader is not stored.",
+      what: "A singleton's grant to a non-leader is not stored.",
       patches: [{
         file: "jobs/core/singletons.ts",
         search: "session === this.#leaderSession && ",
@@ -66,7 +66,7 @@ export const scenario: Scenario = {
     },
     {
       name: "singleton-not-awaited",
-      what: "A leadership moves before its singleton tasks have ended.",
+      what: "A leadership moves before its singletons have ended.",
       patches: [{
         file: "jobs/engine/runner.ts",
         search: "singletons.map(({ ended }) => ended)",
