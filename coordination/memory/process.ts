@@ -59,7 +59,8 @@ export class SimProcess {
   /** Blocks its event loop from within: the code that follows reads the later time. */
   work(ms: number): void {
     if (this.dead) return;
-    this.#pausedUntilMs = this.#workedUntilMs = Math.max(this.#pausedUntilMs, this.#time.nowMs) + ms;
+    this.#pausedUntilMs = this.#workedUntilMs = Math.max(this.#pausedUntilMs, this.#time.nowMs) +
+      ms;
     this.#pausedAtMs = (this.#workedUntilMs - this.#startedMs - this.#stalledMs) * this.#rate;
   }
 

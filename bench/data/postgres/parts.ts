@@ -5,7 +5,7 @@ import { startPostgres, type TestPostgres } from "../../../coordination/postgres
 import { type Remote, startRemote } from "../../../tests/support/remote.ts";
 import { commands } from "../../commands.ts";
 import { installPeers } from "../../objects/peers/packages.ts";
-import { type Bench, type Rows, together, WARM_MS } from "../bench.ts";
+import { type Bench, type Rows, together, WARM_MS } from "../harness.ts";
 import type { functions, QueueName } from "./member.ts";
 
 type Process = Remote<typeof functions>;

@@ -11,7 +11,7 @@ const scenarios: Record<string, () => Promise<unknown>> = {
   async plain() {
     const { ENGINE_FILE: engineFile } = process.env;
     if (engineFile?.includes("chatty")) process.on("worker", (one) => one.postMessage("foreign"));
-    await using cluster = await Cluster.join({ ...quiet, thread: true, engineFile });
+    await using cluster = await Cluster.join({ ...quiet, thread: true, ...engineFile && { engineFile } });
     return (await cluster.store("visits").increment("home")).value;
   },
   async replacedEnv() {
@@ -37,7 +37,7 @@ const scenarios: Record<string, () => Promise<unknown>> = {
     }));
     await clocks.get("a").set();
     const held = await exclusive(cluster, "invoice", () => "held");
-    return [held, await mail.result(await mail.add()), await rang.promise, cluster.health.ready];
+    return [held, await mail.result(await mail.add(undefined)), await rang.promise, cluster.health.ready];
   },
 };
 

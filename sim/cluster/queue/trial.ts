@@ -81,7 +81,7 @@ export class Trial {
     const [head, ...lines] = (await sendCommand(context, partition, command))!.split("\n");
     return {
       attempts: (JSON.parse(head!) as Claimed)[0].map((task) =>
-        new Attempt(partition, task, SILENT)
+        new Attempt(partition, task, "", SILENT)
       ),
       data: lines.map((line) => line && JSON.parse(line)).join(" "),
     };
