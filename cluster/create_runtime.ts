@@ -17,6 +17,7 @@ import { Persistence } from "../store/server/persistence.ts";
 import { memberTransport } from "./start/member_transport.ts";
 import { systemEnvironment } from "../coordination/environment.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
+import { reportTurn } from "../kit/scheduling/next_turn.ts";
 
 /** Options of {@link createRuntime}. */
 export interface CreateRuntimeOptions {
@@ -122,6 +123,7 @@ export function createRuntime(
   }
   serveOperators(cluster, runtime);
   serveExits(runtime);
+  if (simulatedHost === undefined) runtime.strategy.turns?.turnListeners.add(reportTurn);
   if (ownsProcess) {
     runtime.calls.onStop(onProcessExit((isCertain) => {
       if (isCertain) runtime.calls.stop();

@@ -19,11 +19,18 @@ const MAX_BUSY_MS = 5;
 const FREE_TURNS = 8;
 /** Turns that run user code are long, and get no such exemption. */
 const MAX_FREE_MS = 20;
+const SLOW_TURN_MS = 100;
 
 let acts: (() => void)[] = [];
 /** The number of the current turn in an unbroken sequence; 0 if none is scheduled. */
 let turn = 0;
 let polledMs = 0;
+let slowUntilMs = 0;
+
+/** Reports a turn's length. On Deno an immediate costs the next poll, which after slow turns is worse than waiting for a timer. */
+export function reportTurn(blockedMs: number): void {
+  if (blockedMs >= SLOW_TURN_MS) slowUntilMs = performance.now() + 2 * blockedMs + SLOW_TURN_MS;
+}
 
 /** Calls `act` in a later turn of the event loop, in an unspecified async context. Calls keep their order. */
 export const nextTurn: (act: () => void) => void = "Deno" in globalThis
@@ -37,7 +44,16 @@ function nextPolledTurn(act: () => void): void {
 
 function resume(): void {
   polledMs = performance.now();
-  scheduleTurn();
+  if (polledMs >= slowUntilMs) return scheduleTurn();
+  turn = 1;
+  setTimeout(runActs, 0);
+}
+
+function runActs(): void {
+  const due = acts;
+  acts = [];
+  turn = 0;
+  for (const act of due) act();
 }
 
 function scheduleTurn(): void {

@@ -74,9 +74,10 @@ export class Pacer {
     this.#options = options;
   }
 
-  /** Whether a result waits, which a later one must not overtake. */
+  /** Whether a result waits beyond the slice in which it arrived, so that a later one must not overtake it. */
   get hasResults(): boolean {
-    return this.#results.size > 0;
+    if (this.#results.size === 0) return false;
+    return !this.#isReleasing || this.#results.at(0)!.sinceMs < (this.#sliceStartMs ?? Infinity);
   }
 
   /** Whether a callback may run now. If not, {@link resume} tells when. */
@@ -155,7 +156,7 @@ export class Pacer {
 
   #add(line: Queue<Waiter>, settle: Waiter["settle"], value: unknown, abort?: Abort): void {
     if (abort?.signal.aborted) return abort.reject(abort.signal.reason);
-    const nowMs = this.#now();
+    const nowMs = this.#isReleasing ? this.#releasedMs : this.#now();
     const waiter = { settle, value, sinceMs: nowMs, abort };
     line.push(waiter);
     if (!this.#isReleasing) this.#release(nowMs);
@@ -195,6 +196,7 @@ export class Pacer {
 
   #releaseSoon(): void {
     this.#isReleasing = true;
+    this.#releasedMs = this.#now();
     microtask(() => this.#release(this.#now()));
   }
 

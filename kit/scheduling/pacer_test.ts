@@ -104,6 +104,19 @@ describe("Pacer", () => {
     assertEquals(ran.slice(0, 8), [0, "start", 1, "start", 2, "start", 3, 4]);
   });
 
+  it("lets a local read pass only the results that arrived in this slice", async () => {
+    const own = loop();
+    const behind = [];
+    for (const costMs of [1, 30, 1, 1, 1, 1, 1, 1]) {
+      own.pacer.pace(Promise.resolve()).then(() => {
+        behind.push(own.pacer.hasResults);
+        own.nowMs += costMs;
+      });
+    }
+    await own.run();
+    assertEquals(behind, [false, false, true, true, true, true, true, false]);
+  });
+
   it("batches the calls of one slice", async () => {
     const own = loop();
     const ran = own.burst(Array(50).fill(0));

@@ -15,7 +15,8 @@ const CALM_TICKS = 8;
 
 /**
  * A clock that advances by at most `maxTurnMs` in one turn of a busy event loop. It measures turns only
- * after a timer was late, so an idle process has no extra timer, and a single pause counts in full.
+ * after a timer was late, so an idle process has no extra timer. That first delay does not count,
+ * unless the clock has been read since.
  */
 export class TurnClock implements Clock {
   /** Called after each measured turn, with the time for which it held up timers. */
@@ -25,6 +26,7 @@ export class TurnClock implements Clock {
   #skippedMs = 0;
   /** The time stands still here until the next tick. */
   #limitMs = Infinity;
+  #lastMs = -Infinity;
   #calmTicks = 0;
   #cancelTick: (() => void) | undefined;
   #isClosed = false;
@@ -35,7 +37,7 @@ export class TurnClock implements Clock {
   }
 
   now(): number {
-    return Math.min(this.#clock.now() - this.#skippedMs, this.#limitMs);
+    return this.#lastMs = Math.min(this.#clock.now() - this.#skippedMs, this.#limitMs);
   }
 
   setTimer(afterMs: number, fire: () => void): () => void {
@@ -60,6 +62,11 @@ export class TurnClock implements Clock {
   observe(lateMs: number): void {
     if (lateMs < LATE_MS || this.#cancelTick !== undefined || this.#isClosed) return;
     this.#calmTicks = 0;
+    this.#limitMs = Math.max(
+      this.#lastMs,
+      this.#clock.now() - this.#skippedMs - lateMs + 2 * LATE_MS,
+    );
+    this.#skip();
     this.#scheduleTick();
     for (const listener of this.turnListeners) listener(lateMs);
   }

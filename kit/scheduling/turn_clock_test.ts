@@ -40,15 +40,21 @@ describe("TurnClock", () => {
     assertEquals([own.turnsFor(500, 10), own.clock.now(), own.timers.size], [50, 500, 0]);
   });
 
-  it("counts a single pause in full", () => {
+  it("fires a timer that was due in a pause, and skips the rest of that unless it has been read", () => {
     const own = loop();
-    assertEquals([own.turnsFor(500, 3_000), own.clock.now()], [1, 3_000]);
+    assertEquals([own.turnsFor(500, 3_000), own.clock.now()], [1, 540]);
+    const other = loop();
+    other.nowMs = 3_000;
+    const readMs = other.clock.now();
+    other.clock.observe(2_500);
+    assertEquals([readMs, other.clock.now()], [3_000, 3_000]);
   });
 
   it("counts turns once they are long, and returns to real time afterwards", () => {
     const own = loop();
     const blocked = [];
     own.clock.turnListeners.add((ms) => blocked.push(ms));
+    own.clock.now();
     own.clock.observe(290);
     assertEquals([own.turnsFor(500, 300), own.clock.now()], [5, 500]);
     assertEquals(blocked, [290, 275, 275, 275, 275, 275]);

@@ -29,6 +29,7 @@ import { Reads } from "./reads.ts";
 import { type KnownConfig, memberAsOf, removalOf } from "./removal.ts";
 import { Snapshots } from "./snapshots.ts";
 import { withSecret } from "./secret.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 
 /** A leadership transfer that a caller waits for. */
 export interface PendingTransfer {
@@ -101,7 +102,7 @@ export class Engine<Result> {
     this.proposals = new Proposals({ ...options, feed, token });
     this.reads = new Reads({
       clock,
-      defer,
+      defer: Reflect.get(options, SENDS_AT_ONCE) ? microtask : defer,
       feed,
       token,
       retryMs: electionTimeoutMs,

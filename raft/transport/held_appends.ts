@@ -13,7 +13,7 @@ import type { NodeId } from "../core/entry.ts";
 import type { AppendMessage } from "../core/message.ts";
 
 /**
- * An internal option of `RaftNode` that sends empty appends at once. The control plane of a cluster
+ * An internal option of `RaftNode` that sends empty appends and leadership checks at once. The control plane of a cluster
  * commits rarely, and shares its event loop with an application whose turns may be long.
  */
 export const SENDS_AT_ONCE: unique symbol = Symbol("sendsAtOnce");

@@ -12,7 +12,7 @@ import { connectorFor } from "../conn/connector.ts";
 import { type DialScope, OutboundConns } from "../conn/outbound_conns.ts";
 import { handOver } from "../conn/hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
-import { timeoutError } from "../http2/connect_failure.ts";
+import { connectFailure, isRefused, timeoutError } from "../http2/connect_failure.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { socketMonitor } from "../liveness/socket_monitor.ts";
 import {
@@ -136,6 +136,7 @@ export class DirectStreams {
     } catch (error) {
       conn.abort();
       if (connectedMs === undefined) {
+        if (isRefused(error)) throw await connectFailure(to, (error as Error).cause);
         throw (error as Error).name === "TimeoutError"
           ? timeoutError(to, CONNECT_TIMEOUT_MS)
           : error;
