@@ -56,7 +56,7 @@ export interface EntriesOptions extends CallOptions {
 
 /** Options of {@link Store.list} and {@link Store.clear}. */
 export interface PrefixOptions extends CallOptions {
-  /** Only keys that start with this. @default {""} */
+  /** Only keys that start with this. If it ends in a separator such as `:`, the call need not scan the store. @default {""} */
   readonly prefix?: string;
 }
 

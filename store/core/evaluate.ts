@@ -45,13 +45,10 @@ export function pageOf(
   tail: LogTail,
   { key: prefix, argument }: Operation,
 ): { keys: string[]; cursor: number } {
-  const table = tail.replica.entries.tableOf(prefix);
+  const { entries } = tail.replica;
+  const table = entries.tableOf(prefix);
   if (table === undefined) return { keys: [], cursor: END_CURSOR };
-  const { slots, cursor } = table.scan(argument, PAGE_BYTES);
-  return {
-    keys: slots.map((slot) => table.keyAt(slot)).filter((key) => key.startsWith(prefix)),
-    cursor,
-  };
+  return entries.prefixIndexes.page(table, prefix, argument, PAGE_BYTES);
 }
 
 /** Evaluates a write whose conditions hold. */

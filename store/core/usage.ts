@@ -20,6 +20,9 @@ export class Usage {
   /** The part of `entryBytes` in stores with an eviction policy. */
   evictableBytes: number = 0;
   deduplicationBytes: number = 0;
+  /** The leaders' indexes for `list` and `clear`. They are dropped before they could fill the budget. */
+  prefixIndexBytes: number = 0;
+  allowsPrefixIndexes: boolean = true;
   /** All changes in logs. */
   logBytes: number = 0;
   /** The part of `logBytes` that is not known to be committed. */
@@ -32,14 +35,14 @@ export class Usage {
   readonly #queues = new Map<string, SharedBytes>();
   #evictable: ReadonlySet<string> = new Set();
 
-  /** Entries and deduplication records. */
+  /** Entries, deduplication records and prefix indexes. */
   get dataBytes(): number {
-    return this.entryBytes + this.deduplicationBytes;
+    return this.entryBytes + this.deduplicationBytes + this.prefixIndexBytes;
   }
 
   /** Data that eviction cannot free. */
   get pinnedBytes(): number {
-    return this.dataBytes - this.evictableBytes;
+    return this.entryBytes + this.deduplicationBytes - this.evictableBytes;
   }
 
   get namespaces(): ReadonlyMap<string, Readonly<NamespaceUsage>> {

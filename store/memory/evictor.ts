@@ -60,7 +60,8 @@ export class Evictor {
     const { storeLimits, maxCacheBytes, replicas: { usage, maxBytes } } = this.#options.budget;
     if (usage.evictableBytes === 0) return;
     if (this.#reads.size > 0 && this.#isReportDue()) this.#reportReads();
-    const cacheBytes = Math.max(0, Math.min(maxBytes - usage.pinnedBytes, maxCacheBytes));
+    const freeBytes = maxBytes - usage.pinnedBytes - usage.prefixIndexBytes;
+    const cacheBytes = Math.max(0, Math.min(freeBytes, maxCacheBytes));
     if (usage.evictableBytes > cacheBytes) this.#request(ALL_DATA, cacheBytes);
     for (const [namespace, limit] of storeLimits) {
       if (usage.bytesOf(namespace) > limit && usage.isEvictable(namespace)) {

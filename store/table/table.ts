@@ -47,6 +47,19 @@ export class Table {
     return this.#find(key, this.#hash(key, this.prefix.length) | 0);
   }
 
+  /** The slots of the keys with this hash, which is unsigned like a cursor. */
+  slotsOf(hash: number): number[] {
+    const slots: number[] = [];
+    for (
+      let slot = this.#buckets[hash >>> this.#shift]!;
+      slot >= 0;
+      slot = this.#ints[slot * INTS + NEXT]!
+    ) {
+      if (this.#ints[slot * INTS + HASH]! >>> 0 === hash) slots.push(slot);
+    }
+    return slots;
+  }
+
   keyAt(slot: number): string {
     const keyBytes = this.#ints[slot * INTS + KEY_BYTES]!;
     return this.prefix +
