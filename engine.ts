@@ -6,6 +6,7 @@
 import { RELEASE } from "./kit/release.ts";
 import process from "node:process";
 import { parentPort, workerData } from "node:worker_threads";
+import { BULLMQ_CALLS } from "./adapters/bullmq/engine/endpoint.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { ADMIN } from "./cluster/admin_endpoint.ts";
 import type { EngineData } from "./cluster/thread/application/thread.ts";
@@ -32,6 +33,7 @@ import { unpackBatch } from "./cluster/thread/bridge/packing.ts";
 
 const ENDPOINTS: readonly Endpoint<unknown>[] = [
   ADMIN,
+  BULLMQ_CALLS,
   CACHE_SOURCE,
   CHANNELS,
   JOB_CALLS,

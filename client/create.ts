@@ -10,6 +10,7 @@ import type { ClientData } from "./data/open.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
+import { defineSender } from "./internals.ts";
 import { type ClientOptions, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
@@ -112,7 +113,7 @@ function clientOf(
     source.touch?.();
     return cache;
   };
-  return Object.freeze<ClusterClient>({
+  const client: ClusterClient = {
     get members() {
       return read().view.members;
     },
@@ -148,5 +149,7 @@ function clientOf(
     queue: (name, options) => (data ?? needsSecret("use a queue")).queue(name, options),
     close,
     [Symbol.asyncDispose]: close,
-  });
+  };
+  defineSender(client, (action) => (data ?? needsSecret(action)).send);
+  return Object.freeze(client);
 }

@@ -42,6 +42,7 @@ import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import { StoreClient } from "../store/client/client.ts";
 import type { Transfer } from "../store/transfer.ts";
 import { JOBS } from "../jobs/engine/method.ts";
+import { serveBullmq } from "../adapters/bullmq/engine/endpoint.ts";
 import { serveQueues } from "../messaging/queue/engine/method.ts";
 import { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
@@ -221,6 +222,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       return await jobServiceOf(this).handle(request);
     });
     serveQueues(this);
+    serveBullmq(this);
     this.#health = this.health;
   }
 

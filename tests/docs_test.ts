@@ -233,7 +233,7 @@ const PROGRAMS = [
         const render = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
         const writes = Array.from({ length: 80 }, () => cluster.store("s").set("k", 1).then(render));
         backlog = Promise.all(writes);
-        await writes[10];
+        await writes[40];
         next();
       });
       ${code}app.use((request, response) => response.send("served"));

@@ -21,10 +21,10 @@ const LAYERS = [
   ["raft"],
   ["coordination"],
   ["store"],
-  ["jobs/core", "messaging/queue/core"],
+  ["jobs/core", "messaging/queue/core", "adapters/bullmq/core"],
   ["jobs/engine"],
-  // Queues use the timeouts and the paced loads of jobs.
-  ["messaging/queue/engine"],
+  // Both use the paced loads of jobs.
+  ["messaging/queue/engine", "adapters/bullmq/engine"],
   ["cluster"],
   ["jobs/api", "messaging/queue/api", "messaging/channel"],
   ["jobs/mod.ts", "messaging/mod.ts"],

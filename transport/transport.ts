@@ -25,7 +25,7 @@ export interface Conn extends AsyncDisposable {
   write(bytes: Uint8Array): Promise<void>;
   /**
    * Sets the deadline, in milliseconds from now, after which pending and new reads fail with a
-   * `TimeoutError`. `undefined` clears it.
+   * `TimeoutError`. A busy event loop gets a few more turns. `undefined` clears it.
    */
   setReadDeadline(afterMs: number | undefined): void;
   /**

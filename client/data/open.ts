@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { packAll, unpack } from "../../cluster/clients/protocol.ts";
+import { type ClientRequest, packAll, unpack } from "../../cluster/clients/protocol.ts";
 import { inSpan, traceContext } from "../../kit/tracing.ts";
 import { labelOf } from "../../objects/failures.ts";
 import { assertName } from "../../objects/values.ts";
@@ -21,6 +21,8 @@ import { ClientWorkers } from "./workers.ts";
 export type ClientData = Pick<ClusterClient, "store" | "objects" | "queue" | "close"> & {
   /** See {@link ClientWorkers.stop}. Call it while requests are still served. */
   stopWorkers(): Promise<void> | undefined;
+  /** Sends a request that may be repeated, on the workers' connection. */
+  send(request: ClientRequest, destination: string | undefined): Promise<string>;
 };
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
@@ -40,6 +42,8 @@ export async function openData(context: ClientContext): Promise<ClientData> {
     objects: (kind) => clientObjects(session, kind),
     queue: (name, options) => clientQueue({ session, workers, policies }, name, options),
     stopWorkers: () => workers.stop(),
+    send: async (request, destination) =>
+      (await workers.session.request(request, { repeat: "deduplicated", destination })).value,
     close: async () => void await Promise.all([session.close(), workers.close()]),
   };
 }

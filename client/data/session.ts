@@ -19,6 +19,8 @@ import { Link } from "./link.ts";
 
 /** An HTTP proxy may leave the preface of a direct stream unanswered. */
 const DIRECT_DIAL_TIMEOUT_MS = 500;
+/** A request's destination is dialled at most this often. */
+const DETOUR_MS = 2_000;
 
 /** A response to a request that was executed. */
 export type Served = ClientResponse & { readonly type: "result" | "conflict" };
@@ -27,6 +29,8 @@ export type Served = ClientResponse & { readonly type: "result" | "conflict" };
 export interface RequestOptions extends TimedOptions {
   /** Whether it may be sent again after it may have been executed. */
   readonly repeat?: "read" | "deduplicated" | undefined;
+  /** The address of the member that the request is for. It goes there directly once that is connected. */
+  readonly destination?: string | undefined;
 }
 
 /** Why an address did not serve a request. */
@@ -44,6 +48,10 @@ export class Session {
   readonly #links = new Map<string, Promise<Link>>();
   readonly #open = new Set<Link>();
   readonly #endpoints: readonly string[];
+  /** The addresses whose links have responded. */
+  readonly #connected = new Set<string>();
+  #detourUntilMs = -Infinity;
+  #isClosed = false;
   #preferred: string | undefined;
   /** The address at which a request last timed out. Its stream may stay open for seconds more. */
   #suspect: string | undefined;
@@ -74,7 +82,7 @@ export class Session {
     const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && repeat !== "read");
     try {
       for (let rounds = 0;; rounds++) {
-        for (const addr of this.#addresses()) {
+        for (const addr of this.#addresses(options.destination)) {
           const failed = (error: unknown): undefined => {
             if (scope.ended === "stopped") throw error;
             if (scope.ended === undefined || !failures.has(addr)) {
@@ -121,18 +129,32 @@ export class Session {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     for (const link of this.#open) link.close();
     await Promise.all(this.#protocols.map((protocols) => protocols.close()));
   }
 
   /** Endpoints come before members, whose own addresses a script may not reach. */
-  #addresses(): ReadonlySet<string> {
+  #addresses(destination: string | undefined): ReadonlySet<string> {
     const { settings, cache } = this.context;
     const members = cache.view.members.filter(({ live }) => live && settings.discover);
     const first = this.#preferred === undefined ? [] : [this.#preferred];
+    if (settings.discover && destination !== undefined && this.#isConnected(destination)) {
+      first.unshift(destination);
+    }
     const all = new Set([...first, ...this.#endpoints, ...members.map(({ addr }) => addr)]);
     const suspect = this.#suspect;
     return suspect && suspect !== this.#preferred && all.delete(suspect) ? all.add(suspect) : all;
+  }
+
+  /** If not, it dials in the background, as the address may be out of this client's reach. */
+  #isConnected(addr: string): boolean {
+    if (this.#connected.has(addr)) return true;
+    const nowMs = performance.now();
+    if (nowMs < this.#detourUntilMs || this.#isClosed) return false;
+    this.#detourUntilMs = nowMs + DETOUR_MS;
+    this.#link(addr).catch(() => {});
+    return false;
   }
 
   #link(addr: string): Promise<Link> {
@@ -156,12 +178,19 @@ export class Session {
   async #dial(addr: string, forget: () => void): Promise<Link> {
     const { settings: { timeoutMs }, cache } = this.context;
     const conn = await this.#connect(addr);
-    const link = new Link(conn, timeoutMs, () => (this.#open.delete(link), forget()));
+    const link = new Link(conn, timeoutMs, () => {
+      this.#open.delete(link);
+      this.#connected.delete(addr);
+      forget();
+    });
     this.#open.add(link);
     try {
       const name = await link.ping();
-      if (name === cache.received!.cluster) return link;
-      throw new Error(`it belongs to the cluster ${shown(name)}`);
+      if (name !== cache.received!.cluster) {
+        throw new Error(`it belongs to the cluster ${shown(name)}`);
+      }
+      if (this.#open.has(link)) this.#connected.add(addr);
+      return link;
     } catch (error) {
       link.close();
       throw error;

@@ -15,15 +15,15 @@ import { Pacer } from "../../kit/scheduling/pacer.ts";
 
 /** The workers of one client. */
 export class ClientWorkers {
+  readonly #context: ClientContext;
   readonly #environment: WorkerEnvironment;
   readonly #workers = new Set<ClientWorker>();
   readonly #stopped = new AbortController();
-  /** Their own, so that no renewal waits behind the program's calls. */
   #session: Session | undefined;
   #isStopping = false;
 
   constructor(context: ClientContext, policies: DeclaredPolicies) {
-    const { logger } = context.settings;
+    const { logger } = (this.#context = context).settings;
     this.#environment = {
       clock: systemClock(),
       wallMs: () => Date.now(),
@@ -34,7 +34,7 @@ export class ClientWorkers {
       defer: nextTurn,
       logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
       request: async (request, { timeoutMs, isIdempotent }) => {
-        const session = this.#session ??= new Session(context, true);
+        const { session } = this;
         const repeat = isIdempotent ? "deduplicated" : undefined;
         const send = () => session.request({ type: "worker", request }, { timeoutMs, repeat });
         // A worker claims nothing before its first heartbeat.
@@ -44,6 +44,11 @@ export class ClientWorkers {
         return (await sent).value;
       },
     };
+  }
+
+  /** Their own, so that no renewal waits behind the program's calls. */
+  get session(): Session {
+    return this.#session ??= new Session(this.#context, true);
   }
 
   start(settings: WorkerSettings): QueueWorker {

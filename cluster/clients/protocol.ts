@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { BullmqRequest } from "../../adapters/bullmq/engine/method.ts";
 import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
 import type { FailedPage } from "../../messaging/queue/core/commands.ts";
@@ -87,6 +88,7 @@ export type ClientRequest =
   /** The result is JSON, or empty. */
   | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
   | ObjectRequest
+  | { readonly type: "bullmq"; readonly partition: number; readonly request: BullmqRequest }
   | { readonly type: "worker"; readonly request: RelayRequest };
 
 /** The result of `scan` and `clear`. */

@@ -1,3 +1,4 @@
+import { BULLMQ_CALLS } from "../../adapters/bullmq/engine/endpoint.ts";
 import { assertConsensus } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -42,7 +43,7 @@ type RequestOf<Type> = ClientRequest & { readonly type: Type };
 export class ClientService {
   /** Set by the objects module, if this member uses it. */
   callObject: ((request: ObjectRequest, partition: number) => Promise<ClientResponse>) | undefined;
-  readonly #context: StoreContext;
+  readonly #context: StoreContext & Engine;
   readonly #options: ClientServiceOptions;
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
@@ -101,6 +102,10 @@ export class ClientService {
       case "object":
         return await this.callObject?.(request, this.#host.partition(request.key)) ??
           { type: "refused", why: "noObjects" };
+      case "bullmq": {
+        const calls = this.#context.connect(BULLMQ_CALLS);
+        return { type: "result", value: await calls.relay(request.partition, request.request) };
+      }
       case "worker":
         this.#relay ??= import("../../messaging/queue/engine/relay.ts").then(({ WorkerRelay }) =>
           new WorkerRelay(this.#context)

@@ -90,6 +90,9 @@ const LEVELS = {
   suspectTasks: 4,
   /** The queue option `ordered: false`. */
   unorderedQueues: 4,
+
+  /** Leaders evaluate the commands of BullMQ's backend. */
+  bullmq: 5,
 } as const;
 
 /** The name of a feature. */

@@ -1,9 +1,10 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import { isGrouped, namespaceOf, QUEUE_NAMESPACES, TASKS } from "./keys.ts";
+import { BULLMQ_NAMESPACE, isGrouped, namespaceOf, QUEUE_NAMESPACES, TASKS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
+import { PrefixIndexes } from "./prefix_indexes.ts";
 import { QueueBytes } from "./queue_bytes.ts";
 import type { Usage } from "./usage.ts";
 
@@ -15,11 +16,14 @@ const GROUP_OVERHEAD_BYTES = 256;
 const GROUP_KEY_OVERHEAD_BYTES = 64;
 /** A task in its leader's index, beside its name. Every replica counts it, as any may come to lead. */
 const TASK_INDEX_BYTES = 256;
+/** The mean share of an entry in the indexes of BullMQ's leader. */
+const BULLMQ_INDEX_BYTES = 64;
 const TASKS_NAMESPACE = namespaceOf(TASKS);
 
 /** The committed entries of one partition: a table for each namespace. */
 export class Entries {
   readonly tables: Map<string, Table> = new Map();
+  readonly prefixIndexes: PrefixIndexes;
   readonly #groups = new Map<string, Set<string>>();
   readonly #usage: Usage;
   readonly #queueBytes: QueueBytes;
@@ -32,6 +36,7 @@ export class Entries {
   constructor(usage: Usage, hash: KeyHash) {
     this.#usage = usage;
     this.#queueBytes = new QueueBytes(usage);
+    this.prefixIndexes = new PrefixIndexes(usage, hash);
     this.#hash = hash;
   }
 
@@ -42,7 +47,7 @@ export class Entries {
   /** The bytes that eviction cannot free. */
   get pinnedBytes(): number {
     return this.tables.values().filter(({ prefix }) => !this.#usage.isEvictable(prefix))
-      .reduce((sum, { bytes }) => sum + bytes, this.#indexBytes);
+      .reduce((sum, table) => sum + bytesOf(table), this.#indexBytes);
   }
 
   /** No entry expires before this wall time. */
@@ -131,7 +136,11 @@ export class Entries {
       this.#queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       return this.#addIndexBytes(indexBytes);
     }
-    if (table.size !== size && isGrouped(key)) this.#index(key, table.size - size);
+    if (table.size !== size) {
+      if (!isGrouped(key)) this.prefixIndexes.update(table, key, table.size > size);
+      else if (table.prefix !== BULLMQ_NAMESPACE) this.#index(key, table.size - size);
+      else this.#usage.add(table.prefix, (table.size - size) * BULLMQ_INDEX_BYTES);
+    }
     if (table.size > 0) return;
     this.tables.delete(table.prefix);
     this.#lastTable = undefined;
@@ -139,9 +148,10 @@ export class Entries {
   }
 
   clear(): void {
-    for (const { prefix, bytes } of this.tables.values()) this.#usage.add(prefix, -bytes);
+    for (const table of this.tables.values()) this.#usage.add(table.prefix, -bytesOf(table));
     this.#addIndexBytes(-this.#indexBytes);
     this.#queueBytes.clear();
+    this.prefixIndexes.clear();
     this.tables.clear();
     this.#groups.clear();
     this.#views.clear();
@@ -172,6 +182,11 @@ export class Entries {
     this.#indexBytes += bytes;
     this.#usage.entryBytes += bytes;
   }
+}
+
+/** What a table counts for its namespace. */
+function bytesOf({ prefix, bytes, size }: Table): number {
+  return prefix === BULLMQ_NAMESPACE ? bytes + size * BULLMQ_INDEX_BYTES : bytes;
 }
 
 function valueAt(table: Table, slot: number): Value {

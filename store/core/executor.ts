@@ -2,7 +2,7 @@ import { bytesOfChange, type Change, type RequestId, resultOf } from "./change.t
 import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
 import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
-import { CLAIMS } from "./keys.ts";
+import { CLAIMS, namespaceOf } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import {
   ABSENT,
@@ -53,8 +53,8 @@ export interface ExecutorOptions<Caller> {
 /** Executes clients' operations on a leader that holds its lease: once each, and fairly. */
 export class Executor<Caller> {
   readonly queues: KeyQueues<ClientRequest<Caller>> = new KeyQueues();
-  /** Until it is set, `call` and `query` are refused as busy. */
-  procedure: Procedure | undefined;
+  /** By namespace. Until its key has one, a `call` or `query` is refused as busy. */
+  readonly procedures: Map<string, Procedure> = new Map();
   /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
   isHandingOff: boolean = false;
   readonly #options: ExecutorOptions<Caller>;
@@ -63,7 +63,7 @@ export class Executor<Caller> {
   readonly #respond: ExecutorOptions<Caller>["respond"];
   /** Until this position is committed, earlier leaders may have committed more than is known. */
   readonly #readyIndex: number;
-  /** The procedure's last change, which its queries may reveal. */
+  /** The last change of a procedure, which queries may reveal. */
   #lastCallIndex = 0;
 
   constructor(options: ExecutorOptions<Caller>) {
@@ -78,6 +78,10 @@ export class Executor<Caller> {
     return this.#tail.replica.log.commitIndex >= this.#readyIndex;
   }
 
+  procedureOf(key: string): Procedure | undefined {
+    return this.procedures.get(namespaceOf(key));
+  }
+
   execute(input: ClientRequest<Caller>, now: Now): void {
     const { operation: { type, key, request, argument, stamp }, caller } = input;
     if (type === "get") return this.#get(input, now);
@@ -85,9 +89,10 @@ export class Executor<Caller> {
     if (type === "claim") return this.#claim(input, now);
     if (type === "unclaim") return this.#unclaim(input, now);
     if (type === "call" || type === "query") {
-      if (this.procedure === undefined) return this.#refuseUntilReady(caller);
+      const procedure = this.procedureOf(key);
+      if (procedure === undefined) return this.#refuseUntilReady(caller);
       if (type === "query") {
-        const result = done(this.procedure.query(input.operation, now));
+        const result = done(procedure.query(input.operation, now));
         return this.#respondToRead(caller, result, this.#uncommitted(this.#lastCallIndex));
       }
     }
@@ -234,16 +239,14 @@ export class Executor<Caller> {
   #call({ operation, caller }: ClientRequest<Caller>, now: Now): void {
     const { limits } = this.#options;
     const { key, text, argument, request, stamp } = operation;
-    const full = limits.refuseGrowth(key) &&
-      limits.refuseGrowth(this.procedure!.budgetKeyOf(operation));
+    const procedure = this.procedureOf(key)!;
+    const full = limits.refuseGrowth(key) && limits.refuseGrowth(procedure.budgetKeyOf(operation));
     const refusal = limits.hasDiskFailed
       ? REFUSED.diskFailed
-      : (full && argument === NEEDS_BUDGET && this.procedure!.grows(operation)
-        ? full
-        : undefined) ??
+      : (full && argument === NEEDS_BUDGET && procedure.grows(operation) ? full : undefined) ??
         limits.refuseChange(text?.length ?? 0, request);
     if (refusal !== undefined) return this.#respond(caller, refusal, 0);
-    const { writes, result = null } = this.procedure!.call(operation, now, full !== undefined);
+    const { writes, result = null } = procedure.call(operation, now, full !== undefined);
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
     this.#lastCallIndex = position;
     if (stamp !== undefined) this.#order.markAppended(stamp);
@@ -252,7 +255,7 @@ export class Executor<Caller> {
 
   #responseTo(operation: Operation, result: string | null): string | null {
     return operation.type === "call" && result !== null
-      ? this.procedure!.respond(operation, result)
+      ? this.procedureOf(operation.key)!.respond(operation, result)
       : result;
   }
 

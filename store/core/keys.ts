@@ -22,6 +22,10 @@ export const TASK_RATES: string = groupOf("task rates");
 export const QUEUE_NAMESPACES: readonly string[] = [TASKS, TASK_STATES, TASK_RESULTS, TASK_RATES]
   .map(namespaceOf);
 
+/** The group of all that BullMQ's queues store. */
+export const BULLMQ: string = groupOf("bullmq");
+export const BULLMQ_NAMESPACE: string = namespaceOf(BULLMQ);
+
 /** The group of the claims of `getOrSet`. */
 export const CLAIMS: string = groupOf("claims");
 

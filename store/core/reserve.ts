@@ -4,7 +4,15 @@
  *
  * @module
  */
-import { CLAIMS, isGrouped, namespaceOf, QUEUE_NAMESPACES, queueOf, TASKS } from "./keys.ts";
+import {
+  BULLMQ_NAMESPACE,
+  CLAIMS,
+  isGrouped,
+  namespaceOf,
+  QUEUE_NAMESPACES,
+  queueOf,
+  TASKS,
+} from "./keys.ts";
 import type { Usage } from "./usage.ts";
 
 /** The size of the reserve, as a share of the budget. */
@@ -42,6 +50,7 @@ export function describeConsumer(consumer: string): string {
   if (consumer.startsWith(TASKS)) {
     return `the queue ${JSON.stringify(consumer.slice(TASKS.length))}`;
   }
+  if (consumer === BULLMQ_NAMESPACE) return "BullMQ's queues";
   return isGrouped(consumer)
     ? `${consumer.slice(3, -1)} storage`
     : `the store ${JSON.stringify(consumer.slice(0, -1))}`;

@@ -1,7 +1,7 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { storeNamespace } from "../core/keys.ts";
+import { BULLMQ_NAMESPACE, storeNamespace } from "../core/keys.ts";
 import { describeConsumer, largeConsumers, RESERVE_SHARE } from "../core/reserve.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
@@ -11,6 +11,8 @@ const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
 export const ALL_DATA = "";
 const WARNING_SHARE = 0.8;
+/** From this share on, BullMQ's jobs are the likely cause of a full budget. */
+const BULLMQ_SHARE = 0.25;
 /** Writes in flight can overshoot the budget by this much. */
 const OVERSHOOT_SHARE = 1.1;
 /** A full member's successor must take its reserve too. */
@@ -38,6 +40,8 @@ export class MemoryBudget {
   /** The sizes of the snapshots that are being received. */
   readonly #incomingBytes = new Map<number, number>();
   #refusedUntilMs = -Infinity;
+  /** The size of the prefix indexes when they were last dropped. */
+  #droppedIndexBytes = 0;
 
   constructor(context: MemberContext, replicas: Replicas, maxDataBytes: number | undefined) {
     this.replicas = replicas;
@@ -52,8 +56,12 @@ export class MemoryBudget {
 
   /** What an operator should know, with the remedy. */
   get healthReasons(): readonly string[] {
-    const { usage: { pinnedBytes }, maxBytes } = this.replicas;
-    const remedy = "delete data, add members or raise maxDataBytes";
+    const { usage, usage: { pinnedBytes }, maxBytes } = this.replicas;
+    const remedy = `${
+      usage.bytesOf(BULLMQ_NAMESPACE) > BULLMQ_SHARE * maxBytes
+        ? "set removeOnComplete and removeOnFail, since BullMQ keeps finished jobs by default, or "
+        : ""
+    }delete data, add members or raise maxDataBytes`;
     const reasons = [...this.pressures].flatMap(([member, { full, large }]) =>
       full.map((namespace) =>
         namespace === ALL_DATA
@@ -93,6 +101,7 @@ export class MemoryBudget {
 
   /** Measures this member's pressure, and reports it if it has changed. */
   measure(): void {
+    this.#fitPrefixIndexes();
     const { usage, maxBytes } = this.replicas;
     const fullBytes = !hasFeature(this, "memoryBudget")
       ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES
@@ -165,6 +174,16 @@ export class MemoryBudget {
   admitsLoad(bytes: number): boolean {
     this.#applyDefault();
     return this.replicas.usage.pinnedBytes + bytes <= this.replicas.maxBytes * HARD_LIMIT_SHARE;
+  }
+
+  /** Dropped indexes are not built again until there is clearly more room, or each call would try. */
+  #fitPrefixIndexes(): void {
+    const { usage, maxBytes, all } = this.replicas;
+    if (usage.prefixIndexBytes > 0 && usage.pinnedBytes + usage.prefixIndexBytes > maxBytes) {
+      this.#droppedIndexBytes = usage.prefixIndexBytes;
+      for (const { replica } of all.values()) replica.entries.prefixIndexes.clear();
+    }
+    usage.allowsPrefixIndexes = usage.pinnedBytes + 1.25 * this.#droppedIndexBytes < maxBytes;
   }
 
   /** Not before there is data, as finding the default loads `node:v8`. */

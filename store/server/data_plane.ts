@@ -71,8 +71,9 @@ export class DataPlane implements LeadersHost, RouterHost {
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
   level: number = 1;
   isBusy: boolean = false;
-  /** Called when {@link leaderOf} has changed, or a request needs a procedure that the leader lacks. */
-  onLeader: (partition: number, isCalled: boolean) => void = () => {};
+  /** By namespace. Each is called when {@link leaderOf} has changed, or a request needs its procedure. */
+  readonly procedureLoaders: Map<string, (partition: number, isCalled: boolean) => void> =
+    new Map();
   readonly #leaders: Leaders = new Leaders(this);
   readonly #router: Router;
   readonly #follower: Follower;
@@ -248,6 +249,11 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.#follower.reconcile(partition);
     this.#leaders.update(partition, true);
     this.dataChanged();
+  }
+
+  onLeader(partition: number, called?: string): void {
+    if (called !== undefined) return this.procedureLoaders.get(called)?.(partition, true);
+    for (const load of this.procedureLoaders.values()) load(partition, false);
   }
 
   scheduleTick(): void {

@@ -12,8 +12,8 @@ export interface LeadersHost extends LeaderHost {
   readonly database: Database | undefined;
   /** Whether the partition has ever been written to. */
   hasData(partition: number): boolean;
-  /** Called when a partition's leader has changed, or a request needs a procedure that it lacks. */
-  onLeader(partition: number, isCalled: boolean): void;
+  /** Called when a partition's leader has changed, or a request needs the procedure of a namespace. */
+  onLeader(partition: number, called?: string): void;
 }
 
 /** See the module. */
@@ -50,12 +50,13 @@ export class Leaders {
     }
     this.#leaders.delete(partition);
     current?.step({ type: "close" });
+    if (!mayLead) current?.replica.entries.prefixIndexes.clear();
     if (mayLead) {
       const leader = new PartitionLeader(this.#host, partition, local);
       this.#leaders.set(partition, leader);
       leader.reassign();
     }
-    if (mayLead || current !== undefined) this.#host.onLeader(partition, false);
+    if (mayLead || current !== undefined) this.#host.onLeader(partition);
   }
 
   /** Waits until everything in the partition's log is committed. `undefined`: that leadership has ended. */

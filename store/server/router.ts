@@ -5,6 +5,7 @@
  * @module
  */
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
+import { namespaceOf } from "../core/keys.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import {
   ABSENT,
@@ -102,8 +103,8 @@ export class Router {
     const leader = this.#leaders.get(partition);
     if (leader !== undefined) {
       const isCall = operation.type === "call" || operation.type === "query";
-      if (isCall && leader.core.executor.procedure === undefined) {
-        this.#host.onLeader(partition, true);
+      if (isCall && leader.core.executor.procedureOf(operation.key) === undefined) {
+        this.#host.onLeader(partition, namespaceOf(operation.key));
       }
       // A handoff has begun its last flush, which this write would miss.
       if (

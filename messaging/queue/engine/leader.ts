@@ -10,6 +10,7 @@ import type { State } from "../../../coordination/core/state.ts";
 import { detached } from "../../../kit/context.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
+import { namespaceOf, TASKS } from "../../../store/core/keys.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { type Loads, loadsOf } from "../../../jobs/engine/loads.ts";
@@ -147,7 +148,7 @@ class Leader implements QueueLeader {
     await this.#loads.run(loadTasks(leader.replica.entries, queues), () => this.#isCurrent(led));
     if (!this.#isCurrent(led) || this.#led.get(partition) !== led) return;
     led.queues = queues;
-    leader.core.executor.procedure = this.#procedureOf(led, queues);
+    leader.core.executor.procedures.set(namespaceOf(TASKS), this.#procedureOf(led, queues));
     for (const queue of queues.indexes.keys()) this.#publish(led, queue);
     this.#recovery.add(partition, queues, () => this.#isCurrent(led));
   }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { TASKS } from "../../../store/core/keys.ts";
+import { namespaceOf, TASKS } from "../../../store/core/keys.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import type { Backlog, TaskCounts } from "../core/commands.ts";
@@ -79,10 +79,10 @@ export function serveQueues(
   const load = async () =>
     queueLeaderOf(context, loaded ?? (await import("./leader.ts")).createQueueLeader);
   context.rpc.respond(WATCH, async (request) => await (await load()).watch(request));
-  context.data.onLeader = (partition, isCalled) => {
+  context.data.procedureLoaders.set(namespaceOf(TASKS), (partition, isCalled) => {
     const leader = context.services.find(QUEUE_SERVICE);
     if (leader !== undefined) return leader.update(partition);
     if (!isCalled && !context.data.replica(partition)?.entries.tableOf(TASKS)?.size) return;
     load().catch((error) => context.logger.error("queues could not be loaded", { error }));
-  };
+  });
 }

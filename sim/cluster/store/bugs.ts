@@ -426,7 +426,7 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
       "reserve-without-queues",
       "A full member refuses the tasks of small queues.",
       "core/executor",
-      "this.procedure!.budgetKeyOf(operation)",
+      "procedure.budgetKeyOf(operation)",
       "key",
     ),
     trips: "a small queue",

@@ -1,0 +1,183 @@
+import type {
+  KeepJobs,
+  MinimalJob,
+  MoveToDelayedOpts,
+  MoveToWaitingChildrenOpts,
+  RetryJobOpts,
+} from "bullmq";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import type { Attempt } from "../core/attempts.ts";
+import type { Claim, Claimed } from "../core/claims.ts";
+import type { FinishedState } from "../core/records.ts";
+import { NO_TOKEN } from "../core/transitions.ts";
+import { BackendReads } from "./backend_reads.ts";
+import { checked, errorOf } from "./errors.ts";
+import { jobJsonOf, numberOf, retentionOf } from "./jobs.ts";
+
+const DEFAULT_LOCK_MS = 30_000;
+/** A worker repeats a failed claim at once. */
+const FAILED_CLAIM_PAUSE_MS = 1_000;
+
+type Removal = boolean | number | KeepJobs;
+type Failed = Readonly<Record<string, unknown>> | undefined;
+/** The job, its id, how long the limiter lasts, and when the next delayed job is due; or nothing. */
+type NextJob = unknown[];
+
+interface Finished {
+  readonly result: NextJob;
+  readonly finishedOn: number;
+}
+
+/** The methods of a backend by which workers take jobs and end their attempts. */
+export class BackendAttempts extends BackendReads {
+  async moveToActive(token: string, name?: string): Promise<NextJob> {
+    try {
+      return await this.#nextJobOf(await this.call("claim", this.#claim(token, name)));
+    } catch (error) {
+      if (error instanceof TypeError) {
+        await pause(this.connection.link().clock, FAILED_CLAIM_PAUSE_MS);
+      }
+      throw error;
+    }
+  }
+
+  moveToCompleted<T, R, N extends string>(
+    job: MinimalJob<T, R, N>,
+    returnValue: R,
+    removeOnComplete: Removal,
+    token: string,
+    fetchNext: boolean,
+  ): Promise<Finished> {
+    const text = JSON.stringify(returnValue) ?? "null";
+    return this.#finish(job, "completed", text, removeOnComplete, token, fetchNext, undefined);
+  }
+
+  moveToFailed<T, R, N extends string>(
+    job: MinimalJob<T, R, N>,
+    failedReason: string,
+    removeOnFail: Removal,
+    token: string,
+    fetchNext: boolean,
+    fieldsToUpdate?: Failed,
+  ): Promise<Finished> {
+    const text = String(failedReason ?? null);
+    return this.#finish(job, "failed", text, removeOnFail, token, fetchNext, fieldsToUpdate);
+  }
+
+  async moveToDelayed(
+    jobId: string,
+    timestamp: number,
+    delay: number,
+    token?: string,
+    { skipAttempt, fieldsToUpdate, fetchNext }: MoveToDelayedOpts = {},
+  ): Promise<NextJob> {
+    const attempt = attemptOf(jobId, token, fieldsToUpdate, timestamp);
+    const next = fetchNext && !this.closing ? this.#claim(attempt.token) : null;
+    const result = await this.call("postpone", attempt, Number(delay), !skipAttempt, next);
+    if (typeof result !== "number") return await this.#nextJobOf(result);
+    throw errorOf(result, { command: "moveToDelayed", jobId, state: "active" });
+  }
+
+  async moveToWaitingChildren(
+    jobId: string,
+    token: string,
+    { child }: MoveToWaitingChildrenOpts = {},
+  ): Promise<boolean> {
+    const address = child ? { queue: child.queue, id: String(child.id) } : null;
+    const result = await this.call("awaitChildren", attemptOf(jobId, token), address);
+    return checked(result, { command: "moveToWaitingChildren", jobId, state: "active" }) === 1;
+  }
+
+  async moveJobFromActiveToWait(jobId: string, token?: string): Promise<number> {
+    const result = await this.call("giveBack", attemptOf(jobId, token));
+    return checked(result, { command: "moveJobFromActiveToWait", jobId, state: "active" });
+  }
+
+  async retryJob(jobId: string, lifo: boolean, token?: string, opts?: RetryJobOpts): Promise<void> {
+    const attempt = attemptOf(jobId, token, opts?.fieldsToUpdate);
+    const result = await this.call("retryNow", attempt, Boolean(lifo));
+    checked(result, { command: "retryJob", jobId, state: "active" });
+  }
+
+  moveStalledJobsToWait(): Promise<string[]> {
+    const { maxStalledCount, stalledInterval } = this.opts;
+    const maxStalls = numberOf(maxStalledCount) ?? Number.MAX_SAFE_INTEGER;
+    return this.call("recoverStalled", maxStalls, numberOf(stalledInterval) ?? 0);
+  }
+
+  extendLock(jobId: string, token: string, duration: number): Promise<number> {
+    return this.call("extendLock", String(jobId), String(token), Number(duration));
+  }
+
+  extendLocks(jobIds: string[], tokens: string[], duration: number): Promise<string[]> {
+    const locks = jobIds.map((id, i) => [String(id), String(tokens[i])] as const);
+    return this.connection.callUnpaced(this.qualifiedName, "renewLocks", locks, Number(duration));
+  }
+
+  async setRateLimit(expireTimeMs: number): Promise<void> {
+    await this.call("setLimiter", numberOf(expireTimeMs) ?? 0);
+  }
+
+  removeRateLimitKey(): Promise<number> {
+    return this.call("setLimiter", null);
+  }
+
+  async #finish<T, R, N extends string>(
+    { id: jobId, opts: { attempts } }: MinimalJob<T, R, N>,
+    state: FinishedState,
+    text: string,
+    removal: Removal,
+    token: string,
+    fetchNext: boolean,
+    failed: Failed,
+  ): Promise<Finished> {
+    const { removeOnComplete, removeOnFail, metrics } = this.opts;
+    const attempt = attemptOf(jobId, token, failed);
+    const result = await this.call("finish", attempt, {
+      state,
+      text,
+      retention: retentionOf(removal, state === "completed" ? removeOnComplete : removeOnFail),
+      maxAttempts: attempts === Infinity ? Number.MAX_SAFE_INTEGER : numberOf(attempts) ?? 0,
+      maxPoints: Math.max(0, Math.ceil(numberOf(metrics?.maxDataPoints) ?? 0)),
+    }, fetchNext && !this.closing ? this.#claim(attempt.token) : null);
+    if (typeof result === "number") {
+      throw errorOf(result, { command: "moveToFinished", jobId, state: "active" });
+    }
+    return { result: await this.#nextJobOf(result), finishedOn: attempt.nowMs };
+  }
+
+  #claim(token: string, name: string | undefined = this.opts.name): Claim {
+    const { lockDuration, limiter } = this.opts;
+    this.knownDueMs = Number.MAX_VALUE;
+    return {
+      token: String(token),
+      nowMs: Date.now(),
+      lockMs: numberOf(lockDuration) ?? DEFAULT_LOCK_MS,
+      name: name ? String(name) : undefined,
+      max: numberOf(limiter?.max),
+      durationMs: numberOf(limiter?.duration),
+    };
+  }
+
+  async #nextJobOf(claimed: Claimed | null): Promise<NextJob> {
+    if (claimed === null) return [];
+    const { id, limitedMs = 0, dueMs = 0 } = claimed;
+    const job = id === undefined ? null : claimed.job ?? await this.call("job", id, true);
+    return job === null ? [null, 0, limitedMs, dueMs] : [jobJsonOf(id!, job), id, 0, 0];
+  }
+}
+
+function attemptOf(
+  id: string | undefined,
+  token: string = NO_TOKEN,
+  { failedReason, stacktrace }: Failed = {},
+  nowMs: number = Date.now(),
+): Attempt {
+  return {
+    id: String(id ?? ""),
+    token: String(token),
+    nowMs,
+    failedReason: failedReason === undefined ? undefined : String(failedReason),
+    stacktrace: stacktrace as string | undefined,
+  };
+}

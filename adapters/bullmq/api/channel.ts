@@ -1,0 +1,170 @@
+/**
+ * Sends the commands of a process for one tag, in order and each once. One batch is in flight, and
+ * the commands that arrive meanwhile form the next.
+ *
+ * @module
+ */
+import { ClusterError } from "../../../coordination/errors.ts";
+import { detached } from "../../../kit/context.ts";
+import { Queue } from "../../../kit/pure/queue.ts";
+import { wordOf } from "../../../kit/pure/words.ts";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import type { CommandResponse } from "../core/partition.ts";
+import { closedError, isMistake, isStopped, mayHaveRun } from "./errors.ts";
+import type { Link } from "./link.ts";
+
+const MAX_BATCH_COMMANDS = 256;
+const MAX_BATCH_LENGTH = 128 * 1024;
+const MAX_WAITING_LENGTH = 256 * 1024 * 1024;
+/** The heap of a waiting command beside its text. */
+const COMMAND_OVERHEAD_LENGTH = 300;
+/** How long a caller that is not patient waits for the end of an outage. */
+const TIMEOUT_MS = 30_000;
+/** With a member's own retries, this stays within the five minutes for which leaders remember a batch. */
+const MAX_RETRY_AGE_MS = 180_000;
+const MAX_BACKOFF_MS = 1_000;
+
+/** The owner of commands. */
+export interface Caller {
+  /** Whether its commands wait for as long as an outage lasts. They must be safe to repeat. */
+  readonly isPatient: boolean;
+  /** Gets the cause while its patient commands are overdue. */
+  report(error: unknown): void;
+}
+
+/** A command, until it is settled. */
+export interface Pending {
+  readonly text: string;
+  readonly isRead: boolean;
+  readonly caller: Caller;
+  readonly sinceMs: number;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  isSettled: boolean;
+}
+
+/** See the module. */
+export class Channel {
+  readonly #link: () => Link;
+  readonly #placement: string;
+  #waiting = new Queue<Pending>();
+  #waitingLength = 0;
+  #sender: string | undefined;
+  #sequence = 0;
+  #isRunning = false;
+
+  constructor(link: () => Link, placement: string) {
+    this.#link = link;
+    this.#placement = placement;
+  }
+
+  get isIdle(): boolean {
+    return !this.#isRunning;
+  }
+
+  /** @throws {ClusterError} `overloaded`, unless its caller is patient: workers bound their own commands. */
+  add(pending: Pending): void {
+    if (this.#waitingLength > MAX_WAITING_LENGTH && !pending.caller.isPatient) {
+      const count = this.#waiting.size;
+      throw new ClusterError(
+        "overloaded",
+        `Cannot use BullMQ as ${count} calls are waiting: await some before you start more`,
+      );
+    }
+    this.#waiting.push(pending);
+    this.#waitingLength += pending.text.length + COMMAND_OVERHEAD_LENGTH;
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    detached(() => void this.#run());
+  }
+
+  async #run(): Promise<void> {
+    while (this.#waiting.size > 0) {
+      // The handlers of the last batch's results add their commands in this turn.
+      await this.#link().waiting(new Promise<void>((resolve) => this.#link().defer(resolve)));
+      let batch = this.#take();
+      for (let failures = 0; batch.length > 0; failures++) {
+        batch = await this.#send(batch, failures);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  #take(): Pending[] {
+    const batch: Pending[] = [];
+    let length = 0;
+    while (
+      this.#waiting.size > 0 && batch.length < MAX_BATCH_COMMANDS && length < MAX_BATCH_LENGTH
+    ) {
+      const pending = this.#waiting.shift();
+      this.#waitingLength -= pending.text.length + COMMAND_OVERHEAD_LENGTH;
+      if (pending.isSettled) continue;
+      batch.push(pending);
+      length += pending.text.length;
+    }
+    return batch;
+  }
+
+  /** Repeats a batch unchanged while it may have run. @returns The commands that need another batch. */
+  async #send(batch: readonly Pending[], failures: number): Promise<Pending[]> {
+    const text = `[${batch.map(({ text }) => text)}]`;
+    const isRead = batch.every(({ isRead }) => isRead);
+    const sequence = ++this.#sequence;
+    const first = this.#link();
+    const startedMs = first.clock.now(), startedWallMs = first.wallMs();
+    const sender = this.#sender ??= first.uniqueName();
+    for (let isOpen = false;; failures++) {
+      const link = this.#link();
+      try {
+        const request = { kind: "batch", text, isRead, sender, sequence } as const;
+        return settle(batch, JSON.parse(await link.waiting(link.send(this.#placement, request))));
+      } catch (error) {
+        isOpen ||= !isRead && mayHaveRun(error);
+        this.#fail(batch, error, isOpen);
+        if (batch.every(({ isSettled }) => isSettled)) return [];
+        await link.waiting(pause(link.clock, Math.min(10 * 2 ** failures, MAX_BACKOFF_MS)));
+        // The monotonic clock stands still while a machine sleeps.
+        const ageMs = Math.max(link.clock.now() - startedMs, link.wallMs() - startedWallMs);
+        if (isOpen && ageMs < MAX_RETRY_AGE_MS) continue;
+        if (isOpen) this.#fail(batch, error, true, true);
+        return batch.filter(({ isSettled }) => !isSettled);
+      }
+    }
+  }
+
+  /** Rejects the commands that wait no longer after a failed attempt. */
+  #fail(batch: readonly Pending[], cause: unknown, isOpen: boolean, isFinal = false): void {
+    const nowMs = this.#link().clock.now();
+    const fail = (pending: Pending, isSent: boolean) => {
+      if (pending.isSettled) return;
+      if (isStopped(cause)) return pending.reject(closedError("the member or client", cause));
+      if (!(isSent && isFinal) && !isMistake(cause) && nowMs - pending.sinceMs < TIMEOUT_MS) return;
+      if (pending.caller.isPatient) pending.caller.report(cause);
+      else pending.reject(withOutcome(cause, isSent && isOpen && !pending.isRead));
+    };
+    for (const pending of batch) fail(pending, true);
+    const waiting = this.#waiting;
+    this.#waiting = new Queue();
+    while (waiting.size > 0) {
+      const pending = waiting.shift();
+      fail(pending, false);
+      if (!pending.isSettled) this.#waiting.push(pending);
+      else this.#waitingLength -= pending.text.length + COMMAND_OVERHEAD_LENGTH;
+    }
+  }
+}
+
+function settle(batch: readonly Pending[], responses: readonly CommandResponse[]): Pending[] {
+  return batch.filter((pending, i) => {
+    const response = responses[i];
+    if (Array.isArray(response)) pending.resolve(response[0]);
+    else if (response !== null) pending.reject(new TypeError(`Cannot use BullMQ as ${response}`));
+    return !pending.isSettled;
+  });
+}
+
+function withOutcome(cause: unknown, isOpen: boolean): unknown {
+  if (isMistake(cause) && !isOpen) return cause;
+  const { reason = "unreachable", message = wordOf(cause) } = cause as Partial<ClusterError>;
+  return new ClusterError(reason, message, { cause, outcome: isOpen ? "unknown" : "not-done" });
+}

@@ -1,0 +1,113 @@
+/**
+ * How BullMQ's backends reach a member: directly, or through a client.
+ *
+ * @module
+ */
+import process from "node:process";
+import type { ClusterClient } from "../../../client/client.ts";
+import type { ClientData } from "../../../client/data/open.ts";
+import { senderOf } from "../../../client/internals.ts";
+import type { Cluster } from "../../../cluster/cluster.ts";
+import { internalsOf } from "../../../cluster/internals.ts";
+import type { Engine } from "../../../coordination/engine.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { type Clock, systemClock } from "../../../kit/clock.ts";
+import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
+import { Pacer } from "../../../kit/scheduling/pacer.ts";
+import { BULLMQ_CALLS, provideService } from "../engine/endpoint.ts";
+import type { BullmqRequest } from "../engine/method.ts";
+import { createService } from "../engine/service.ts";
+
+const ACTION = "use BullMQ";
+/** Taken now, so that a test's mock of the time ages no batch. */
+const realWallMs = Date.now;
+
+/** A member, a client that has the secret, or the promise of either. */
+export type BullmqHost = Cluster | ClusterClient | PromiseLike<Cluster | ClusterClient>;
+
+/** The way to a member, with the clocks of this side. */
+export interface Link {
+  readonly clock: Clock;
+  readonly wallMs: () => number;
+  readonly defer: (act: () => void) => void;
+  readonly pacer: Pacer;
+  /** Names this process for BullMQ's list of workers. */
+  readonly host: string;
+  /** Lets virtual time pass while a promise is pending. */
+  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+  /** A name that nothing else in the cluster has. */
+  uniqueName(): string;
+  /** @param placement The key whose partition the request is for. */
+  send(placement: string, request: BullmqRequest): Promise<string>;
+}
+
+/**
+ * Returns a function that gives the current link. Until a member has started, that link fails as in an outage.
+ *
+ * @throws {TypeError | ClusterError} For no member or client, or one that cannot store data.
+ */
+export function linkTo(host: BullmqHost): () => Link {
+  let link = systemLink(() => {
+    throw new ClusterError("timeout", `Cannot ${ACTION} as the member has not started`);
+  });
+  const attach = (ready: Cluster | ClusterClient): void => {
+    const send = senderOf(ready, ACTION);
+    if (send !== undefined) link = clientLink(ready as ClusterClient, send);
+    else whenStarted(ready as Cluster, (started) => link = started);
+  };
+  if (typeof (host as PromiseLike<unknown> | undefined)?.then !== "function") {
+    attach(host as Cluster | ClusterClient);
+  } else {
+    Promise.resolve(host).then(attach).catch((cause) => {
+      const error = new TypeError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
+      link = systemLink(() => Promise.reject(error));
+    });
+  }
+  return () => link;
+}
+
+function systemLink(send: Link["send"]): Link {
+  const clock = systemClock();
+  return {
+    clock,
+    wallMs: realWallMs,
+    defer: nextTurn,
+    pacer: new Pacer({ clock, defer: nextTurn }),
+    host: `client-${process.pid}`,
+    waiting: (promise) => promise,
+    uniqueName: () => crypto.randomUUID(),
+    send,
+  };
+}
+
+function clientLink(client: ClusterClient, send: ClientData["send"]): Link {
+  return systemLink((placement, request) => {
+    const partition = client.partition(placement);
+    return send({ type: "bullmq", partition, request }, client.leader(partition)?.addr);
+  });
+}
+
+function whenStarted(cluster: Cluster, use: (link: Link) => void): void {
+  const { assertConsensus, onStart, running, waiting } = internalsOf(cluster, ACTION);
+  assertConsensus(ACTION);
+  provideService(createService);
+  onStart((engine: Engine) =>
+    use({
+      clock: engine.clock,
+      wallMs: engine.wallMs,
+      defer: engine.defer,
+      pacer: engine.pacer,
+      get host() {
+        return cluster.self.addr;
+      },
+      waiting,
+      uniqueName: () => engine.uniqueName(),
+      send(placement, request) {
+        if (running(ACTION).state.partitions.length === 0) {
+          throw new ClusterError("timeout", `Cannot ${ACTION} as the member is still starting`);
+        }
+        return engine.connect(BULLMQ_CALLS).send(cluster.partition(placement), request);
+      },
+    })
+  );
+}

@@ -1,0 +1,154 @@
+/**
+ * How workers take jobs and keep them: claims, the limiter, locks, and the check for stalled jobs.
+ *
+ * @module
+ */
+import type { Queue } from "./queue.ts";
+import { type JobText, readJob } from "./reads.ts";
+import { KIND } from "./records.ts";
+import { enqueueFirst, holderOf, lock, NO_TOKEN, promoteDue } from "./transitions.ts";
+
+/** On a full member the first delayed job may have to wait, so workers look again only this often. */
+const FULL_POLL_MS = 1_000;
+
+/** A worker's request for a job. */
+export interface Claim {
+  readonly token: string;
+  /** On the worker's wall clock. */
+  readonly nowMs: number;
+  readonly lockMs: number;
+  readonly name?: string | undefined;
+  /** The worker's limiter, which the queue's own overrides. */
+  readonly max?: number | undefined;
+  readonly durationMs?: number | undefined;
+}
+
+/** A job, or else how long the limiter lasts, or when the next delayed job is due. */
+export interface Claimed {
+  readonly id?: string;
+  /** The log omits it, so the response to a retry does too. */
+  readonly job?: JobText | null;
+  readonly limitedMs?: number;
+  readonly dueMs?: number | undefined;
+}
+
+/** The claims in the limiter's window, and its end on the leader's wall clock. */
+type Limiter = readonly [count: number, untilMs: number];
+
+export function claim(queue: Queue, request: Claim): Claimed {
+  const { token, nowMs, name } = request;
+  promoteDue(queue, nowMs);
+  const max = Number(queue.meta.max) || request.max;
+  const limitedMs = max ? limitedMsOf(queue, max) : 0;
+  if (limitedMs > 0) return { limitedMs };
+  if (isHeld(queue)) return {};
+  const next = queue.list("waiting").first ?? queue.list("prioritized").first;
+  if (next === undefined) return { dueMs: nextDueMs(queue, nowMs) };
+  if (max) {
+    const durationMs = Math.abs(request.durationMs ?? Number(queue.meta.duration)) || 0;
+    const [count, untilMs] = limiterOf(queue) ?? [0, queue.transaction.now.wallMs + durationMs];
+    queue.setSetting("limiter", [count + 1, untilMs]);
+  }
+  const job = queue.job(next.id)!;
+  const { fields } = job;
+  queue.move(job, "active");
+  if (token !== NO_TOKEN) lock(job, token, request.lockMs);
+  fields.processedOn = nowMs;
+  fields.attemptsStarted = (fields.attemptsStarted ?? 0) + 1;
+  fields.processedBy = name ?? fields.processedBy;
+  queue.events.emit("active", "jobId", job.id, "prev", "waiting");
+  return { id: job.id, job: readJob(queue, job.id, true) };
+}
+
+/** Whether the queue is paused, or at its global concurrency. */
+export function isHeld(queue: Queue): boolean {
+  return queue.meta.paused !== undefined || isMaxed(queue);
+}
+
+export function isMaxed(queue: Queue): boolean {
+  return queue.list("active").size >= Number(queue.meta.concurrency ?? Infinity);
+}
+
+/** How many jobs claims would find, apart from the limiter and delayed jobs. */
+export function countClaimable(queue: Queue): number {
+  return isHeld(queue) ? 0 : queue.list("waiting").size + queue.list("prioritized").size;
+}
+
+export function nextDueMs(queue: Queue, nowMs: number): number | undefined {
+  const dueMs = queue.list("delayed").first?.score;
+  const mayWait = dueMs !== undefined && dueMs <= nowMs && queue.transaction.now.isFull;
+  return mayWait ? nowMs + FULL_POLL_MS : dueMs;
+}
+
+/** As `Queue.getRateLimitTtl`: without any maximum, -2 stands for no window. */
+export function readLimiter(queue: Queue, max: number): number {
+  max ||= Number(queue.meta.max);
+  return max > 0 ? limitedMsOf(queue, max) : limitedMsOf(queue, 0) || -2;
+}
+
+/** Fills the limiter's window for a time, or ends it with `null`. @returns 1 if there was a window. */
+export function setLimiter(queue: Queue, durationMs: number | null): number {
+  const hadWindow = limiterOf(queue) !== undefined;
+  const untilMs = queue.transaction.now.wallMs + (durationMs ?? 0);
+  queue.setSetting("limiter", durationMs === null ? undefined : [Number.MAX_SAFE_INTEGER, untilMs]);
+  return Number(hadWindow);
+}
+
+export function limitedMsOf(queue: Queue, max: number): number {
+  const [count, untilMs] = limiterOf(queue) ?? [-1, 0];
+  return count >= max ? untilMs - queue.transaction.now.wallMs : 0;
+}
+
+/** Stores the new length, which a later leader must know. @returns 1 if the token holds the lock. */
+export function extendLock(queue: Queue, id: string, token: string, durationMs: number): number {
+  const job = queue.job(id);
+  if (job === undefined || holderOf(job) !== token) return 0;
+  lock(job, token, durationMs);
+  return 1;
+}
+
+/** Renews locks without a change. @returns The ids of the jobs whose locks are lost. */
+export function renewLocks(
+  queue: Queue,
+  locks: readonly (readonly [id: string, token: string])[],
+  durationMs: number,
+): string[] {
+  return locks.flatMap(([id, token]) => {
+    const job = queue.job(id);
+    if (job === undefined || holderOf(job) !== token) return [id];
+    queue.index.lockedUntilMs.set(id, queue.transaction.now.lockMs + durationMs);
+    return [];
+  });
+}
+
+/** Returns the jobs to the line that have no lock, and were already active at the previous check. */
+export function recoverStalled(queue: Queue, maxStalls: number, intervalMs: number): string[] {
+  const { index, transaction } = queue;
+  if (transaction.now.lockMs < index.stallCheckDueMs) return [];
+  const ids: string[] = [];
+  for (const { id, order } of queue.list("active").from()) {
+    if (order > index.stallCheckOrder) break;
+    if ((index.lockedUntilMs.get(id) ?? 0) > transaction.now.lockMs) continue;
+    const job = queue.job(id)!;
+    if (holderOf(job) !== undefined) continue;
+    if (!transaction.mayVisit()) break;
+    const { fields } = job;
+    fields.stalledCounter = (fields.stalledCounter ?? 0) + 1;
+    const isScheduled = fields.repeatJobKey !== undefined &&
+      queue.read(KIND.scheduler, fields.repeatJobKey) !== null;
+    if (fields.stalledCounter > maxStalls && !isScheduled) {
+      fields.deferredFailure = "job stalled more than allowable limit";
+    }
+    enqueueFirst(job, "active");
+    queue.events.emit("stalled", "jobId", id);
+    ids.push(id);
+  }
+  index.stallCheckDueMs = transaction.now.lockMs + intervalMs;
+  index.stallCheckOrder = transaction.leader.lastOrder;
+  return ids;
+}
+
+function limiterOf(queue: Queue): Limiter | undefined {
+  const limiter = queue.setting<Limiter>("limiter");
+  return limiter && limiter[1] > queue.transaction.now.wallMs ? limiter : undefined;
+}

@@ -1,0 +1,76 @@
+/**
+ * The commands that read jobs and their lists.
+ *
+ * @module
+ */
+import { childOf, type JobAddress } from "./children.ts";
+import type { Queue } from "./queue.ts";
+import { childListOf } from "./queue_index.ts";
+import { type ChildState, type JobFields, type JobState, KIND } from "./records.ts";
+
+/** A job as its caller gets it. */
+export interface JobText {
+  readonly state: JobState;
+  readonly fields: JobFields;
+  readonly body?: string;
+}
+
+/** A range of one list of a parent's children. */
+export interface Children {
+  readonly total: number;
+  /** `text` is the result, or why the child failed. */
+  readonly children: readonly (JobAddress & { readonly text: string })[];
+}
+
+export function readJob(queue: Queue, id: string, withBody: boolean): JobText | null {
+  const job = queue.job(id);
+  if (job === undefined) return null;
+  const text = { state: job.place!.list, fields: job.fields };
+  return withBody ? { ...text, body: queue.read(KIND.body, id)! } : text;
+}
+
+/** @param dueBeforeMs If given, only the delayed jobs that are due before it count. */
+export function countJobs(
+  queue: Queue,
+  lists: readonly string[],
+  dueBeforeMs: number | null,
+): number[] {
+  return lists.map((name) => {
+    const list = queue.list(name);
+    return name === "delayed" && dueBeforeMs !== null ? list.countBelow(dueBeforeMs) : list.size;
+  });
+}
+
+export function countPriorities(queue: Queue, priorities: readonly number[]): number[] {
+  const list = queue.list("prioritized");
+  return priorities.map((priority) =>
+    priority === 0
+      ? queue.list("waiting").size
+      : list.countBelow(priority + 1) - list.countBelow(priority)
+  );
+}
+
+export function readRange(
+  queue: Queue,
+  list: string,
+  start: number,
+  end: number,
+  isAscending: boolean,
+): [id: string, score: number][] {
+  return queue.list(list).range(start, end, isAscending).map(({ id, score }) => [id, score]);
+}
+
+export function readChildren(
+  queue: Queue,
+  id: string,
+  state: ChildState,
+  start: number,
+  end: number,
+): Children {
+  const list = queue.list(childListOf(id, state));
+  const children = list.range(start, end, true).map(({ id: name }) => ({
+    ...childOf(name),
+    text: queue.readListed(KIND.child, name)!.text,
+  }));
+  return { total: list.size, children };
+}

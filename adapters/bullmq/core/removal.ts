@@ -1,0 +1,228 @@
+/**
+ * The commands that delete jobs. Those in bulk return after a page, and their caller repeats them.
+ *
+ * @module
+ */
+import { childrenOf, countChildren, link, linkOf, parentOf } from "./children.ts";
+import { freeId } from "./deduplication.ts";
+import { FAILURE } from "./failures.ts";
+import { trimLogs } from "./logs.ts";
+import type { Place } from "../../../kit/pure/ordered_set.ts";
+import type { Job, Queue } from "./queue.ts";
+import { childListOf } from "./queue_index.ts";
+import { CHILD_STATES, JOB_STATES, type JobState, KIND } from "./records.ts";
+import { enqueueFirst, holderOf } from "./transitions.ts";
+
+const SETTINGS = ["id", "limiter", "completed", "failed", "completed points", "failed points"];
+
+/** How many finished jobs of a state stay, and for how many seconds. */
+export interface Retention {
+  readonly count?: number | undefined;
+  readonly age?: number | undefined;
+  /** The most jobs that one finish deletes for their age. */
+  readonly limit?: number | undefined;
+}
+
+/** Where a `clean` goes on. */
+export interface CleanCursor extends Place {
+  readonly removed: number;
+}
+
+/** Deletes a job. A parent that waited only for it runs. */
+export function discard(job: Job): void {
+  const parent = unlink(job);
+  if (parent !== undefined) enqueueFirst(parent, "waiting-children");
+  erase(job);
+}
+
+/** Deletes a job on request, with its deduplication id and an event. */
+export function removeAndTell(job: Job): void {
+  const state = job.place!.list;
+  freeIdOf(job);
+  discard(job);
+  job.queue.events.emit("removed", "jobId", job.id, "prev", state === "waiting" ? "wait" : state);
+}
+
+/** Whether a job is the next iteration of a scheduler, which would end without it. */
+export function isNextIteration({ queue, id, fields: { repeatJobKey } }: Job): boolean {
+  if (repeatJobKey === undefined) return false;
+  return id === `repeat:${repeatJobKey}:${queue.readListed(KIND.scheduler, repeatJobKey)?.score}`;
+}
+
+/** @returns 0 if the job or one of its descendants is locked. */
+export function removeJob(queue: Queue, id: string, removesChildren: boolean): number {
+  const job = queue.job(id);
+  if (job === undefined) return 1;
+  if (isNextIteration(job)) return FAILURE.isScheduled;
+  const tree = removesChildren ? treeOf(job, (parent) => CHILD_STATES.flatMap(of(parent))) : [job];
+  if (tree.some((one) => holderOf(one) !== undefined)) return 0;
+  removeTree(tree);
+  return 1;
+}
+
+/** Spares the children that are locked or have failed. */
+export function removeUnprocessedChildren(queue: Queue, id: string): null {
+  const job = queue.job(id);
+  const isRemovable = (child: Job) =>
+    holderOf(child) === undefined && child.place!.list !== "failed";
+  if (job === undefined) return null;
+  removeTree(treeOf(job, (parent) => of(parent)("unprocessed").filter(isRemovable)).slice(1));
+  return null;
+}
+
+/** @returns 1 if the parent still waited for the job. */
+export function removeParent(queue: Queue, id: string): number {
+  const job = queue.job(id);
+  if (job === undefined) return FAILURE.noJob;
+  const parent = parentOf(job);
+  if (parent === undefined) return FAILURE.noParent;
+  if (linkOf(parent, job) !== "unprocessed") return 0;
+  if (unlink(job) !== undefined) enqueueFirst(parent, "waiting-children");
+  job.fields.parent = undefined;
+  queue.save(job);
+  return 1;
+}
+
+/** Applies a retention after a job has finished. Each finish deletes at least two, so a backlog shrinks. */
+export function retain(queue: Queue, state: JobState, retention: Retention, nowMs: number): void {
+  const { count = -1, age, limit = 1_000 } = retention;
+  let removed = 0;
+  for (const { id, score } of queue.list(state).from()) {
+    const isOld = age !== undefined && removed < limit && score <= nowMs - age * 1_000;
+    const isSurplus = count > 0 && queue.list(state).size > count;
+    if (!(isOld || isSurplus) || (removed++ >= 2 && !queue.transaction.mayVisit())) return;
+    discard(queue.job(id)!);
+  }
+}
+
+/** Deletes a page of the jobs in a state that are not newer than `beforeMs`. */
+export function clean(
+  queue: Queue,
+  state: JobState,
+  beforeMs: number,
+  limit: number,
+  cursor: CleanCursor | null,
+): { ids: string[]; cursor?: CleanCursor } {
+  const isFinished = state === "completed" || state === "failed";
+  const ids: string[] = [];
+  let last = cursor ?? { score: -Number.MAX_VALUE, order: 0 };
+  let removed = cursor?.removed ?? 0;
+  for (const member of queue.list(state).from(last)) {
+    if ((limit > 0 && removed >= limit) || (isFinished && member.score > beforeMs)) break;
+    if (!queue.transaction.mayVisit()) {
+      return { ids, cursor: { score: last.score, order: last.order, removed } };
+    }
+    last = member;
+    const job = queue.job(member.id)!;
+    const { finishedOn, processedOn, timestamp } = job.fields;
+    if ((finishedOn ?? processedOn ?? timestamp) > beforeMs) continue;
+    if (holderOf(job) !== undefined || (!isFinished && isNextIteration(job))) continue;
+    purge(job);
+    ids.push(job.id);
+    removed++;
+  }
+  queue.events.emit("cleaned", "count", String(removed));
+  return { ids };
+}
+
+/** Where a `drain` goes on: jobs with a greater order were added after it began. */
+export interface DrainCursor extends Place {
+  readonly list: number;
+  readonly lastOrder: number;
+}
+
+/** Deletes a page of the jobs that have not started. @returns `null` after the last page. */
+export function drain(
+  queue: Queue,
+  includesDelayed: boolean,
+  cursor: DrainCursor | null,
+): DrainCursor | null {
+  const states = ["waiting", "prioritized", ...includesDelayed ? ["delayed"] : []];
+  const lastOrder = cursor?.lastOrder ?? queue.transaction.leader.lastOrder;
+  for (let list = cursor?.list ?? 0; list < states.length; list++) {
+    let last = cursor?.list === list ? cursor : { score: -Number.MAX_VALUE, order: 0 };
+    for (const member of queue.list(states[list]!).from(last)) {
+      if (!queue.transaction.mayVisit()) {
+        return { score: last.score, order: last.order, list, lastOrder };
+      }
+      last = member;
+      const job = queue.job(member.id)!;
+      if (Math.abs(member.order) <= lastOrder && !isNextIteration(job)) purge(job);
+    }
+  }
+  return null;
+}
+
+/** Deletes a page of all that a paused queue has. */
+export function obliterate(
+  queue: Queue,
+  isForced: boolean,
+): "notPaused" | "active" | "more" | "done" {
+  const { transaction } = queue;
+  if (queue.meta.paused === undefined) return "notPaused";
+  if (!isForced && queue.list("active").size > 0) return "active";
+  for (const state of JOB_STATES) {
+    for (const { id } of queue.list(state).from()) {
+      if (!transaction.mayVisit()) return "more";
+      purge(queue.job(id)!);
+    }
+  }
+  for (const { id } of queue.list("schedulers").from()) {
+    if (!transaction.mayVisit()) return "more";
+    queue.writeListed(KIND.scheduler, id, undefined);
+  }
+  if (queue.events.trim(0).hasMore) return "more";
+  for (const name of [...SETTINGS, "meta"]) queue.setSetting(name, undefined);
+  return "done";
+}
+
+/** Deletes a job in bulk. A parent that waited only for it goes too, unless it is in another queue. */
+function purge(first: Job): void {
+  for (let job: Job | undefined = first; job !== undefined;) {
+    const parent = unlink(job);
+    freeIdOf(job);
+    erase(job);
+    job = parent?.queue === first.queue ? parent : undefined;
+    if (parent !== undefined && job === undefined) parent.queue.move(parent, "waiting", 0, true);
+  }
+}
+
+/** Ends a parent's wait for a job. @returns That parent, if it waited for nothing else. */
+function unlink(job: Job): Job | undefined {
+  const parent = parentOf(job);
+  if (parent === undefined || linkOf(parent, job) !== "unprocessed") return undefined;
+  link(parent, job, undefined);
+  const isDone = parent.place!.list === "waiting-children" && !countChildren(parent, "unprocessed");
+  return isDone ? parent : undefined;
+}
+
+function erase(job: Job): void {
+  const { queue } = job;
+  for (const state of CHILD_STATES) {
+    for (const { id } of queue.list(childListOf(job.id, state)).from()) {
+      queue.writeListed(KIND.child, id, undefined);
+    }
+  }
+  trimLogs(job, 0);
+  queue.delete(job);
+}
+
+function freeIdOf({ queue, id, fields: { deduplicationId } }: Job): void {
+  if (deduplicationId !== undefined) freeId(queue, deduplicationId, id);
+}
+
+/** Children go before their parents. */
+function removeTree(tree: readonly Job[]): void {
+  for (const job of tree.toReversed()) removeAndTell(job);
+}
+
+/** Parents come before their children. A loop, as flows can be deep, and may even be cyclic. */
+function treeOf(root: Job, children: (parent: Job) => readonly Job[]): Job[] {
+  const tree = new Set([root]);
+  for (const parent of tree) for (const child of children(parent).toReversed()) tree.add(child);
+  return [...tree];
+}
+
+function of(parent: Job): (state: typeof CHILD_STATES[number]) => Job[] {
+  return (state) => childrenOf(parent, state);
+}

@@ -1,0 +1,51 @@
+/**
+ * Checks of the arguments of commands, which come from other processes.
+ *
+ * @module
+ */
+
+/** Whether a value has a shape. */
+export type Shape = (value: unknown) => boolean;
+
+/** Of names and ids. They are parts of keys, which NUL separates. */
+export const MAX_NAME_LENGTH = 4_096;
+
+export const text: Shape = (value) => typeof value === "string";
+export const flag: Shape = (value) => typeof value === "boolean";
+/** Sums of these stay finite. */
+export const number: Shape = (value) => typeof value === "number" && Math.abs(value) <= 1e300;
+export const integer: Shape = Number.isSafeInteger;
+export const count: Shape = (value) => integer(value) && (value as number) >= 0;
+export const name: Shape = (value) =>
+  typeof value === "string" && value.length <= MAX_NAME_LENGTH && !value.includes("\0");
+
+export function oneOf(...values: readonly string[]): Shape {
+  return (value) => values.includes(value as string);
+}
+
+/** For a property that may be absent. */
+export function optional(shape: Shape): Shape {
+  return (value) => value === undefined || shape(value);
+}
+
+export function nullable(shape: Shape): Shape {
+  return (value) => value === null || shape(value);
+}
+
+export function listOf(shape: Shape): Shape {
+  return (value) => Array.isArray(value) && value.every(shape);
+}
+
+export function tuple(...shapes: readonly Shape[]): Shape {
+  return (value) =>
+    Array.isArray(value) && value.length === shapes.length &&
+    shapes.every((shape, i) => shape(value[i]));
+}
+
+/** Other properties are allowed. */
+export function record(shapes: Readonly<Record<string, Shape>>): Shape {
+  const entries = Object.entries(shapes);
+  return (value) =>
+    typeof value === "object" && value !== null &&
+    entries.every(([key, shape]) => shape((value as Record<string, unknown>)[key]));
+}

@@ -1,0 +1,222 @@
+// @ts-nocheck: test code
+/** Random operations through BullMQ, on a member and on a real Redis. All that they show must be equal. */
+import { assertEquals } from "@std/assert";
+import { createRedisBackend, FlowProducer, Queue, Worker } from "bullmq";
+import { spawnSync } from "node:child_process";
+import { tmpdir } from "node:os";
+import process from "node:process";
+import { after, before, describe, it } from "node:test";
+import { Cluster } from "../../cluster/mod.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { needs } from "../../tests/_needs.ts";
+import { Program } from "../../tests/support/program.ts";
+import { bullmqBackend } from "../bullmq.ts";
+import { randomOf } from "./core/_harness.ts";
+
+const SLOW = { timeout: 240_000 };
+const STEPS = 120;
+const NAMES = ["a", "b"];
+const ORDERED = ["waiting", "prioritized", "delayed", "active", "completed", "failed"];
+const ON_FAILURE = [
+  "failParentOnFailure",
+  "continueParentOnFailure",
+  "ignoreDependencyOnFailure",
+  "removeDependencyOnFailure",
+];
+const skip = needs("net", "read", "env", "sys", "run").skip ||
+  (process.env.CI !== "true" && spawnSync("redis-server", ["--version"]).status !== 0 &&
+    "needs redis-server");
+
+/** Two queues, whose jobs the test takes and finishes by hand. */
+function sideOf(factory, connection, prefix) {
+  const options = { connection, prefix };
+  const workerOptions = { ...options, autorun: false, lockDuration: 3_600_000, name: "w" };
+  return {
+    flows: new FlowProducer(options, factory),
+    queues: NAMES.map((name) => new Queue(name, options, factory)),
+    workers: NAMES.map((name) => new Worker(name, null, workerOptions, factory)),
+  };
+}
+
+/** Returns a description and a function of a side. `known` are the jobs of Redis, by queue. */
+function randomOperation(int, step, known) {
+  const pick = (...values) => values[int(values.length)];
+  const sometimes = (value) => int(4) === 0 ? value : undefined;
+  const at = int(3) === 0 ? 1 : 0;
+  const idIn = (...states) => {
+    const jobs = known[at].filter(({ state }) => states.includes(state) || int(12) === 0);
+    return jobs[int(jobs.length)]?.id;
+  };
+  const options = () => ({
+    delay: sometimes(pick(15, 55, 500)),
+    priority: sometimes(1 + int(3)),
+    lifo: sometimes(true),
+    attempts: sometimes(2),
+    backoff: sometimes(25),
+    removeOnComplete: sometimes(pick(true, 1, { age: 1, count: 3 })),
+    removeOnFail: sometimes(pick(true, 1)),
+    keepLogs: sometimes(2),
+  });
+  let nodes = 0;
+  const flow = (depth) => ({
+    name: "node",
+    queueName: pick(...NAMES),
+    opts: {
+      ...options(),
+      jobId: `f${step}-${nodes++}`,
+      ...depth < 2 && sometimes({ [pick(...ON_FAILURE)]: true }),
+    },
+    children: depth === 2 || (depth === 1 && int(3) === 0)
+      ? Array.from({ length: 1 + int(2) }, () => flow(depth - 1))
+      : undefined,
+  });
+  const onQueue = (method, ...args) => [
+    [NAMES[at], method, args],
+    (side) => side.queues[at][method](...structuredClone(args)),
+  ];
+  const onJob = (id, method, ...args) => [
+    [NAMES[at], id, method, args],
+    async (side) => await (await side.queues[at].getJob(id))?.[method](...args),
+  ];
+  const error = Object.assign(new Error(`error ${step}`), { stack: "stack" });
+  const anyId = idIn(...ORDERED, "waiting-children"), activeId = idIn("active");
+  const token = int(15) === 0 ? "other" : "token";
+  const deduplication = {
+    id: pick("x", "y"),
+    replace: sometimes(true),
+    keepLastIfActive: sometimes(true),
+  };
+  const tree = flow(2);
+  const take = [
+    [NAMES[at], "getNextJob"],
+    (side) => side.workers[at].getNextJob("token", { block: false }),
+  ];
+  return pick(
+    onQueue("add", "job", { step }, { ...options(), jobId: sometimes(pick("one", "two")) }),
+    pick(
+      onQueue("add", "job", { step }, { ...options(), deduplication }),
+      onQueue("addBulk", [0, 1].map((i) => ({ name: "bulk", data: i, opts: options() }))),
+    ),
+    [["flow", tree], async (side) => (await side.flows.add(structuredClone(tree))).job],
+    take,
+    take,
+    take,
+    onJob(activeId, "moveToCompleted", { step }, token, false),
+    onJob(activeId, "moveToCompleted", step, token, false),
+    onJob(activeId, "moveToFailed", error, token, false),
+    pick(
+      onJob(activeId, "moveToDelayed", Date.now() + 35, token),
+      onJob(activeId, "moveToWait", token),
+      onJob(activeId, "moveToWaitingChildren", token),
+      onJob(idIn("delayed"), "promote"),
+      onJob(idIn("delayed"), "changeDelay", pick(5, 105)),
+      onJob(anyId, "changePriority", { priority: int(3), lifo: sometimes(true) }),
+      onJob(idIn("failed"), "retry", "failed", { resetAttemptsMade: sometimes(true) }),
+      onJob(idIn("completed"), "retry", "completed"),
+    ),
+    pick(
+      onJob(anyId, "updateData", { changed: step }),
+      onJob(anyId, "updateProgress", { step }),
+      onJob(anyId, "log", `row ${step}`),
+      onJob(anyId, "clearLogs", int(2)),
+      onJob(anyId, "remove", { removeChildren: int(2) === 0 }),
+      onJob(idIn("waiting-children"), "removeUnprocessedChildren"),
+      onJob(anyId, "removeDeduplicationKey"),
+      onQueue("getJobs", pick(...ORDERED), int(3) - 1, int(5) - 2, int(2) === 0),
+      onQueue("getCountsPerPriority", [0, 1, 2]),
+      onQueue("getJobLogs", anyId ?? "none", int(2), int(3) - 1, int(2) === 0),
+    ),
+    pick(
+      onQueue("clean", 50, 0, pick("completed", "failed", "wait", "delayed", "prioritized")),
+      pick(onQueue("drain", int(2) === 0), onQueue("promoteJobs"), onQueue("retryJobs")),
+      onQueue(pick("pause", "resume", "resume", "resume")),
+      pick(onQueue("setGlobalConcurrency", 2), onQueue("removeGlobalConcurrency")),
+      onQueue("upsertJobScheduler", "s", { every: pick(50, 70), limit: sometimes(3) }, {
+        data: { step },
+      }),
+      pick(onQueue("removeJobScheduler", "s"), onQueue("getJobSchedulers")),
+      take,
+      take,
+    ),
+  );
+}
+
+/** As JSON has it, with Redis's `NaN` for an absent delay as 0, and without the order of sets. */
+function plain(value) {
+  return JSON.parse(
+    JSON.stringify(value, (key, part) => {
+      if (key === "delay") return part || 0;
+      return key === "unprocessed" || key === "failed" ? part?.toSorted?.() ?? part : part;
+    }) ?? "null",
+  );
+}
+
+async function jobsOf(queue) {
+  const lists = await Promise.all([...ORDERED, "waiting-children"].map(async (state) => {
+    const ids = await queue.getRanges([state], 0, -1, true);
+    return Promise.all((ORDERED.includes(state) ? ids : ids.sort()).map(async (id) => {
+      const job = await queue.getJob(id);
+      const children = id.startsWith("f") ? await job.getDependencies() : undefined;
+      return { id, state, job, children };
+    }));
+  }));
+  return plain(lists.flat());
+}
+
+describe("BullMQ on a member and on Redis", { skip }, () => {
+  const { now } = Date;
+  let redis, cluster, connection;
+
+  before(async () => {
+    const [port] = await freePorts(1);
+    const args = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", ""];
+    redis = new Program(["redis-server", ...args], { cwd: tmpdir() });
+    await redis.writes("out", "Ready to accept");
+    connection = { host: "127.0.0.1", port };
+    cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
+  }, SLOW);
+
+  after(() => Promise.all([cluster?.close(), redis?.end()]), SLOW);
+
+  for (let seed = 1; seed <= Number(skip ? 1 : process.env.BULLMQ_SEEDS ?? 6); seed++) {
+    it(`agree on results, errors, jobs and events (seed ${seed})`, SLOW, async () => {
+      const sides = [createRedisBackend, bullmqBackend(cluster)]
+        .map((factory) => sideOf(factory, connection, `seed${seed}`));
+      const int = randomOf(seed), history = [], cursors = new Map();
+      const eventsOf = async (queue) => {
+        const id = await queue.backend.publishEvent({ event: "mark" }, 10_000);
+        const [[, events]] = await queue.backend.readEvents(cursors.get(queue) ?? "0", 1_000);
+        cursors.set(queue, id);
+        // Redis removes the children of a flow in no order.
+        const lines = events.map(([, fields]) => fields.join(" "));
+        return lines.some((line) => line.startsWith("event removed")) ? lines.sort() : lines;
+      };
+      let nowMs = Math.floor(now() / 7_000) * 7_000, known = [[], []];
+      Date.now = () => nowMs;
+      try {
+        for (let step = 0; step < STEPS; step++, nowMs += 10) {
+          const [description, operate] = randomOperation(int, step, known);
+          history.push(JSON.stringify(description));
+          const [expected, actual] = await Promise.all(sides.map(async (side) => ({
+            result: await operate(side).then(plain, ({ message }) => message),
+            events: await Promise.all(side.queues.map(eventsOf)),
+            jobs: await Promise.all(side.queues.map(jobsOf)),
+          })));
+          if (description[1] === "clean") {
+            for (const one of [expected, actual]) one.result.sort();
+          }
+          assertEquals(
+            actual,
+            expected,
+            `seed ${seed}, step ${step}:\n${history.slice(-3).join("\n")}`,
+          );
+          known = expected.jobs;
+        }
+      } finally {
+        Date.now = now;
+        const all = sides.flatMap(({ flows, queues, workers }) => [flows, ...queues, ...workers]);
+        await Promise.all(all.map((one) => one.close()));
+      }
+    });
+  }
+});

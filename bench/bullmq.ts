@@ -1,0 +1,133 @@
+/**
+ * `deno task bench:bullmq [speed|postgres|million] [deno|bun|node]… [--rounds N]`: BullMQ on three members.
+ *
+ * - `speed`: the jobs that one worker completes and removes in a second, in a member that does not lead
+ *   them and in a client, beside one Redis without replicas. The sides take turns, after a warm-up.
+ * - `postgres`: the same with persistence in PostgreSQL, beside BullMQ's own backend for it.
+ * - `million`: the time of operations with a thousand and a million waiting jobs, and the members'
+ *   longest turns of the event loop during a failover, `clean` and `obliterate`.
+ *
+ * @module
+ */
+import { parseArgs } from "node:util";
+import { startPostgres } from "../coordination/postgres/_harness.ts";
+import { median } from "../kit/pure/median.ts";
+import { RUNTIMES } from "../tasks/runtimes.ts";
+import { help, usage } from "../tasks/usage.ts";
+import { freePorts } from "../tests/_free_ports.ts";
+import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
+import { type Remote, startRemote } from "../tests/support/remote.ts";
+import type { functions } from "./bullmq/process.ts";
+import { commands } from "./commands.ts";
+import { alternate } from "./slices.ts";
+
+type Process = Remote<typeof functions>;
+type Start = () => Process;
+
+const PARTS = ["speed", "postgres", "million"];
+/** The jobs of a slice in memory, by concurrency. With PostgreSQL it has a fifth. */
+const SLICE_JOBS = new Map([[1, 1_000], [10, 3_000], [200, 6_000]]);
+const MILLION = 1_000_000;
+
+help(import.meta.url);
+const { values: { rounds }, positionals: [part = "speed", ...runtimes] } = parseArgs({
+  args: Deno.args,
+  allowPositionals: true,
+  options: { rounds: { type: "string", default: "3" } },
+});
+if (!PARTS.includes(part)) {
+  usage(`Cannot measure as the part must be one of ${PARTS.join(", ")}: current value is ${part}`);
+}
+endProgramsAtExit();
+for (const runtime of runtimes.length > 0 ? runtimes : RUNTIMES) {
+  await using cleanup = new AsyncDisposableStack();
+  const command = await commands.get(runtime)!();
+  const start: Start = () =>
+    cleanup.use(startRemote(command, new URL("./bullmq/process.ts", import.meta.url)));
+  const report = (figures: object) => console.log(JSON.stringify({ part, runtime, ...figures }));
+  if (part === "million") await measureMillion(start, report);
+  else await measureSpeed(start, cleanup, report);
+}
+
+async function startCluster(start: Start, database: string | null) {
+  const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const members = seeds.map(start);
+  await Promise.all(members.map((member, i) => member.call("join", seeds[i]!, seeds, database)));
+  const client = start();
+  await client.call("useClient", seeds);
+  await client.call("count", "jobs");
+  for (const member of members) await eventually("it settles", () => member.call("isSettled", 3));
+  const leads = await Promise.all(members.map((member) => member.call("isLeader")));
+  const followers = members.filter((_, i) => !leads[i]);
+  return { client, leader: members[leads.indexOf(true)]!, followers };
+}
+
+async function measureSpeed(
+  start: Start,
+  cleanup: AsyncDisposableStack,
+  report: (figures: object) => void,
+): Promise<void> {
+  const peer = start();
+  let database: string | null = null;
+  if (part === "postgres") {
+    const server = await startPostgres({ fsync: true });
+    cleanup.defer(() => server.close());
+    await peer.call("usePostgres", database = server.url);
+  } else {
+    const [port] = await freePorts(1);
+    const redis = ["redis-server", "--bind", "127.0.0.1", "--port", `${port}`, "--save", ""];
+    await cleanup.use(new Program(redis)).writes("out", "Ready to accept");
+    await peer.call("useRedis", port!);
+  }
+  const { client, followers } = await startCluster(start, database);
+  const sides = { member: followers[0]!, client, peer };
+  const round = (concurrency: number) =>
+    alternate(sides, 2, async (side) => {
+      const count = SLICE_JOBS.get(concurrency)! / (database === null ? 1 : 5);
+      await side.call("add", "jobs", count, true);
+      return { rate: 1_000 * count / await side.call("work", "jobs", count, concurrency) };
+    });
+  for (const concurrency of SLICE_JOBS.keys()) await round(concurrency);
+  for (const concurrency of SLICE_JOBS.keys()) {
+    const all: Awaited<ReturnType<typeof round>>[] = [];
+    while (all.length < Number(rounds)) all.push(await round(concurrency));
+    const figuresOf = (side: keyof typeof sides) => [
+      Math.round(median(all.map((one) => one[side].rate))),
+      Number(median(all.map((one) => one[side].rate / one.peer.rate)).toFixed(2)),
+    ];
+    report({
+      concurrency,
+      member: figuresOf("member"),
+      client: figuresOf("client"),
+      peer: figuresOf("peer")[0],
+    });
+  }
+}
+
+async function measureMillion(start: Start, report: (figures: object) => void): Promise<void> {
+  const { client, leader, followers } = await startCluster(start, null);
+  await client.call("add", "few", 1_000, true);
+  for (let i = 0; i < 10; i++) await client.call("add", "many", MILLION / 10, true);
+  const operate = () =>
+    alternate({ few: "few", many: "many" }, 6, async (name) => ({
+      ms: await client.call("operate", name, 200),
+    }));
+  await operate();
+  const { few, many } = await operate();
+  report({ thousandMs: few.ms.toFixed(2), millionMs: many.ms.toFixed(2) });
+
+  await Promise.all(followers.map((member) => member.call("watchTurns")));
+  const phase = async (name: string, act: () => Promise<unknown>) => {
+    const startMs = performance.now();
+    await act();
+    const ms = Math.round(performance.now() - startMs);
+    const turns = await Promise.all(followers.map((member) => member.call("longestTurnMs")));
+    report({ phase: name, ms, longestTurnMs: Math.max(...turns) });
+  };
+  await phase("failover", async () => {
+    leader.signal("SIGKILL");
+    if (await client.call("count", "many") !== MILLION) throw new Error("Jobs were lost");
+  });
+  await phase("clean half", () => client.call("clean", "many", MILLION / 2));
+  await phase("obliterate", () => client.call("obliterate", "many"));
+}

@@ -1,0 +1,118 @@
+/**
+ * A process of `bench:bullmq`: a member, a program that uses BullMQ, or both.
+ *
+ * @module
+ */
+import {
+  type BackendFactory,
+  createPostgresBackend,
+  Queue,
+  setDefaultBackendFactory,
+  Worker,
+} from "bullmq";
+import { bullmqBackend } from "../../adapters/bullmq.ts";
+import { placementOf } from "../../adapters/bullmq/core/records.ts";
+import { createClient } from "../../client/mod.ts";
+import { Cluster, postgres } from "../../mod.ts";
+import { serveCalls } from "../../tests/support/remote.ts";
+
+const SECRET = "a secret of the benchmark";
+const BULK_JOBS = 1_000;
+const PROBE_MS = 2;
+
+let cluster: Cluster;
+let connection: object = {};
+let longestTurnMs = 0;
+const queues = new Map<string, Queue>();
+
+function queueOf(name: string): Queue {
+  if (!queues.has(name)) queues.set(name, new Queue(name, { connection }));
+  return queues.get(name)!;
+}
+
+async function timed(act: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await act();
+  return performance.now() - startMs;
+}
+
+/** The functions that the parent calls. */
+export const functions = {
+  async join(listen: string, seeds: string[], connectionString: string | null): Promise<void> {
+    const options = { listen, secret: SECRET, encryption: "off", maxDataBytes: 2 ** 31 } as const;
+    cluster = await Cluster.join(
+      connectionString === null
+        ? { ...options, seeds }
+        : { ...options, coordination: postgres({ connectionString, persist: true }) },
+    );
+    setDefaultBackendFactory(bullmqBackend(cluster));
+  },
+  isSettled: (count: number): boolean =>
+    cluster.members.length === count && cluster.health.status === "healthy" &&
+    cluster.health.ready && cluster.replicas(placementOf("")).length === count,
+  isLeader: (): boolean => cluster.leader(placementOf(""))?.name === cluster.self.name,
+  async useClient(endpoints: string[]): Promise<void> {
+    const client = await createClient({ endpoints, secret: SECRET, encryption: "off" });
+    setDefaultBackendFactory(bullmqBackend(client));
+  },
+  useRedis(port: number): void {
+    connection = { host: "127.0.0.1", port };
+  },
+  usePostgres(connectionString: string): void {
+    connection = { connectionString, migrate: true };
+    setDefaultBackendFactory(createPostgresBackend as unknown as BackendFactory);
+  },
+  async add(name: string, count: number, removeOnComplete: boolean): Promise<void> {
+    for (let from = 0; from < count; from += BULK_JOBS) {
+      await queueOf(name).addBulk(
+        Array.from({ length: Math.min(BULK_JOBS, count - from) }, (_, i) => ({
+          name: "mail",
+          data: { to: `user-${from + i}@example.com` },
+          opts: { removeOnComplete },
+        })),
+      );
+    }
+  },
+  /** Resolves to the ms from the first job's start to the last one's completion. */
+  async work(name: string, count: number, concurrency: number): Promise<number> {
+    let startMs: number | undefined;
+    const run = () => Promise.resolve(void (startMs ??= performance.now()));
+    const worker = new Worker(name, run, { connection, concurrency });
+    await new Promise((resolve, reject) => {
+      worker.on("completed", () => --count === 0 && resolve(0)).on("error", reject);
+    });
+    const ms = performance.now() - startMs!;
+    await worker.close();
+    return ms;
+  },
+  /** Resolves to the ms of each round of an add, a read, a count and a removal. */
+  async operate(name: string, rounds: number): Promise<number> {
+    const queue = queueOf(name);
+    return await timed(async () => {
+      for (let i = 0; i < rounds; i++) {
+        const job = await queue.add("mail", {}, { lifo: i % 2 === 0 });
+        await Promise.all([queue.getJobs("waiting", 0, 9), queue.getJobCounts()]);
+        await job.remove();
+      }
+    }) / rounds;
+  },
+  count: (name: string): Promise<number> => queueOf(name).count(),
+  clean: (name: string, limit: number): Promise<number> =>
+    timed(() => queueOf(name).clean(0, limit, "wait")),
+  obliterate: (name: string): Promise<number> => timed(() => queueOf(name).obliterate()),
+  watchTurns(): void {
+    let lastMs = performance.now();
+    setInterval(() => {
+      longestTurnMs = Math.max(longestTurnMs, performance.now() - lastMs - PROBE_MS);
+      lastMs = performance.now();
+    }, PROBE_MS);
+  },
+  /** Since the last call. */
+  longestTurnMs(): number {
+    const ms = longestTurnMs;
+    longestTurnMs = 0;
+    return Math.round(ms);
+  },
+};
+
+serveCalls(functions);
