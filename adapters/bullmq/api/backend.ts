@@ -63,7 +63,7 @@ export class Backend extends BackendAttempts implements IQueueBackend {
     if (nodes.length === 0) return [];
     for (const { queue } of nodes) assertTogether(nodes[0]!.queue, queue);
     const result = await this.connection.call(nodes[0]!.queue, "addFlow", nodes);
-    if (Array.isArray(result)) return result.map((id) => [null, id]);
+    if (Array.isArray(result)) return result.map((idOrCode) => [null, idOrCode]);
     const { parentKey } = entries[result.position]!.parentKeyOpts;
     throw errorOf(result.refusal, { command: "addJob", parentKey });
   }
@@ -80,7 +80,7 @@ export class Backend extends BackendAttempts implements IQueueBackend {
     const result = await this.call("upsertScheduler", String(id), {
       name: String(name),
       every: numberOf(every) || undefined,
-      offset: numberOf(offset),
+      offset: numberOf(offset) ?? 0,
       startDate: numberOf(startDate),
       endDate: numberOf(endDate),
       limit: numberOf(limit),
@@ -275,7 +275,9 @@ function chunksOf(jobs: readonly NewJob[]): NewJob[][] {
 
 /** An interval's first iteration has no `nextMillis`, and so no numeric `delay`. */
 function iterationOf(nextMillis: number | undefined, data: string, opts: JobsOptions): Iteration {
-  return { dueMs: numberOf(nextMillis) ?? 0, nowMs: Date.now(), data, opts };
+  const { repeat } = opts as { readonly repeat?: { readonly offset?: number | null } };
+  const stored = { ...opts, repeat: { ...repeat, offset: repeat?.offset ?? undefined } };
+  return { dueMs: numberOf(nextMillis) ?? 0, nowMs: Date.now(), data, opts: stored };
 }
 
 function rowsOf(keepLogs: number | undefined): number {

@@ -74,7 +74,9 @@ export class BackendAttempts extends BackendReads {
     const attempt = attemptOf(jobId, token, fieldsToUpdate, timestamp);
     const next = fetchNext && !this.closing ? this.#claim(attempt.token) : null;
     const result = await this.call("postpone", attempt, Number(delay), !skipAttempt, next);
-    if (typeof result !== "number") return await this.#nextJobOf(result);
+    if (typeof result !== "number") {
+      return await this.#nextJobOf(result?.id === undefined ? null : result);
+    }
     throw errorOf(result, { command: "moveToDelayed", jobId, state: "active" });
   }
 

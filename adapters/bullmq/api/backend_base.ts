@@ -2,8 +2,12 @@ import { Buffer } from "node:buffer";
 import { EventEmitter } from "node:events";
 import { type BackendFactory, type KeysMap, QueueKeys, type WorkerOptions } from "bullmq";
 import type { ArgumentsOf, ResultOf } from "../core/commands.ts";
+import type { Wakeup } from "../engine/method.ts";
 import { type Channels, type Commands, Connection } from "./connection.ts";
 import { Presence } from "./presence.ts";
+
+/** A delayed job is due by the wall clock, which may jump while a worker waits. */
+const CLOCK_CHECK_MS = 2_500;
 
 /** What a backend is made for. */
 export interface BackendOptions {
@@ -26,6 +30,7 @@ export class BackendBase extends EventEmitter {
   readonly #name: string;
   readonly #ownsConnection: boolean;
   #presence: Presence | undefined;
+  #interruptions = 0;
 
   /** @param source A connection is that of a flow's producer, which closes it. */
   constructor(source: Channels | Connection, { name, opts, role }: BackendOptions) {
@@ -83,6 +88,7 @@ export class BackendBase extends EventEmitter {
   }
 
   disconnectBlocking(): Promise<void> {
+    this.#interruptions++;
     return Promise.resolve(this.connection.interrupt());
   }
 
@@ -92,7 +98,17 @@ export class BackendBase extends EventEmitter {
 
   async waitForJob(blockTimeout: number): Promise<{ member: string; score: number } | null> {
     const { connection, qualifiedName, knownDueMs } = this;
-    const dueMs = await connection.wait(qualifiedName, knownDueMs, blockTimeout * 1_000);
+    let dueMs: Wakeup | undefined = null;
+    const interruptions = this.#interruptions;
+    for (
+      let leftMs = blockTimeout * 1_000;
+      leftMs > 0 && dueMs === null;
+      leftMs -= CLOCK_CHECK_MS
+    ) {
+      dueMs = await connection.wait(qualifiedName, knownDueMs, Math.min(leftMs, CLOCK_CHECK_MS));
+      if (this.#interruptions !== interruptions) dueMs = undefined;
+      if (dueMs === null && Date.now() >= knownDueMs) break;
+    }
     // After `null`, a worker that is closing would still claim a job.
     if (dueMs === undefined) return { member: "1", score: Infinity };
     if (typeof dueMs !== "number") return null;

@@ -6,12 +6,12 @@ import { BullmqPartition } from "./partition.ts";
 import { encodeBody } from "./records.ts";
 
 /** Returns a function for seeded integers below its argument. */
-export function randomOf(seed) {
+export function randomOf(seed: number): (bound: number) => number {
   const random = sfc32([seed, 0x9e3779b9, 0x243f6a88, 1]);
   return (bound) => Math.floor(random() * bound);
 }
 
-export const newJob = (more = {}) => ({
+export const newJob = (more: object = {}): object => ({
   name: "job",
   body: encodeBody("job", {}, "{}"),
   timestamp: 1_000,
@@ -30,18 +30,18 @@ export class TestPartition {
     this.failOver();
   }
 
-  failOver() {
+  failOver(): void {
     this.core = new BullmqPartition((key) => this.entries.get(key).text);
     for (const _ of this.core.load(this.entries));
     this.now = { ...this.now, lockMs: 0 };
   }
 
-  advance(ms) {
+  advance(ms: number): void {
     this.now = { ...this.now, wallMs: this.now.wallMs + ms, lockMs: this.now.lockMs + ms };
   }
 
   /** @returns The responses. */
-  batch(commands, mayWrite = true) {
+  batch(commands: string | unknown[], mayWrite = true): unknown[] {
     const text = typeof commands === "string" ? commands : JSON.stringify(commands);
     this.step = this.core.step(text, this.now, mayWrite, (error) => {
       throw error;
@@ -52,30 +52,30 @@ export class TestPartition {
     return JSON.parse(this.step.response);
   }
 
-  run(name, ...args) {
+  run(name: string, ...args: unknown[]): unknown {
     const [response] = this.batch([[name, "q", ...args]], !(name in READS));
     if (!Array.isArray(response)) throw new Error(response);
     return response[0];
   }
 
-  add(count, more = {}) {
+  add(count: number, more = {}): unknown {
     return this.run("addJobs", Array.from({ length: count }, () => newJob(more)));
   }
 
-  claim(token = "t", more = {}) {
+  claim(token = "t", more = {}): unknown {
     return this.run("claim", { token, nowMs: this.now.wallMs, lockMs: 1_000, ...more });
   }
 
-  finish(id, more = {}, token = "t") {
+  finish(id: string, more = {}, token = "t"): unknown {
     const finish = { state: "completed", text: "1", retention: {}, maxAttempts: 1, maxPoints: 0 };
     return this.run("finish", { id, token, nowMs: this.now.wallMs }, { ...finish, ...more }, null);
   }
 
-  ids(list) {
+  ids(list: string): string[] {
     return this.run("range", list, 0, -1, true).map(([id]) => id);
   }
 
-  events(after = "0") {
+  events(after = "0"): unknown[] {
     const page = this.core.view("q", this.now).events.after(after);
     return page.length === 0 ? [] : [...page, ...this.events(page.at(-1)[0])];
   }

@@ -44,7 +44,7 @@ export interface FlowNode {
 /** Adds each job on its own. @returns For each, its id or that of the job that it duplicates. */
 export function addJobs(queue: Queue, jobs: readonly NewJob[]): (string | Failure)[] {
   return jobs.map((job) => {
-    const refusal = refusalOfAdd(queue, job, () => false);
+    const refusal = refusalOfAdd(queue, job, false);
     if (refusal !== undefined) return refusal;
     const id = addJob(queue, job);
     releaseParentOf(queue, job);
@@ -52,28 +52,42 @@ export function addJobs(queue: Queue, jobs: readonly NewJob[]): (string | Failur
   });
 }
 
-/** Adds all jobs, or none. @returns Their ids, or the first refusal with its position. */
+/**
+ * Adds flows, each whole or not at all. A flow whose root cannot have its parent is left out, as
+ * BullMQ expects. After any other refusal nothing is added.
+ *
+ * @returns For each job its id, or why its flow was left out; or else the refusal with its position.
+ */
 export function addFlow(
   { transaction }: Queue,
   nodes: readonly FlowNode[],
-): string[] | { readonly refusal: Failure; readonly position: number } {
+): (string | Failure)[] | { readonly refusal: Failure; readonly position: number } {
   const planned = new Map<string, string | undefined>();
+  const leftOut = new Map<string | undefined, Failure>();
+  const refusals: (Failure | undefined)[] = [];
   for (const [position, { queue, job }] of nodes.entries()) {
     const key = `${queue}\0${job.id}`;
     const parentKey = job.parent && `${job.parent.queueKey}\0${job.parent.id}`;
+    const isRoot = !planned.has(parentKey!);
     const hasTwoParents = parentKey !== undefined && (planned.get(key) ?? parentKey) !== parentKey;
-    const refusal = hasTwoParents
-      ? FAILURE.otherParent
-      : refusalOfAdd(transaction.queue(queue), job, () => planned.has(parentKey!));
-    if (refusal !== undefined) return { refusal, position };
-    // A duplicate is not added, so it cannot be a parent.
-    if (job.id !== undefined && job.deduplication === undefined) {
+    const refusal = leftOut.get(parentKey) ??
+      (hasTwoParents ? FAILURE.otherParent : refusalOfAdd(transaction.queue(queue), job, !isRoot));
+    refusals.push(refusal);
+    if (refusal !== undefined) {
+      if (!isRoot || refusal === FAILURE.full) return { refusal, position };
+      leftOut.set(key, refusal);
+    } else if (job.id !== undefined && job.deduplication === undefined) {
+      // A duplicate is not added, so it cannot be a parent.
       planned.set(key, parentKey ?? planned.get(key));
     }
   }
-  const ids = nodes.map(({ queue, job }) => addJob(transaction.queue(queue), job));
-  for (const { queue, job } of nodes) releaseParentOf(transaction.queue(queue), job);
-  return ids;
+  const results = nodes.map(({ queue, job }, i) =>
+    refusals[i] ?? addJob(transaction.queue(queue), job)
+  );
+  nodes.forEach(({ queue, job }, i) =>
+    refusals[i] ?? releaseParentOf(transaction.queue(queue), job)
+  );
+  return results;
 }
 
 /** Adds a job that nothing refuses. @returns As {@link addJobs}. */
@@ -110,14 +124,14 @@ export function addJob(queue: Queue, newJob: NewJob): string {
 function refusalOfAdd(
   queue: Queue,
   { id, parent }: NewJob,
-  isParentPlanned: () => boolean,
+  isParentPlanned: boolean,
 ): Failure | undefined {
   const { transaction } = queue;
   const existing = id === undefined ? undefined : queue.job(id);
   if (transaction.now.isFull && existing === undefined) return FAILURE.full;
   if (parent === undefined) return undefined;
   const parentJob = transaction.queue(parent.queueKey).job(parent.id);
-  if (parentJob === undefined && !isParentPlanned()) return FAILURE.noParent;
+  if (parentJob === undefined && !isParentPlanned) return FAILURE.noParent;
   const currentParent = existing && parentOf(existing);
   return currentParent === undefined || currentParent === parentJob
     ? undefined
@@ -161,18 +175,17 @@ function deduplicate(
       "deduplicatedJobId",
       dropped,
     );
-  if (replace && original?.place!.list === "delayed") {
+  if (replace && original?.place?.list === "delayed") {
     discard(original);
     queue.events.emit("removed", "jobId", original.id, "prev", "delayed");
     tell(id, original.id);
     const keepsTime = untilMs !== undefined && !extend;
     return void setHolder(queue, key, { jobId: id, untilMs: keepsTime ? holder.untilMs : untilMs });
   }
-  if (keepLastIfActive && original?.place!.list === "active") {
-    setHolder(queue, key, { jobId: holder.jobId, next: newJob });
-  } else if (extend && !replace && untilMs !== undefined) {
-    setHolder(queue, key, { ...holder, untilMs });
-  }
+  if (keepLastIfActive && original?.place?.list === "active") {
+    setHolder(queue, key, { jobId: holder.jobId, next: { ...newJob, id } });
+  } else if (replace) return holder.jobId;
+  else if (extend && untilMs !== undefined) setHolder(queue, key, { ...holder, untilMs });
   tell(holder.jobId, id);
   return holder.jobId;
 }

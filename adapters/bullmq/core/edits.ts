@@ -63,7 +63,7 @@ export function setPriority(
 
 export function promoteJob(queue: Queue, id: string): Failure | null {
   const job = queue.job(id);
-  if (job?.place!.list !== "delayed") return FAILURE.otherState;
+  if (job?.place?.list !== "delayed") return FAILURE.otherState;
   promote(job);
   return null;
 }
@@ -78,14 +78,12 @@ export function retryFinished(
   if (typeof job === "number") return job;
   if (resetsAttemptsMade) job.fields.attemptsMade = undefined;
   if (resetsAttemptsStarted) job.fields.attemptsStarted = undefined;
-  const parent = parentOf(job);
-  if (parent !== undefined && linkOf(parent, job) !== undefined) link(parent, job, "unprocessed");
   reopen(job, state);
   enqueue(job, state, isFirst);
   return null;
 }
 
-/** Puts a page of the jobs of a state in line, up to a score. @returns Whether there may be more. */
+/** Puts a page of the jobs of a state in line, whatever their priority, up to a score. @returns Whether there may be more. */
 export function enqueueAll(
   queue: Queue,
   state: FinishedState | "delayed",
@@ -95,9 +93,9 @@ export function enqueueAll(
     if (score > maxScore) break;
     if (!queue.transaction.mayVisit()) return true;
     const job = queue.job(id)!;
-    if (state === "delayed") job.fields.delay = undefined;
-    else reopen(job, state);
-    enqueue(job, state);
+    if (state !== "delayed") reopen(job, state);
+    queue.move(job, "waiting");
+    queue.events.emit("waiting", "jobId", id, "prev", state);
   }
   return false;
 }
@@ -142,7 +140,10 @@ function jobIn(queue: Queue, id: string, state: JobState): Job | Failure {
   return job === undefined ? FAILURE.noJob : job.place!.list === state ? job : FAILURE.otherState;
 }
 
-function reopen({ fields }: Job, state: FinishedState): void {
+/** Its parent waits for it again. */
+function reopen(job: Job, state: FinishedState): void {
+  const { fields } = job, parent = parentOf(job);
+  if (parent !== undefined && linkOf(parent, job) !== undefined) link(parent, job, "unprocessed");
   fields.finishedOn = fields.processedOn = undefined;
   fields[state === "completed" ? "returnvalue" : "failedReason"] = undefined;
 }

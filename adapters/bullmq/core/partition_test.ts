@@ -179,13 +179,15 @@ describe("BullmqPartition", () => {
       const [last, refusal] of [
         [node("c", "p2"), FAILURE.otherParent],
         [node("d", "p"), FAILURE.otherParent],
-        [node("e", "missing"), FAILURE.noParent],
       ]
     ) {
       const flow = [node("p2"), node("d", "p2"), last];
       assertEquals(partition.run("addFlow", flow), { refusal, position: 2 });
       assertEquals(partition.step.writes, []);
     }
+    const flows = [node("e", "missing"), node("p3"), node("f", "e"), node("g", "p3")];
+    assertEquals(partition.run("addFlow", flows), [FAILURE.noParent, "p3", FAILURE.noParent, "g"]);
+    assertEquals(partition.ids("waiting"), ["c", "g"]);
   });
 
   it("renews locks without a write, and starts each again at a new leader", () => {

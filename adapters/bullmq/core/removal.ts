@@ -86,13 +86,15 @@ export function removeParent(queue: Queue, id: string): number {
 /** Applies a retention after a job has finished. Each finish deletes at least two, so a backlog shrinks. */
 export function retain(queue: Queue, state: JobState, retention: Retention, nowMs: number): void {
   const { count = -1, age, limit = 1_000 } = retention;
-  let removed = 0;
-  for (const { id, score } of queue.list(state).from()) {
-    const isOld = age !== undefined && removed < limit && score <= nowMs - age * 1_000;
-    const isSurplus = count > 0 && queue.list(state).size > count;
-    if (!(isOld || isSurplus) || (removed++ >= 2 && !queue.transaction.mayVisit())) return;
-    discard(queue.job(id)!);
+  const list = queue.list(state);
+  const ids: string[] = [];
+  for (const { id, score } of list.from()) {
+    const isOld = age !== undefined && ids.length < limit && score <= nowMs - age * 1_000;
+    const isSurplus = count > 0 && list.size - ids.length > count;
+    if (!(isOld || isSurplus) || (ids.length >= 2 && !queue.transaction.mayVisit())) break;
+    ids.push(id);
   }
+  for (const id of ids.reverse()) discard(queue.job(id)!);
 }
 
 /** Deletes a page of the jobs in a state that are not newer than `beforeMs`. */

@@ -50,21 +50,22 @@ export function upsertScheduler(
   if (old === null && queue.transaction.now.isFull) return FAILURE.full;
   const { every } = schedule;
   const pending = old && queue.job(jobIdOf(id, old.dueMs));
-  const replaced = ["delayed", "prioritized", "waiting"].includes(pending?.place!.list ?? "")
-    ? pending
-    : undefined;
+  // As with Redis, a job that waits in a paused queue stays.
+  const replaceable = ["delayed", "prioritized", ...queue.meta.paused ? [] : ["waiting"]];
+  const replaced = replaceable.includes(pending?.place?.list ?? "") ? pending : undefined;
   const previousMs = old?.schedule.every === every ? old?.dueMs : undefined;
   let { dueMs } = iteration;
   if (every) {
     const keepsDue = replaced && previousMs !== undefined;
     dueMs = keepsDue ? previousMs : intervalDueMs(schedule, previousMs, iteration.nowMs);
-    schedule = { ...schedule, offset: schedule.offset || dueMs % every };
+    schedule = { ...schedule, offset: schedule.offset || old?.schedule.offset || dueMs % every };
   }
   const isTaken = (ms: number) => ![undefined, replaced].includes(queue.job(jobIdOf(id, ms)));
-  if (isTaken(dueMs)) {
-    if (!every) return FAILURE.iterationExists;
-    if (isTaken(dueMs += every)) return FAILURE.iterationsExist;
-  }
+  if (every && isTaken(dueMs) && isTaken(dueMs += every)) return FAILURE.iterationsExist;
+  if (isTaken(dueMs) && !replaced) return FAILURE.iterationExists;
+  // The pattern's time has a job that was promoted. Redis overwrites it; here the new one gets another id.
+  let idMs = dueMs;
+  while (isTaken(idMs)) idMs++;
   if (replaced) discard(replaced);
   const jobId = addIteration(
     queue,
@@ -72,6 +73,7 @@ export function upsertScheduler(
     { ...schedule, ic: old?.schedule.ic ?? 1 },
     dueMs,
     iteration,
+    idMs,
   );
   return [jobId, Math.max(0, dueMs - iteration.nowMs)];
 }
@@ -101,7 +103,7 @@ export function removeScheduler(queue: Queue, id: string): boolean {
   const old = readScheduler(queue, id);
   if (old === null) return false;
   const job = queue.job(jobIdOf(id, old.dueMs));
-  if (job?.place!.list === "delayed") {
+  if (job?.place?.list === "delayed") {
     discard(job);
     queue.events.emit("removed", "jobId", job.id, "prev", "delayed");
   }
@@ -121,10 +123,11 @@ export function readScheduler(
 function intervalDueMs(schedule: Schedule, previousMs: number | undefined, nowMs: number): number {
   const { every = 1, offset = 0, startDate } = schedule;
   const slotMs = Math.floor(nowMs / every) * every + offset;
-  const alignedMs = slotMs > nowMs ? slotMs : slotMs + every;
-  if (previousMs !== undefined) return previousMs + every >= nowMs ? previousMs + every : alignedMs;
+  if (previousMs !== undefined) {
+    return previousMs + every >= nowMs ? previousMs + every : slotMs + every;
+  }
   if (startDate !== undefined) return Math.max(startDate, nowMs);
-  return offset > 0 ? alignedMs : nowMs;
+  return offset <= 0 ? nowMs : slotMs > nowMs ? slotMs : slotMs + every;
 }
 
 function addIteration(
@@ -133,15 +136,16 @@ function addIteration(
   schedule: Schedule,
   dueMs: number,
   { nowMs, data, opts }: Iteration,
+  idMs: number = dueMs,
 ): string {
   const { name = "" } = schedule;
-  const jobId = jobIdOf(id, dueMs);
+  const jobId = jobIdOf(id, idMs);
   // On a full member it must wait among the delayed jobs.
   const delay = Math.max(dueMs - nowMs, queue.transaction.now.isFull ? 1 : 0);
   const text = JSON.stringify(schedule);
   queue.writeListed(KIND.scheduler, id, {
     list: LIST,
-    score: dueMs,
+    score: idMs,
     order: queue.nextOrder(),
     text,
   });

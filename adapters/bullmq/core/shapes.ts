@@ -10,14 +10,28 @@ export type Shape = (value: unknown) => boolean;
 /** Of names and ids. They are parts of keys, which NUL separates. */
 export const MAX_NAME_LENGTH = 4_096;
 
-export const text: Shape = (value) => typeof value === "string";
-export const flag: Shape = (value) => typeof value === "boolean";
+export function text(value: unknown): boolean {
+  return typeof value === "string";
+}
+
+export function flag(value: unknown): boolean {
+  return typeof value === "boolean";
+}
+
 /** Sums of these stay finite. */
-export const number: Shape = (value) => typeof value === "number" && Math.abs(value) <= 1e300;
+export function number(value: unknown): boolean {
+  return typeof value === "number" && Math.abs(value) <= 1e300;
+}
+
 export const integer: Shape = Number.isSafeInteger;
-export const count: Shape = (value) => integer(value) && (value as number) >= 0;
-export const name: Shape = (value) =>
-  typeof value === "string" && value.length <= MAX_NAME_LENGTH && !value.includes("\0");
+
+export function count(value: unknown): boolean {
+  return integer(value) && (value as number) >= 0;
+}
+
+export function name(value: unknown): boolean {
+  return typeof value === "string" && value.length <= MAX_NAME_LENGTH && !value.includes("\0");
+}
 
 export function oneOf(...values: readonly string[]): Shape {
   return (value) => values.includes(value as string);

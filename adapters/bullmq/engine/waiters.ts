@@ -1,6 +1,6 @@
 import type { Clock } from "../../../kit/clock.ts";
 import { microtask } from "../../../kit/scheduling/microtask.ts";
-import { countClaimable, isHeld, nextDueMs } from "../core/claims.ts";
+import { countClaimable, nextDueMs } from "../core/claims.ts";
 import type { Queue } from "../core/queue.ts";
 import type { Wait, Wakeup } from "./method.ts";
 
@@ -95,6 +95,6 @@ function wakeupOf(queue: Queue, after: Wait["after"]): Wakeup {
     return events.length > 0 ? events : null;
   }
   if (countClaimable(queue) > 0) return 0;
-  const dueMs = isHeld(queue) ? undefined : nextDueMs(queue, queue.transaction.now.wallMs);
+  const dueMs = nextDueMs(queue, queue.transaction.now.wallMs);
   return dueMs !== undefined && dueMs < after ? dueMs : null;
 }
