@@ -175,14 +175,9 @@ describe("BullmqPartition", () => {
       }),
     });
     assertEquals(partition.run("addFlow", [node("p"), node("c", "p")]), ["p", "c"]);
-    for (
-      const [last, refusal] of [
-        [node("c", "p2"), FAILURE.otherParent],
-        [node("d", "p"), FAILURE.otherParent],
-      ]
-    ) {
-      const flow = [node("p2"), node("d", "p2"), last];
-      assertEquals(partition.run("addFlow", flow), { refusal, position: 2 });
+    for (const last of [node("c", "p3"), node("d", "p3")]) {
+      const flow = [node("p2"), node("d", "p2"), node("p3"), last];
+      assertEquals(partition.run("addFlow", flow), { refusal: FAILURE.otherParent, position: 3 });
       assertEquals(partition.step.writes, []);
     }
     const flows = [node("e", "missing"), node("p3"), node("f", "e"), node("g", "p3")];
