@@ -1,8 +1,10 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { Queue } from "bullmq";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { after, before, describe, it } from "node:test";
+import { bullmqBackend } from "../adapters/bullmq.ts";
 import { Cluster } from "../cluster/mod.ts";
 import { queue } from "../messaging/mod.ts";
 import { exclusive, objects, once } from "../objects/mod.ts";
@@ -133,6 +135,39 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertEquals(await mail.stats(), { waiting: 1, delayed: 0, active: 0, failed: 2 });
     assertEquals(JSON.parse((await queues(0, "retry", ["--all", "--json"])).out).count, 2);
     assertEquals(await mail.stats(), { waiting: 3, delayed: 0, active: 0, failed: 0 });
+  });
+
+  it("list BullMQ's queues, and refuse to act on them", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    await using cleanup = new AsyncDisposableStack();
+    for (const name of ["mail", "shared"]) {
+      const theirs = new Queue(name, { connection: {} }, bullmqBackend(cluster));
+      cleanup.defer(() => theirs.close());
+      await theirs.add("first", {}, { jobId: "one" });
+    }
+    const ours = queue(cluster, "shared");
+    await ours.add(1);
+    const [listed, selected, stores, , ...refused] = await Promise.all([
+      run(0, cluster, ["queues"]),
+      run(0, cluster, ["queues", "--prefix", "ma", "--json"], ""),
+      run(0, cluster, ["stores"]),
+      run(0, cluster, ["queues", "pause", "shared"]),
+      ...[
+        ["pause", "bull:mail"],
+        ["failed", "mail"],
+        ["show", "mail", "one"],
+        ["retry", "mail", "--all"],
+        ["remove", "bull:shared", "one"],
+      ].map((args) => run(1, cluster, ["queues", ...args])),
+    ]);
+    assertMatch(listed.out, /\nshared .*\n\nBULLMQ QUEUE .*\nbull:mail +no worker +1( +0){7}\n/);
+    assertEquals(JSON.parse(selected.out).bullmqQueues.map(({ name }) => name), ["bull:mail"]);
+    assertMatch(stores.out, /TASKS +BULLMQ\n/);
+    for (const { err } of refused) assertStringIncludes(err, "is BullMQ's");
+    assertEquals([await ours.isPaused(), await queue(cluster, "bull:mail").isPaused()], [
+      true,
+      false,
+    ]);
   });
 
   it("prove the secret, also for drain and remove", SLOW, async () => {

@@ -385,6 +385,7 @@ import "../transport/websocket/tls_test.ts";
 
 for (
   const file of [
+    "adapters/bullmq/monitoring_test.ts",
     "adapters/bullmq/parity_test.ts",
     "adapters/bullmq_test.ts",
     "adapters/calls_test.ts",

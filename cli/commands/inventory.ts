@@ -3,7 +3,12 @@
  *
  * @module
  */
-import { type HolderStatus, type Inventory, MAX_LISTED } from "../../dashboard/core/inventory.ts";
+import {
+  type HolderStatus,
+  type Inventory,
+  MAX_LISTED,
+  selectBullmqQueues,
+} from "../../dashboard/core/inventory.ts";
 import {
   durationOf,
   hitRateOf,
@@ -29,7 +34,7 @@ import { Remote } from "../remote.ts";
 import { hasSecret } from "../state_dir.ts";
 import { type Cell, note, print, printable, printJson, table } from "../terminal.ts";
 
-type List = "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues";
+type List = "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues" | "bullmqQueues";
 
 /** `jobs`, `jobs show NAME` and `jobs run NAME`. */
 export async function jobs(invocation: Invocation): Promise<Outcome> {
@@ -138,6 +143,7 @@ export async function locks(invocation: Invocation): Promise<Outcome> {
 /** `stores`: what fills the memory. */
 export async function stores(invocation: Invocation): Promise<Outcome> {
   const inventory = await inventoryOf(invocation);
+  const hasBullmq = inventory.memory.some(({ bullmqBytes }) => bullmqBytes);
   const tables = [
     table(
       [
@@ -168,7 +174,16 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
       inventory.kinds.map(({ name, live, events, members }) => [name, live, events, members]),
     ),
     table(
-      ["MEMBER", "DATA", "BUDGET", "USED", "EVICTABLE", "OBJECTS", "TASKS"],
+      [
+        "MEMBER",
+        "DATA",
+        "BUDGET",
+        "USED",
+        "EVICTABLE",
+        "OBJECTS",
+        "TASKS",
+        ...hasBullmq ? ["BULLMQ"] : [],
+      ],
       inventory.memory.map((memory) => [
         memory.member,
         size(memory.dataBytes),
@@ -179,6 +194,7 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
         size(memory.evictableBytes),
         size(memory.objectBytes),
         size(memory.taskBytes),
+        ...hasBullmq ? [size(memory.bullmqBytes ?? 0)] : [],
       ]),
     ),
   ];
@@ -215,13 +231,14 @@ export async function inventoryOf(
   }
   const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
     rows.filter(({ name }) => name.startsWith(prefix));
-  const { jobs, stores, kinds, queues } = inventory;
+  const { jobs, stores, kinds, queues, bullmqQueues } = inventory;
   return {
     ...inventory,
     jobs: selected(jobs),
     stores: selected(stores),
     kinds: selected(kinds),
     queues: selected(queues),
+    bullmqQueues: bullmqQueues && selectBullmqQueues(bullmqQueues, prefix),
   };
 }
 
@@ -244,7 +261,8 @@ export function report(
     });}
   if (truncated.length > 0) {
     const remedy = inventory.locks ? "select some with --prefix" : "give the secret to see more";
-    note([`Not all ${truncated.join(" and ")} are listed: ${remedy}.`]);
+    const names = truncated.map((list) => list === "bullmqQueues" ? "BullMQ queues" : list);
+    note([`Not all ${names.join(" and ")} are listed: ${remedy}.`]);
   }
   return noteMissing(missing);
 }

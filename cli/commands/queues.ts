@@ -4,8 +4,14 @@
  * @module
  */
 import type { EncodedFailedTask } from "../../cluster/operator/protocol.ts";
-import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
-import { oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
+import {
+  bareNameOf,
+  BULLMQ_STATES,
+  type BullmqQueueStatus,
+  type Inventory,
+  MAX_LISTED,
+} from "../../dashboard/core/inventory.ts";
+import { isUnserved, oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
 import { encodeData } from "../../messaging/queue/engine/data.ts";
 import { shown } from "../../kit/pure/words.ts";
@@ -81,7 +87,36 @@ async function list(invocation: Invocation): Promise<Outcome> {
     "DONE",
     "FAILED ATTEMPTS",
   ];
-  return report(invocation, inventory, ["queues"], [table(head, rows)], "There are no queues.");
+  const tables = [table(head, rows), bullmqTable(inventory.bullmqQueues ?? [])];
+  return report(invocation, inventory, ["queues", "bullmqQueues"], tables, "There are no queues.");
+}
+
+function bullmqTable(queues: readonly BullmqQueueStatus[]): readonly string[] {
+  return table(
+    ["BULLMQ QUEUE", "STATE", ...BULLMQ_STATES.map((state) => state.toUpperCase()), "WORKERS"],
+    queues.map((queue): readonly Cell[] => [
+      queue.name,
+      queue.isPaused ? ["paused", "warn"] : isUnserved(queue) ? ["no worker", "warn"] : "",
+      ...BULLMQ_STATES.map((state) => queue.counts[state]),
+      queue.workers,
+    ]),
+  );
+}
+
+/**
+ * The verbs do not reach BullMQ's queues, and must not report one as paused or as free of failures.
+ *
+ * @throws {Failure} When only BullMQ has a queue of this name.
+ */
+function refuseBullmq({ queues, bullmqQueues = [] }: Inventory, queue: string): void {
+  if (queues.some(({ name }) => name === queue)) return;
+  if (!bullmqQueues.some((one) => one.name === queue || bareNameOf(one) === queue)) return;
+  throw new Failure(
+    "failed",
+    `the queue ${
+      shown(queue)
+    } is BullMQ's, which this command only lists: use its API or Bull Board`,
+  );
 }
 
 async function listFailed(invocation: Invocation, queue: string): Promise<Outcome> {
@@ -89,12 +124,14 @@ async function listFailed(invocation: Invocation, queue: string): Promise<Outcom
   const operator = await Operator.of(invocation);
   const request = { type: "failedTasks", queue, limit } as const;
   const tasks: EncodedFailedTask[] = [];
-  let isTruncated = false;
+  let [isEmpty, isTruncated] = [true, false];
   for await (const task of operator.results<EncodedFailedTask | null>(request)) {
+    isEmpty = false;
     if (task === null) isTruncated = true;
     else if (invocation.has("json")) await printTaskJson(task);
     else tasks.push({ ...task, text: shortened(dataOf(task.text)) });
   }
+  if (isEmpty) refuseBullmq(await inventoryOf(invocation, queue), queue);
   if (!invocation.has("json")) {
     const nowMs = Date.now();
     const rows = tasks.sort((a, b) => b.failedMs - a.failedMs).map((
@@ -123,6 +160,7 @@ async function showFailed(invocation: Invocation, address: TaskAddress): Promise
     else print([...count > 1 ? [""] : [], ...linesOf(task).map(printable)]);
   }
   if (count > 0) return "done";
+  refuseBullmq(await inventoryOf(invocation, address.queue), address.queue);
   throw new Failure(
     "failed",
     `the queue ${shown(address.queue)} has no failed task ${
@@ -168,13 +206,14 @@ async function setPaused(
   queue: string,
 ): Promise<Outcome> {
   const operator = await Operator.of(invocation);
-  const { queues } = await inventoryOf(invocation, queue);
+  const inventory = await inventoryOf(invocation, queue);
+  refuseBullmq(inventory, queue);
   const isPaused = verb === "pause";
   await operator.result({ type: "admin", path: "/pause-queue", body: { queue, paused: isPaused } });
   const message = isPaused ? `Paused ${queue}. Its active tasks run on.` : `Resumed ${queue}.`;
   if (invocation.has("json")) printJson({ queue, isPaused });
   else print([printable(message)]);
-  if (!queues.some(({ name }) => name === queue)) {
+  if (!inventory.queues.some(({ name }) => name === queue)) {
     note([printable(`The queue ${queue} has neither tasks nor workers: check its name.`)]);
   }
   return "done";
@@ -194,6 +233,7 @@ async function change(
   const { queue, id } = task;
   const operator = await Operator.of(invocation);
   if (!await operator.result<boolean>({ type: `${verb}Task`, ...task })) {
+    refuseBullmq(await inventoryOf(invocation, queue), queue);
     const which = describeTask(task);
     const why = verb === "retry"
       ? `has no failed task ${which}: see queues failed`
@@ -217,6 +257,7 @@ async function retryAll(invocation: Invocation, queue: string): Promise<Outcome>
     if (count > 0) note([`At least ${counted(count, "task")} returned to the queue.`]);
     throw error;
   }
+  if (count === 0) refuseBullmq(await inventoryOf(invocation, queue), queue);
   if (invocation.has("json")) printJson({ queue, count });
   else print([printable(`Returned ${counted(count, "task")} to ${queue}.`)]);
   return "done";

@@ -69,6 +69,28 @@ export interface QueueStatus {
   readonly lastFailure?: { readonly atMs: number; readonly trace: string } | undefined;
 }
 
+/** The states of BullMQ's jobs, by its names. */
+export const BULLMQ_STATES = [
+  "waiting",
+  "prioritized",
+  "delayed",
+  "waiting-children",
+  "active",
+  "completed",
+  "failed",
+] as const;
+
+/** One of BullMQ's queues. */
+export interface BullmqQueueStatus {
+  /** With BullMQ's prefix, as in `bull:mail`. */
+  readonly name: string;
+  /** Finished jobs count while they are kept. */
+  readonly counts: Readonly<Record<typeof BULLMQ_STATES[number], number>>;
+  readonly isPaused: boolean;
+  /** In members and clients. */
+  readonly workers: number;
+}
+
 /** The memory of one member's replicas. */
 export interface MemoryStatus {
   readonly member: string;
@@ -80,6 +102,8 @@ export interface MemoryStatus {
   readonly objectBytes: number;
   /** The part in the tasks of queues. */
   readonly taskBytes: number;
+  /** The part in BullMQ's queues. Members before 0.5.0 leave it out. */
+  readonly bullmqBytes?: number | undefined;
   /** `undefined` without a limit, and for the default one until the member has data. */
   readonly budgetBytes?: number | undefined;
   /** Present if the member persists its data in PostgreSQL. */
@@ -119,6 +143,8 @@ export interface Inventory {
   readonly kinds: readonly KindStatus[];
   /** Those that need attention first. */
   readonly queues: readonly QueueStatus[];
+  /** Those that need attention first. Members before 0.5.0 leave it out. */
+  readonly bullmqQueues?: readonly BullmqQueueStatus[] | undefined;
   readonly memory: readonly MemoryStatus[];
   /** The oldest first. */
   readonly traffic: readonly TrafficSample[];
@@ -136,6 +162,19 @@ export interface InventoryQuery {
   readonly prefix: string;
   /** For each list. */
   readonly limit: number;
+}
+
+/** The name that the application gave a BullMQ queue. Only its prefix can contain a colon. */
+export function bareNameOf({ name }: BullmqQueueStatus): string {
+  return name.slice(name.lastIndexOf(":") + 1);
+}
+
+/** The BullMQ queues whose names start with `prefix`, with or without BullMQ's own prefix. */
+export function selectBullmqQueues(
+  queues: readonly BullmqQueueStatus[],
+  prefix: string,
+): readonly BullmqQueueStatus[] {
+  return queues.filter((one) => one.name.startsWith(prefix) || bareNameOf(one).startsWith(prefix));
 }
 
 /** The largest {@link InventoryQuery.limit}. */

@@ -7,6 +7,8 @@ import type { JobStatus } from "../../kit/pure/job_status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { type Check, date, flag, list, number, optional, record, text } from "./checks.ts";
 import {
+  BULLMQ_STATES,
+  type BullmqQueueStatus,
   type HolderStatus,
   type Inventory,
   MAX_LISTED,
@@ -14,7 +16,7 @@ import {
   type QueueStatus,
   type TrafficSample,
 } from "./inventory.ts";
-import { isFailing, workersToneOf } from "./inventory_words.ts";
+import { isFailing, isUnserved, workersToneOf } from "./inventory_words.ts";
 
 const STORE_COUNTERS = [
   "entries",
@@ -83,9 +85,16 @@ const INVENTORY = record({
       lastFailure: optional(record({ atMs: date, trace: text })),
     }),
   ),
+  bullmqQueues: optional(list(record({
+    name: text,
+    counts: record(numbers(BULLMQ_STATES)),
+    isPaused: flag,
+    workers: number,
+  }))),
   memory: list(record({
     member: text,
     ...numbers(["dataBytes", "evictableBytes", "objectBytes", "taskBytes"]),
+    bullmqBytes: optional(number),
     budgetBytes: optional(number),
     database: optional(
       record({ commitMs: optional(number), ...numbers(["writtenRows", "loadedRows", "loading"]) }),
@@ -116,7 +125,7 @@ export function mergeInventories(
 ): Inventory {
   const truncated = new Set(parts.flatMap((part) => part.truncated));
   function merged<T extends { readonly name: string }>(
-    field: "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues",
+    field: "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues" | "bullmqQueues",
     combine: (rows: readonly T[]) => T,
     rankOf: (row: T) => number,
   ): readonly T[] {
@@ -144,6 +153,12 @@ export function mergeInventories(
       "queues",
       combineQueues,
       (queue) => workersToneOf(queue) ? 0 : queue.failed > 0 || queue.isPaused ? 1 : 2,
+    ),
+    // A queue is in one partition, which two members may both report during a handoff.
+    bullmqQueues: merged<BullmqQueueStatus>(
+      "bullmqQueues",
+      (rows) => rows[0]!,
+      (queue) => isUnserved(queue) ? 0 : queue.counts.failed > 0 || queue.isPaused ? 1 : 2,
     ),
     memory: parts.flatMap(({ memory }) => memory).sort((a, b) => compareNames(a.member, b.member)),
     traffic: [...Map.groupBy(parts.flatMap(({ traffic }) => traffic), ({ atMs }) => atMs).values()]

@@ -5,7 +5,13 @@
  */
 import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
-import type { HolderStatus, MemoryStatus, QueueStatus, StoreStatus } from "./inventory.ts";
+import type {
+  BullmqQueueStatus,
+  HolderStatus,
+  MemoryStatus,
+  QueueStatus,
+  StoreStatus,
+} from "./inventory.ts";
 import type { Tone } from "./reading.ts";
 import { counted, duration, percent, size } from "./words.ts";
 
@@ -86,12 +92,35 @@ export function workersToneOf({ workers, oldestReadyAgeMs }: QueueStatus): Tone 
   return workers === 0 && oldestReadyAgeMs !== undefined ? "warn" : undefined;
 }
 
+/** Whether jobs are ready while a BullMQ queue has no worker. */
+export function isUnserved(queue: BullmqQueueStatus): boolean {
+  return queue.workers === 0 && !queue.isPaused && readyJobsOf(queue) > 0;
+}
+
+function readyJobsOf({ counts }: BullmqQueueStatus): number {
+  return counts.waiting + counts.prioritized;
+}
+
+/** `queue "a"`, `queues "a", "b"`. */
+function named(queues: readonly { readonly name: string }[]): string {
+  const names = listed(queues.map(({ name }) => shown(name)), ", ");
+  return `${queues.length === 1 ? "queue" : "queues"} ${names}`;
+}
+
+/** A sentence each on backlogs without a worker, and paused queues. Failed jobs are BullMQ's history, and get none. */
+export function bullmqNoticesOf(queues: readonly BullmqQueueStatus[]): readonly string[] {
+  const unserved = queues.filter(isUnserved);
+  const ready = unserved.reduce((sum, queue) => sum + readyJobsOf(queue), 0);
+  const paused = queues.filter(({ isPaused }) => isPaused);
+  return [
+    ready > 0 &&
+    `${counted(ready, "job waits", "jobs wait")} without a worker in BullMQ's ${named(unserved)}.`,
+    paused.length > 0 && `BullMQ's ${named(paused)} ${paused.length === 1 ? "is" : "are"} paused.`,
+  ].filter((notice) => notice !== false);
+}
+
 /** A sentence each on failed tasks, backlogs without a worker, and paused queues. */
 export function queueNoticesOf(queues: readonly QueueStatus[]): readonly string[] {
-  const named = (some: readonly QueueStatus[]) =>
-    `${some.length === 1 ? "queue" : "queues"} ${
-      listed(some.map(({ name }) => shown(name)), ", ")
-    }`;
   const total = (some: readonly QueueStatus[], state: "failed" | "waiting") =>
     some.reduce((sum, queue) => sum + queue[state], 0);
   const failing = queues.filter(({ failed }) => failed > 0);

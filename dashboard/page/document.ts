@@ -69,6 +69,7 @@ ${card("findings")}
 <div class="columns">${card("rate")}${card("latency")}${card("memory")}</div>
 ${card("jobs")}
 ${card("queues")}
+${card("bullmq")}
 <div class="columns">${card("stores")}${card("locks")}${card("kinds")}</div>
 ${card("database")}
 ${card("members")}

@@ -4,10 +4,17 @@
  * @module
  */
 import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
-import type { HolderStatus, Inventory, MemoryStatus } from "../core/inventory.ts";
+import {
+  BULLMQ_STATES,
+  type HolderStatus,
+  type Inventory,
+  type MemoryStatus,
+  type QueueStatus,
+} from "../core/inventory.ts";
 import {
   durationOf,
   hitRateOf,
+  isUnserved,
   lastEndedRun,
   memoryToneOf,
   nextRunOf,
@@ -48,6 +55,7 @@ export function inventorySections(
     memory: when(hasStores || inventory?.memory.some(({ dataBytes }) => dataBytes > 0), memory),
     jobs: when(inventory?.jobs.length, jobs),
     queues: when(inventory?.queues.length, queues),
+    bullmq: when(inventory?.bullmqQueues?.length, bullmq),
     stores: when(hasStores, stores),
     locks: when(Object.values(inventory?.counts ?? {}).some(Boolean), locks),
     kinds: when(inventory?.kinds.length, kinds),
@@ -130,9 +138,13 @@ function outcomeOf({ outcome }: RunStatus): Markup {
   return markup`<span class="${RUN_TONES[outcome]}">${outcome}</span>`;
 }
 
+function queueName({ name, isPaused }: Pick<QueueStatus, "name" | "isPaused">): Markup {
+  return markup`<b>${name}</b>${isPaused && markup` <small class="warn">paused</small>`}`;
+}
+
 function queues(inventory: Inventory, nowMs: number): Markup {
   const rows = inventory.queues.map((queue) => [
-    markup`<b>${queue.name}</b>${queue.isPaused && markup` <small class="warn">paused</small>`}`,
+    queueName(queue),
     ...[queue.waiting, queue.delayed, queue.active].map((count) => count.toLocaleString("en")),
     markup`<span class="${queue.failed > 0 && "bad"}">${queue.failed.toLocaleString("en")}</span>`,
     size(queue.bytes),
@@ -157,6 +169,25 @@ function queues(inventory: Inventory, nowMs: number): Markup {
   ];
   return markup`${head("Queues", inventory, ["queues"])}
 ${scrolling("Queues", facts(titles, rows))}${queueFailures(inventory, nowMs)}`;
+}
+
+function bullmq(inventory: Inventory): Markup {
+  const rows = inventory.bullmqQueues!.map((queue) => [
+    queueName(queue),
+    ...BULLMQ_STATES.map((state) => {
+      const count = queue.counts[state];
+      const tone = state === "failed" && count > 0 && "bad";
+      return markup`<span class="${tone}">${count.toLocaleString("en")}</span>`;
+    }),
+    markup`<span class="${isUnserved(queue) && "warn"}">${queue.workers}</span>`,
+  ]);
+  const states = BULLMQ_STATES.map((state) =>
+    state[0]!.toUpperCase() + state.slice(1).replace("-", " ")
+  );
+  const bytes = Math.max(0, ...inventory.memory.map(({ bullmqBytes = 0 }) => bullmqBytes));
+  const aside = markup`<small>up to ${size(bytes)} per member</small>`;
+  return markup`${head("BullMQ", inventory, ["bullmqQueues"], aside)}
+${scrolling("BullMQ's queues", facts(["Queue", ...states, "Workers"], rows))}`;
 }
 
 function stores(inventory: Inventory): Markup {

@@ -160,8 +160,8 @@ path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round;
 .marks { display: flex; gap: 2px }
 .marks i { width: 16px; height: 16px; background: color-mix(in srgb, currentColor 16%, var(--card)) }
 .facts td { font-variant-numeric: tabular-nums }
-#stores td, #kinds td, #queues td, #locks [data-label=since] { white-space: nowrap }
-:is(#stores, #kinds, #queues) tr > :not(:first-child) { text-align: right }
+#stores td, #kinds td, #queues td, #bullmq td, #locks [data-label=since] { white-space: nowrap }
+:is(#stores, #kinds, #queues, #bullmq) tr > :not(:first-child) { text-align: right }
 #queues details, #queues > p { padding-top: 6px }
 #queues pre { margin: 6px 0 0; padding-left: 12px; border-left: 2px solid var(--line); font-size: .75rem; white-space: pre-wrap; overflow-wrap: anywhere }
 #stores { flex: 4 1 31rem }
@@ -170,11 +170,11 @@ path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round;
 @media (max-width: 62rem) {
   #jobs summary { display: flex; flex-wrap: wrap }
   #jobs summary > b, .error { width: 100% }
-  #queues table, #queues tbody { display: block }
-  #queues thead, #queues td:empty { display: none }
-  #queues tbody tr { display: flex; flex-wrap: wrap; gap: 0 10px; padding: 6px 0 }
-  #queues tr > * { padding: 0 }
-  #queues th { width: 100% }
+  :is(#queues, #bullmq) :is(table, tbody) { display: block }
+  :is(#queues, #bullmq) :is(thead, td:empty) { display: none }
+  :is(#queues, #bullmq) tbody tr { display: flex; flex-wrap: wrap; gap: 0 10px; padding: 6px 0 }
+  :is(#queues, #bullmq) tr > * { padding: 0 }
+  :is(#queues, #bullmq) th { width: 100% }
 }
 @media (max-width: 34rem) {
   .facts, .facts tbody { display: block }

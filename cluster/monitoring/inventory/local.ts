@@ -10,12 +10,19 @@ import {
   type InventoryQuery,
   MAX_LISTED,
   type MemoryStatus,
+  selectBullmqQueues,
   type StoreStatus,
 } from "../../../dashboard/core/inventory.ts";
 import { mergeInventories } from "../../../dashboard/core/inventory_merge.ts";
 import { JOB_SERVICE, type JobsInventory } from "../../../jobs/engine/method.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
-import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../../../store/core/keys.ts";
+import {
+  BULLMQ_NAMESPACE,
+  groupOf,
+  isGrouped,
+  namespaceOf,
+  QUEUE_NAMESPACES,
+} from "../../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import {
   type LiveObjects,
@@ -24,7 +31,7 @@ import {
   type ObjectStatus,
   ownedObjects,
 } from "./objects.ts";
-import { localQueues, withLastFailures } from "./queues.ts";
+import { ledBullmqQueues, localQueues, withLastFailures } from "./queues.ts";
 import { failuresOf, Traffic } from "./traffic.ts";
 
 /** From protocol level 2. */
@@ -87,6 +94,7 @@ export class LocalInventory {
       stores: selected(this.#stores()),
       kinds: selected(kinds),
       queues: details ? withLastFailures(this.#context, queues) : queues,
+      bullmqQueues: selectBullmqQueues(ledBullmqQueues(this.#context), prefix),
       memory: [this.#memory()],
       traffic: this.traffic.samples,
       truncated: [],
@@ -153,6 +161,7 @@ export class LocalInventory {
       evictableBytes: usage.evictableBytes,
       objectBytes: usage.bytesOf(OBJECT_DATA),
       taskBytes: QUEUE_NAMESPACES.reduce((sum, namespace) => sum + usage.bytesOf(namespace), 0),
+      bullmqBytes: usage.bytesOf(BULLMQ_NAMESPACE),
       budgetBytes: maxBytes < Infinity ? maxBytes : undefined,
       ...(database &&
         {

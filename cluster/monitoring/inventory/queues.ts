@@ -3,7 +3,8 @@
  *
  * @module
  */
-import type { QueueStatus } from "../../../dashboard/core/inventory.ts";
+import { BULLMQ_SERVICE } from "../../../adapters/bullmq/engine/method.ts";
+import type { BullmqQueueStatus, QueueStatus } from "../../../dashboard/core/inventory.ts";
 import type { QueueCounters } from "../../../messaging/queue/engine/counters.ts";
 import { COUNTERS_SERVICE, QUEUE_SERVICE } from "../../../messaging/queue/engine/method.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
@@ -44,6 +45,11 @@ export function localQueues(context: Services): readonly QueueStatus[] {
       failedAttempts: counters?.attempts.failed ?? 0,
     };
   });
+}
+
+/** BullMQ's queues in the partitions that this member leads. */
+export function ledBullmqQueues(context: Services): readonly BullmqQueueStatus[] {
+  return context.services.find(BULLMQ_SERVICE)?.queues ?? [];
 }
 
 /** Adds `lastFailure` to the first queues, by name, that have failed tasks. */

@@ -19,6 +19,7 @@ import { countedView, perMember, wantedReplicas } from "../../http/documents.ts"
 import type { HttpContext } from "../../http/http_context.ts";
 import { jobMetrics } from "./job_metrics.ts";
 import type { Labelled, Table } from "./metric_tables.ts";
+import { bullmqMetrics } from "./bullmq_metrics.ts";
 import { queueMetrics } from "./queue_metrics.ts";
 import { storeMetrics } from "./store_metrics.ts";
 import { persistenceMetrics } from "./persistence_metrics.ts";
@@ -34,6 +35,7 @@ export function clusterMetrics(context: HttpContext): OwnRegistry {
     persistenceMetrics(context),
     jobMetrics(context),
     queueMetrics(context),
+    bullmqMetrics(context),
   ];
   for (const kind of ["gauge", "counter"] as const) {
     for (const [name, [help, read]] of areas.flatMap((area) => Object.entries(area[`${kind}s`]))) {
