@@ -17,9 +17,12 @@ export type {
   QueueOptions,
   QueueStats,
   ResultOptions,
+  StoredTask,
   TaskFailure,
+  TaskInfo,
   TaskOptions,
 } from "../messaging/queue/engine/types.ts";
+export { UnrecoverableError } from "../messaging/queue/engine/unrecoverable_error.ts";
 export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/api/types.ts";
 export type { LogFields, Logger } from "../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";

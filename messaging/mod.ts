@@ -16,6 +16,9 @@ export type {
   QueueOptions,
   QueueStats,
   ResultOptions,
+  StoredTask,
   TaskFailure,
+  TaskInfo,
   TaskOptions,
 } from "./queue/engine/types.ts";
+export { UnrecoverableError } from "./queue/engine/unrecoverable_error.ts";

@@ -190,6 +190,7 @@ import "../memconn/listener_test.ts";
 import "../messaging/channel/outbox_test.ts";
 import "../messaging/channel/wire_test.ts";
 import "../messaging/queue/api/keys_test.ts";
+import "../messaging/queue/api/lookup_test.ts";
 import "../messaging/queue/api/queue_test.ts";
 import "../messaging/queue/core/claim_leases_test.ts";
 import "../messaging/queue/core/commands_test.ts";

@@ -2,9 +2,14 @@ import { abortable } from "@std/async";
 import { type ClientFailedPage, pack, type QueueCall } from "../../cluster/clients/protocol.ts";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "../../messaging/queue/engine/arguments.ts";
-import type { TaskOutcome } from "../../messaging/queue/core/commands.ts";
+import type { FoundTask, TaskOutcome } from "../../messaging/queue/core/commands.ts";
 import { encodeData } from "../../messaging/queue/engine/data.ts";
-import { failedTaskOf, isOutage, resultOf } from "../../messaging/queue/engine/responses.ts";
+import {
+  failedTaskOf,
+  isOutage,
+  resultOf,
+  taskInfoOf,
+} from "../../messaging/queue/engine/responses.ts";
 import type {
   QueueClient,
   QueueControls,
@@ -133,6 +138,12 @@ export function queueCalls<T, R>(
       await policies.whenInForce(queue, signal, request);
       served.add(session);
       return id;
+    },
+    async get(id, options = {}) {
+      assertOptions("get a task", options, ["key", "signal"]);
+      assertTask("get a task", id, options.key);
+      const call = { method: "get", id, key: options.key } as const;
+      return taskInfoOf<T>(await send<FoundTask | undefined>(call, options, "read"));
     },
     async result(id, options = {}) {
       const action = "get a task's result";

@@ -40,7 +40,11 @@ export interface ObjectRequest {
 /** A call of a queue, other than `add`. */
 export type QueueCall =
   | { readonly method: "stats" | "pause" | "resume" | "isPaused" }
-  | { readonly method: "retry" | "remove"; readonly id: string; readonly key: string | undefined }
+  | {
+    readonly method: "get" | "retry" | "remove";
+    readonly id: string;
+    readonly key: string | undefined;
+  }
   /** The result is a `TaskOutcome`, which is `pending` if the task has not ended within `waitMs`. */
   | {
     readonly method: "result";

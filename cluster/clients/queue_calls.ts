@@ -6,6 +6,7 @@
 import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import {
   awaitOutcome,
+  findTask,
   queueClientOf,
   servingContext,
 } from "../../messaging/queue/engine/client.ts";
@@ -38,6 +39,8 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
     case "resume":
     case "isPaused":
       return await handle[call.method]();
+    case "get":
+      return await findTask(host, queue, call.id, { key: call.key });
     case "retry":
     case "remove":
       return await handle[call.method](call.id, { key: call.key });

@@ -93,6 +93,10 @@ const LEVELS = {
 
   /** Leaders evaluate the commands of BullMQ's backend. */
   bullmq: 5,
+  /** Leaders respond to a query for one task. */
+  taskLookups: 5,
+  /** A report can fail a task that has attempts left. */
+  unrecoverableErrors: 5,
 } as const;
 
 /** The name of a feature. */

@@ -64,6 +64,7 @@ export function queue<T = unknown, R = unknown>(
   return Object.freeze({
     ...internals.early.wrap(client, {
       add: 1,
+      get: 1,
       stats: 0,
       retry: 1,
       remove: 1,

@@ -25,6 +25,7 @@ export class Partition {
     isFull: false,
     keepsDetails: true,
     marksSuspects: true,
+    acceptsFinalReports: true,
   };
   readonly tokens: Map<string, number> = new Map();
   readonly failsOver: boolean;

@@ -23,7 +23,16 @@ export const KEYED = 2;
 export type Report =
   | readonly [name: string, token: number, outcome: "done", result?: string]
   | readonly [name: string, token: number, outcome: "released"]
-  | readonly [name: string, token: number, outcome: "failed", error: string, details?: string];
+  | readonly [name: string, token: number, outcome: "failed", error: string, details?: string]
+  /** No attempt follows. Below protocol 5 it is an ordinary failure. */
+  | readonly [
+    name: string,
+    token: number,
+    outcome: "failed",
+    error: string,
+    details: string,
+    isFinal: true,
+  ];
 
 /** Roughly the length of a report as JSON. */
 export function lengthOfReport(report: Report): number {
@@ -89,12 +98,14 @@ export type Command =
     | { readonly type: "expire" }
   );
 
-/** A read. Results are JSON: {@link TaskCounts}, a {@link FailedPage}, a {@link TaskOutcome}, or the names of the tasks with an id. */
+/** A read. Results are JSON: {@link TaskCounts}, a {@link FailedPage}, a {@link TaskOutcome}, a {@link FoundTask}, or the names of the tasks with an id. */
 export type Query =
   & { readonly queue: string }
   & (
     | { readonly type: "stats" }
     | { readonly type: "result"; readonly name: string }
+    /** Needs protocol level 5. */
+    | { readonly type: "get"; readonly name: string }
     | { readonly type: "failed"; readonly cursor: number }
     | { readonly type: "find"; readonly id: string }
   );
@@ -132,6 +143,20 @@ export type TaskOutcome =
   | readonly ["done", result: string]
   | readonly ["failed", error: string, details?: string]
   | readonly ["pending" | "unknown" | "notKept"];
+
+/** The result of `get`. Of a task that has succeeded, only its result is kept. */
+export type FoundTask =
+  | { readonly name: string; readonly state: "done" }
+  | {
+    readonly name: string;
+    readonly state: keyof TaskCounts;
+    readonly data: string;
+    readonly attempts: number;
+    readonly maxAttempts: number;
+    readonly addedMs: number;
+    readonly error?: string | undefined;
+    readonly details?: string | undefined;
+  };
 
 /** The result of `failed`. */
 export interface FailedPage {
@@ -202,6 +227,7 @@ function hasFields(command: Command | Query | Renewal): boolean {
     case "retry":
     case "remove":
     case "result":
+    case "get":
       return isText(command.name);
     case "failed":
       return isCount(command.cursor) && command.cursor < 2 ** 32;

@@ -56,6 +56,8 @@ export interface Step {
   readonly keepsDetails: boolean;
   /** From protocol level 4. */
   readonly marksSuspects: boolean;
+  /** From protocol level 5. */
+  readonly acceptsFinalReports: boolean;
   readonly isFull: boolean;
   /** Selects the claims that `recover` ends. @default {all} */
   readonly isAbandoned?: (claim: Claim) => boolean;
@@ -234,8 +236,10 @@ export class PartitionQueues {
   #report(index: TaskIndex, report: Report, step: Step): void {
     const task = index.tasks.get(report[0]);
     if (task?.claim?.[2] !== report[1]) return; // stale
-    if (report[2] === "failed") this.#fail(index, task, report[3], step, report[4]);
-    else if (report[2] === "done") this.#complete(index, task, report[3], step);
+    if (report[2] === "failed") {
+      const isFinal = report[5] === true && step.acceptsFinalReports;
+      this.#fail(index, task, report[3], step, report[4], isFinal);
+    } else if (report[2] === "done") this.#complete(index, task, report[3], step);
     else this.#release(index, task);
   }
 
@@ -289,11 +293,18 @@ export class PartitionQueues {
     this.#save(index, task);
   }
 
-  #fail(index: TaskIndex, task: Task, error: string, step: Step, details?: string): void {
+  #fail(
+    index: TaskIndex,
+    task: Task,
+    error: string,
+    step: Step,
+    details?: string,
+    isFinal = false,
+  ): void {
     if (task.isReplaced) return this.#runAgain(index, task);
     const { wallMs, isFull, keepsDetails } = step;
     const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
-    if (task.attempt >= maxAttempts) {
+    if (isFinal || task.attempt >= maxAttempts) {
       index.move(task, "failed", wallMs);
       const fits = !isFull && !isAtMaxBytes(index, step) &&
         (details?.length ?? 0) <= MAX_DETAILS_LENGTH;

@@ -6,9 +6,17 @@
 import { END_CURSOR } from "../../../store/core/entries.ts";
 import { TASK_STATES } from "../../../store/core/keys.ts";
 import type { LogTail } from "../../../store/core/log_tail.ts";
-import type { Claimed, FailedPage, Query, TaskOutcome } from "./commands.ts";
+import type { Claimed, FailedPage, FoundTask, Query, TaskOutcome } from "./commands.ts";
 import type { PartitionQueues } from "./partition_queues.ts";
-import { dataOf, parseKey, resultKey, stateKey, taskKey, type TaskState } from "./records.ts";
+import {
+  dataOf,
+  headerOf,
+  parseKey,
+  resultKey,
+  stateKey,
+  taskKey,
+  type TaskState,
+} from "./records.ts";
 import type { TaskIndex } from "./task_index.ts";
 
 const PAGE_BYTES = 128 * 1024;
@@ -18,7 +26,7 @@ const MAX_FOUND = 1_000;
 export function evaluateQuery(
   tail: LogTail,
   index: TaskIndex,
-  query: Exclude<Query, { readonly type: "result" }>,
+  query: Exclude<Query, { readonly type: "result" | "get" }>,
 ): unknown {
   switch (query.type) {
     case "stats":
@@ -46,6 +54,28 @@ export function evaluateResult(
   if (task.status !== "failed") return ["pending"];
   const { error, details }: TaskState = JSON.parse(tail.get(stateKey(queue, name)).text!);
   return details === undefined ? ["failed", error!] : ["failed", error!, details];
+}
+
+/** As in {@link evaluateResult}, a task that exists hides an earlier result. */
+export function evaluateGet(
+  tail: LogTail,
+  queues: PartitionQueues,
+  query: { readonly queue: string; readonly name: string },
+  wallMs: number,
+): FoundTask | undefined {
+  const { queue, name } = query;
+  const task = queues.indexes.get(queue)?.tasks.get(name);
+  if (task === undefined) {
+    const [outcome] = evaluateResult(tail, queues, query, wallMs);
+    return outcome === "done" ? { name, state: "done" } : undefined;
+  }
+  const text = tail.get(taskKey(queue, name)).text!;
+  const [, addedMs, , maxAttempts] = headerOf(text);
+  const { status: state, attempt: attempts } = task;
+  const found = { name, state, data: dataOf(text), attempts, maxAttempts, addedMs };
+  if (state !== "failed") return found;
+  const { error, details }: TaskState = JSON.parse(tail.get(stateKey(queue, name)).text!);
+  return { ...found, error, details };
 }
 
 /** Appends the tasks' data to the result of a claim. */

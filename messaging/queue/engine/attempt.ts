@@ -4,6 +4,7 @@ import { encodeFailure } from "./failures.ts";
 import { LazyAbort } from "../../../kit/lazy_abort.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import { DECLINED, type TaskRunner } from "./task_runner.ts";
+import { isUnrecoverable, UnrecoverableError } from "./unrecoverable_error.ts";
 
 /** One run of a task on this member. */
 export class Attempt {
@@ -63,7 +64,11 @@ export class Attempt {
 
   /** The report of a failure. Never throws. */
   failed(thrown: unknown): Report {
-    return [this.name, this.token, "failed", ...encodeFailure(thrown)];
+    const failure = encodeFailure(thrown);
+    if (!isUnrecoverable(thrown)) return [this.name, this.token, "failed", ...failure];
+    // Earlier releases refuse a longer report without details.
+    const [error, details = encodeFailure(new UnrecoverableError(error))[1]!] = failure;
+    return [this.name, this.token, "failed", error, details, true];
   }
 
   /** Asks the handler to stop. */

@@ -11,10 +11,10 @@ import { restoring } from "../../../store/client/failures.ts";
 import { delivered, type StoreHost } from "../../../store/client/member.ts";
 import { pages } from "../../../store/client/scans.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "./arguments.ts";
-import type { TaskCounts, TaskOutcome } from "../core/commands.ts";
+import type { FoundTask, TaskCounts, TaskOutcome } from "../core/commands.ts";
 import { placementOf, taskName } from "../core/records.ts";
 import { encodeData } from "./data.ts";
-import { failedTaskOf, resultOf } from "./responses.ts";
+import { failedTaskOf, resultOf, taskInfoOf } from "./responses.ts";
 import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
 import type { Engine } from "../../../coordination/engine.ts";
@@ -65,6 +65,33 @@ export function awaitOutcome(
     (signal) => context.connect(QUEUES).outcome(task, maxWaitMs, { signal }),
   );
   return delivered(host, context, outcome, options.signal);
+}
+
+/** Reads a task. Without a key, it searches all partitions unless a task without one has the id. */
+export async function findTask(
+  host: Host,
+  queue: string,
+  id: string,
+  options: TaskOptions,
+): Promise<FoundTask | undefined> {
+  const action = "get a task";
+  assertOptions(action, options, ["key", "signal"]);
+  const { key, signal } = options;
+  assertName(action, "'id'", id);
+  if (key !== undefined) assertName(action, "'key'", key);
+  const context = servingContext(host, action, "taskLookups");
+  const queues = context.connect(QUEUES);
+  const deliver = <T>(result: Promise<T>) => delivered(host, context, result, signal);
+  const read = (name: string) =>
+    deliver(queues.get(host.partition(placementOf(name)), queue, name, { signal }));
+  const exact = await read(taskName(id, key));
+  if (exact !== undefined || key !== undefined) return exact;
+  const names = await deliver(queues.query<string[]>({ type: "find", queue, id }, { signal }));
+  for (const name of names.flat().sort()) {
+    const found = await read(name);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 /** Creates the handle of a queue. @throws {TypeError} When its name is invalid. */
@@ -157,6 +184,9 @@ export function queueClientOf<T, R = unknown>(
         signal && { signal },
       );
       return await delivered(host, context, added, signal);
+    },
+    async get(id, options = NO_OPTIONS) {
+      return taskInfoOf<T>(await findTask(host, queue, id, options));
     },
     async stats(options = NO_OPTIONS) {
       const queues = enter("count tasks", options, CALL_OPTIONS);

@@ -8,7 +8,7 @@ import type { Endpoint } from "../../../coordination/engine.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { addBatchesOf } from "./add_batches.ts";
-import type { Add, Command, FailedPage, Query, TaskOutcome } from "../core/commands.ts";
+import type { Add, Command, FailedPage, FoundTask, Query, TaskOutcome } from "../core/commands.ts";
 import { queueCountersOf } from "./counters.ts";
 import { type Policies, policiesOf } from "./policies.ts";
 import { addErrorOf } from "./responses.ts";
@@ -26,6 +26,7 @@ export const QUEUES: Endpoint<QueueEndpoint> = {
     add: "request",
     command: "request",
     query: "request",
+    get: "request",
     failedPage: "request",
     outcome: "request",
     configure: "request",
@@ -83,6 +84,15 @@ export class QueueEndpoint {
       ),
     );
     return results.filter((result) => result !== undefined);
+  }
+
+  get(
+    partition: number,
+    queue: string,
+    name: string,
+    { signal }: Settings,
+  ): Promise<FoundTask | undefined> {
+    return sendQuery(this.#afterAdds(), partition, { type: "get", queue, name }, signal);
   }
 
   failedPage(

@@ -17,7 +17,7 @@ import { type Loads, loadsOf } from "../../../jobs/engine/loads.ts";
 import { type Command, decodeCommand, type Query } from "../core/commands.ts";
 import { loadTasks } from "../core/load.ts";
 import { PartitionQueues } from "../core/partition_queues.ts";
-import { evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
+import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
 import { stateKey, taskKey, type TaskState } from "../core/records.ts";
 import { failureOf } from "./failures.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
@@ -168,6 +168,7 @@ class Leader implements QueueLeader {
           queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
           keepsDetails: hasFeature(data, "failureDetails"),
           marksSuspects: hasFeature(data, "suspectTasks"),
+          acceptsFinalReports: hasFeature(data, "unrecoverableErrors"),
           isFull,
           isAbandoned,
         });
@@ -192,6 +193,9 @@ class Leader implements QueueLeader {
         const query = decodeCommand(text ?? "");
         if (query?.type === "result") {
           return JSON.stringify(evaluateResult(tail, queues, query, wallMs));
+        }
+        if (query?.type === "get") {
+          return JSON.stringify(evaluateGet(tail, queues, query, wallMs)) ?? null;
         }
         const index = query && queues.indexes.get(query.queue);
         if (query?.type === "renew") return JSON.stringify(this.#recovery.renew(index, query));
@@ -267,5 +271,5 @@ class Leader implements QueueLeader {
 
 function isQuery(command: Command | Query): command is Query {
   return command.type === "stats" || command.type === "failed" || command.type === "find" ||
-    command.type === "result";
+    command.type === "result" || command.type === "get";
 }

@@ -9,12 +9,13 @@ import { decodeMutable, decodeValue } from "../../../store/values.ts";
 import {
   type AddRefusal,
   type FailedPage,
+  type FoundTask,
   MAX_QUEUES,
   type TaskOutcome,
 } from "../core/commands.ts";
 import { NOT_STORED, parseTaskName } from "../core/records.ts";
 import { failureOf, thrownOf } from "./failures.ts";
-import type { FailedTask } from "./types.ts";
+import type { FailedTask, TaskInfo } from "./types.ts";
 
 const OUTAGES: ReadonlySet<string> = new Set([
   "databaseUnavailable",
@@ -60,6 +61,22 @@ export function failedTaskOf<T>(task: FailedPage["tasks"][number]): FailedTask<T
     failure: failureOf(error, details),
     attempts,
     failedAt: new Date(failedMs),
+  });
+}
+
+export function taskInfoOf<T>(task: FoundTask | undefined): TaskInfo<T> | undefined {
+  if (task === undefined) return undefined;
+  const identity = parseTaskName(task.name);
+  if (task.state === "done") return Object.freeze({ ...identity, state: task.state });
+  const { state, data, attempts, maxAttempts, addedMs, error, details } = task;
+  return Object.freeze({
+    ...identity,
+    state,
+    data: decodeValue(data) as T,
+    attempts,
+    maxAttempts,
+    addedAt: new Date(addedMs),
+    ...(error !== undefined && { error, failure: failureOf(error, details) }),
   });
 }
 

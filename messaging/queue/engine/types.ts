@@ -76,7 +76,7 @@ export interface ResultOptions extends CallOptions {
   readonly key?: string | undefined;
 }
 
-/** Options of `retry` and `remove`. */
+/** Options of `get`, `retry` and `remove`. */
 export interface TaskOptions extends CallOptions {
   /** Selects the task with this key. Without it, all partitions are searched for tasks with the id. */
   readonly key?: string | undefined;
@@ -90,7 +90,7 @@ export interface QueueStats {
   readonly delayed: number;
   /** Claimed by a worker. */
   readonly active: number;
-  /** Out of attempts. */
+  /** Out of attempts, or failed by an `UnrecoverableError`. */
   readonly failed: number;
 }
 
@@ -106,7 +106,36 @@ export interface TaskFailure {
   readonly [field: string]: unknown;
 }
 
-/** A task that has used up its attempts. */
+/** A task that is in its queue, as `get` found it. */
+export interface StoredTask<T> {
+  /** As `add` returned it. */
+  readonly id: string;
+  /** As given to `add`. */
+  readonly key: string | undefined;
+  /** The state in which {@link QueueStats} counts it. */
+  readonly state: keyof QueueStats;
+  /** As given to `add`. */
+  readonly data: T;
+  /** How many attempts count so far, including a running one. */
+  readonly attempts: number;
+  /** The option `attempts` of its `add`. */
+  readonly maxAttempts: number;
+  /** When it was added or last replaced, by the clock of its partition's leader. */
+  readonly addedAt: Date;
+  /** In the state `failed`: as in {@link FailedTask}. */
+  readonly error?: string;
+  /** In the state `failed`: as in {@link FailedTask}. */
+  readonly failure?: TaskFailure;
+}
+
+/** The result of `get`. A task that has succeeded is `done` while its result is kept, and has only its id and key. */
+export type TaskInfo<T> =
+  | StoredTask<T>
+  | Pick<StoredTask<T>, "id" | "key">
+    & { readonly state: "done" }
+    & { readonly [Field in Exclude<keyof StoredTask<T>, "id" | "key" | "state">]?: undefined };
+
+/** A task that has used up its attempts, or whose handler threw an `UnrecoverableError`. */
 export interface FailedTask<T> {
   /** As `add` returned it. */
   readonly id: string;
@@ -138,6 +167,25 @@ export interface QueueClient<T> {
    * @throws {ClusterError} `tooLarge` above 1 MiB as JSON; `full`; `overloaded`; `duplicate`.
    */
   add(data: T, options?: AddOptions): Promise<string>;
+  /**
+   * Reads a task's committed state without waiting for its end. Resolves to `undefined` if there is
+   * no such task, or if it has succeeded and no result is kept. Without `key`, it prefers the task
+   * that has none, and then that with the lowest key; a `done` task is found only with its key.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { queue } from "@ck/cluster/messaging";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const mail = queue<string>(cluster, "mail");
+   * const task = await mail.get(await mail.add("reminder", { delayMs: 60_000 }));
+   * assertEquals([task?.state, task?.data, task?.attempts], ["delayed", "reminder", 0]);
+   * assertEquals(await mail.get("other"), undefined);
+   * ```
+   */
+  get(id: string, options?: TaskOptions): Promise<TaskInfo<T> | undefined>;
   /** Counts the tasks in the whole cluster. Each partition is counted at some moment during the call. */
   stats(options?: CallOptions): Promise<QueueStats>;
   /** Yields each task that is failed throughout the call once, in no order. */
