@@ -66,7 +66,9 @@ describe("swim() under faults", () => {
         rejoin();
         w.run(10_000);
       }
-      w.until(() => w.agree(nodes, names(nodes)), 300_000, "they agree");
+      // A node that was declared dead learns of it only by its own exchange, every 30 s. At this loss
+      // ten in a row fail once in 100 seeds, and twenty once in 10,000.
+      w.until(() => w.agree(nodes, names(nodes)), 600_000, "they agree");
       w.changeState(nodes[3]!, "participant");
       w.until(() => w.see(nodes, "n3", "participant"), 120_000, "the state is everywhere");
       w.crash(nodes[7]!);
