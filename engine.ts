@@ -23,7 +23,7 @@ import { JOB_CALLS } from "./jobs/engine/endpoint.ts";
 import { QUEUES } from "./messaging/queue/engine/endpoint.ts";
 import { ignoreMemberVariables } from "./kit/environment.ts";
 import { nextTurn } from "./kit/scheduling/next_turn.ts";
-import { CHANNELS } from "./messaging/channel/broker.ts";
+import { CHANNELS } from "./messaging/channel/engine/broker.ts";
 import { WORKERS } from "./messaging/queue/engine/workers.ts";
 import { OBJECT_DATA } from "./objects/engine/data.ts";
 import { PIPES } from "./objects/engine/pipes.ts";

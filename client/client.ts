@@ -1,4 +1,5 @@
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
+import type { Channel } from "../messaging/channel/types.ts";
 import type { QueueOptions } from "../messaging/queue/engine/types.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
@@ -91,6 +92,32 @@ export interface ClusterClient extends AsyncDisposable {
    * @throws {TypeError | RangeError} Without `secret`, or when the name or the policy is invalid.
    */
   queue<T = unknown, R = unknown>(name: string, options?: QueueOptions): ClientQueue<T, R>;
+  /**
+   * A channel of the cluster. Its calls go through one member, and have the client's `timeoutMs`. If
+   * that member is lost, subscriptions continue at another and get `onGap`; a `publish` in flight fails
+   * with the outcome `unknown`, and is not repeated.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { createClient } from "@ck/cluster/client";
+   * import { channel } from "@ck/cluster/messaging";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   * await using client = await createClient({ endpoints: [cluster.self.addr], secret });
+   *
+   * const received = Promise.withResolvers<number>();
+   * using _subscription = await channel<number>(cluster, "progress").subscribe(received.resolve);
+   * await client.channel<number>("progress").publish(50);
+   * assertEquals(await received.promise, 50);
+   * ```
+   *
+   * @param name 1 to 200 characters.
+   * @throws {TypeError} Without `secret`, or when the name is invalid.
+   */
+  channel<T = unknown>(name: string): Channel<T>;
   /** Ends the stream of changes, which keeps a process alive, and all calls under way. Running tasks abort and return to their queues. Idempotent. */
   close(): Promise<void>;
 }

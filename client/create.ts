@@ -46,7 +46,7 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
   let following: Promise<void> | undefined;
   let data: ClientData | undefined;
   const close = async () => {
-    const stopping = data?.stopWorkers();
+    const stopping = data?.drain();
     if (stopping !== undefined) await stopping;
     cache.watchers.end();
     closed.abort();
@@ -147,6 +147,7 @@ function clientOf(
     store: (name, options) => (data ?? needsSecret("use a store")).store(name, options),
     objects: (kind) => (data ?? needsSecret("use objects")).objects(kind),
     queue: (name, options) => (data ?? needsSecret("use a queue")).queue(name, options),
+    channel: (name) => (data ?? needsSecret("use a channel")).channel(name),
     close,
     [Symbol.asyncDispose]: close,
   };

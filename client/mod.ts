@@ -1,5 +1,5 @@
 /**
- * Key routing, stores, objects and queues for programs that are not members: see {@link createClient}.
+ * Key routing, stores, objects, queues, channels and locks for programs that are not members: see {@link createClient}.
  *
  * @module
  */
@@ -24,6 +24,7 @@ export type {
 } from "../messaging/queue/engine/types.ts";
 export { UnrecoverableError } from "../messaging/queue/engine/unrecoverable_error.ts";
 export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/api/types.ts";
+export type { Channel, SubscribeOptions, Subscription } from "../messaging/channel/types.ts";
 export type { LogFields, Logger } from "../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";
 export type { FetchOptions } from "./fetch.ts";

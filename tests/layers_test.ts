@@ -25,6 +25,7 @@ const LAYERS = [
   ["jobs/engine"],
   // Both use the paced loads of jobs.
   ["messaging/queue/engine", "adapters/bullmq/engine"],
+  ["messaging/channel/engine"],
   ["cluster"],
   ["jobs/api", "messaging/queue/api", "messaging/channel"],
   ["jobs/mod.ts", "messaging/mod.ts"],

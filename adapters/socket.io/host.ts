@@ -6,7 +6,7 @@ import { internalsOf } from "../../cluster/internals.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { channel, enqueue } from "../../messaging/channel/channel.ts";
-import { MAX_NAME_LENGTH } from "../../messaging/channel/limits.ts";
+import { MAX_NAME_LENGTH } from "../../messaging/channel/engine/limits.ts";
 import type { Channel } from "../../messaging/channel/types.ts";
 import { type ClusterOrPromise, whenJoined } from "../_join.ts";
 import type { Engine } from "../../coordination/engine.ts";

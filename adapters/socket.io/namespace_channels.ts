@@ -1,6 +1,6 @@
 import { MessageType } from "socket.io-adapter";
-import { MAX_OUTBOX_BYTES } from "../../messaging/channel/limits.ts";
-import { outboxFull } from "../../messaging/channel/outbox.ts";
+import { MAX_OUTBOX_BYTES } from "../../messaging/channel/engine/limits.ts";
+import { outboxFull } from "../../messaging/channel/engine/outbox.ts";
 import type { Subscription } from "../../messaging/channel/types.ts";
 import type { Host, Packet } from "./host.ts";
 import { plain } from "./plain.ts";

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { types } from "node:util";
 import { ClusterError } from "../../coordination/errors.ts";
-import { MAX_MESSAGE_LENGTH } from "../../messaging/channel/limits.ts";
+import { MAX_MESSAGE_LENGTH } from "../../messaging/channel/engine/limits.ts";
 
 /**
  * Copies a value as JSON would, except that binary data becomes a `Buffer`.

@@ -10,20 +10,26 @@ import { labelOf } from "../../objects/failures.ts";
 import { assertName } from "../../objects/values.ts";
 import type { ClusterClient } from "../client.ts";
 import type { ClientContext } from "../scope.ts";
+import { clientChannel } from "./channel.ts";
+import { environmentOf } from "./environment.ts";
+import { Publisher } from "./publisher.ts";
 import { clientQueue } from "./queue.ts";
 import { DeclaredPolicies } from "./queue_calls.ts";
 import { Session } from "./session.ts";
 import { clientStore } from "./store.ts";
+import { Subscriptions } from "./subscriptions.ts";
 import type { ClientObjects } from "./types.ts";
 import { ClientWorkers } from "./workers.ts";
 
 /** What the secret adds to a client. */
-export type ClientData = Pick<ClusterClient, "store" | "objects" | "queue" | "close"> & {
-  /** See {@link ClientWorkers.stop}. Call it while requests are still served. */
-  stopWorkers(): Promise<void> | undefined;
-  /** Sends a request that may be repeated, on the workers' connection. */
-  send(request: ClientRequest, destination: string | undefined): Promise<string>;
-};
+export type ClientData =
+  & Pick<ClusterClient, "store" | "objects" | "queue" | "channel" | "close">
+  & {
+    /** Ends the work that needs last requests. Call it while those are served. `undefined`: there is none. */
+    drain(): Promise<void> | undefined;
+    /** Sends a request that may be repeated, on the workers' connection. */
+    send(request: ClientRequest, destination: string | undefined): Promise<string>;
+  };
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
 export async function openData(context: ClientContext): Promise<ClientData> {
@@ -36,15 +42,23 @@ export async function openData(context: ClientContext): Promise<ClientData> {
     throw error;
   }
   const policies = new DeclaredPolicies(session);
-  const workers = new ClientWorkers(context, policies);
+  const environment = environmentOf(context.settings);
+  const workers = new ClientWorkers(context, environment, policies);
+  const publisher = new Publisher(session);
+  const subscriptions = new Subscriptions(context, environment);
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
     queue: (name, options) => clientQueue({ session, workers, policies }, name, options),
-    stopWorkers: () => workers.stop(),
+    channel: (name) => clientChannel({ session, publisher, subscriptions }, name),
+    drain() {
+      const pending = [workers.stop(), publisher.drain()];
+      return pending.some(Boolean) ? Promise.all(pending).then(() => {}) : undefined;
+    },
     send: async (request, destination) =>
       (await workers.session.request(request, { repeat: "deduplicated", destination })).value,
-    close: async () => void await Promise.all([session.close(), workers.close()]),
+    close: async () =>
+      void await Promise.all([session.close(), workers.close(), subscriptions.close()]),
   };
 }
 

@@ -31,6 +31,8 @@ export interface RequestOptions extends TimedOptions {
   readonly repeat?: "read" | "deduplicated" | undefined;
   /** The address of the member that the request is for. It goes there directly once that is connected. */
   readonly destination?: string | undefined;
+  /** Gets the stream on which the request was executed. */
+  readonly served?: (link: Link) => void;
 }
 
 /** Why an address did not serve a request. */
@@ -107,6 +109,7 @@ export class Session {
             if (repeat === undefined) throw failure("unreachable");
           } else {
             this.#preferred = addr;
+            options.served?.(link);
             if (response.type !== "threw") return response;
             const isOpen = mayHaveRunBefore && repeat !== "read";
             const { outcome } = response;
@@ -126,6 +129,13 @@ export class Session {
     } finally {
       scope.dispose();
     }
+  }
+
+  /** Sends a read, and resolves to the stream that served it. @throws As {@link request} does. */
+  async linkFor(request: ClientRequest): Promise<Link> {
+    let served: Link | undefined;
+    await this.request(request, { repeat: "read", served: (link) => served = link });
+    return served!;
   }
 
   async close(): Promise<void> {

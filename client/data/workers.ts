@@ -1,17 +1,14 @@
 import { Isolation } from "../../messaging/queue/core/isolation.ts";
-import { systemClock } from "../../kit/clock.ts";
 import { detached } from "../../kit/context.ts";
-import { defaultLogger, harmless, SILENT } from "../../kit/logger.ts";
-import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/api/handle.ts";
 import type { QueueWorker } from "../../messaging/queue/api/types.ts";
 import type { WorkerSettings } from "../../messaging/queue/engine/worker.ts";
 import type { DeclaredPolicies } from "./queue_calls.ts";
 import type { ClientContext } from "../scope.ts";
+import type { ClientEnvironment } from "./environment.ts";
 import { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
-import { Pacer } from "../../kit/scheduling/pacer.ts";
 
 /** The workers of one client. */
 export class ClientWorkers {
@@ -22,17 +19,11 @@ export class ClientWorkers {
   #session: Session | undefined;
   #isStopping = false;
 
-  constructor(context: ClientContext, policies: DeclaredPolicies) {
-    const { logger } = (this.#context = context).settings;
+  constructor(context: ClientContext, environment: ClientEnvironment, policies: DeclaredPolicies) {
+    this.#context = context;
     this.#environment = {
-      clock: systemClock(),
-      wallMs: () => Date.now(),
-      // `Math.random` repeats in processes that start from one snapshot.
-      random: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 12n) / 2 ** 52,
+      ...environment,
       isolation: new Isolation(),
-      pacer: new Pacer({ clock: systemClock(), defer: nextTurn }),
-      defer: nextTurn,
-      logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
       request: async (request, { timeoutMs, isIdempotent }) => {
         const { session } = this;
         const repeat = isIdempotent ? "deduplicated" : undefined;

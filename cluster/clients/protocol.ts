@@ -7,6 +7,7 @@
 import type { BullmqRequest } from "../../adapters/bullmq/engine/method.ts";
 import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
+import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
 import type { FailedPage } from "../../messaging/queue/core/commands.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
 import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
@@ -91,6 +92,7 @@ export type ClientRequest =
   | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] }
   /** The result is JSON, or empty. */
   | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
+  | { readonly type: "channel"; readonly request: ChannelRequest }
   | ObjectRequest
   | { readonly type: "bullmq"; readonly partition: number; readonly request: BullmqRequest }
   | { readonly type: "worker"; readonly request: RelayRequest };
@@ -144,6 +146,11 @@ export function pack(value: unknown): string {
 /** Like {@link pack} for a store's value, which may contain class instances. */
 export function packStored(value: unknown): string {
   return value === undefined ? "" : encodeStored(value, READERS, MAX_LENGTH);
+}
+
+/** Encodes a channel's message, as a member does. */
+export function encodeSent(message: unknown, maxLength: number): string {
+  return encodeStored(message, READERS, maxLength);
 }
 
 /** Encodes the arguments of one call, which share the limit. */

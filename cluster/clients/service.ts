@@ -3,6 +3,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
+import type { ChannelRelay, ClientStream } from "../../messaging/channel/engine/relay.ts";
 import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
@@ -39,7 +40,7 @@ export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
 
 type RequestOf<Type> = ClientRequest & { readonly type: Type };
 
-/** Serves the stores, objects and queues of a member to clients that have proven the secret. */
+/** Serves the stores, objects, queues, channels and locks of a member to clients that have proven the secret. */
 export class ClientService {
   /** Set by the objects module, if this member uses it. */
   callObject: ((request: ObjectRequest, partition: number) => Promise<ClientResponse>) | undefined;
@@ -47,6 +48,7 @@ export class ClientService {
   readonly #options: ClientServiceOptions;
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
+  #channels: Promise<ChannelRelay> | undefined;
   #relay: Promise<WorkerRelay> | undefined;
   /** One promise for all requests, so that they go on in the order of their arrival. */
   #queues: Promise<typeof import("./queue_calls.ts")> | undefined;
@@ -69,14 +71,17 @@ export class ClientService {
       onError: (error, peer) => logger.warn("a client's message was malformed", { peer, error }),
     });
     this.#rpc.respond(PING, () => options.clusterName);
-    this.#rpc.respond(REQUEST, (request) => this.#handle(request).catch(responseTo));
+    this.#rpc.serve(REQUEST, (request, reply) => {
+      this.#handle(request, reply.connection).catch(responseTo)
+        .then((response) => reply.resolve(response)).catch((error) => reply.reject(error));
+    });
   }
 
   close(): void {
     this.#rpc.close();
   }
 
-  async #handle(request: ClientRequest): Promise<ClientResponse> {
+  async #handle(request: ClientRequest, stream: ClientStream): Promise<ClientResponse> {
     const { hasSecret, isClosing } = this.#options;
     // Without a secret the handshake admits everyone.
     if (!hasSecret) return { type: "refused", why: "noSecret" };
@@ -105,6 +110,13 @@ export class ClientService {
       case "bullmq": {
         const calls = this.#context.connect(BULLMQ_CALLS);
         return { type: "result", value: await calls.relay(request.partition, request.request) };
+      }
+      case "channel": {
+        this.#channels ??= import("../../messaging/channel/engine/relay.ts").then((
+          { ChannelRelay },
+        ) => new ChannelRelay(this.#context));
+        const result = await (await this.#channels).handle(request.request, stream);
+        return { type: "result", value: JSON.stringify(result) ?? "" };
       }
       case "worker":
         this.#relay ??= import("../../messaging/queue/engine/relay.ts").then(({ WorkerRelay }) =>

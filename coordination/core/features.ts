@@ -93,6 +93,8 @@ const LEVELS = {
 
   /** Leaders evaluate the commands of BullMQ's backend. */
   bullmq: 5,
+  /** All members publish and subscribe for clients, so a client can change to any of them. */
+  clientChannels: 5,
   /** Leaders respond to a query for one task. */
   taskLookups: 5,
   /** A report can fail a task that has attempts left. */

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import type { Cluster } from "../../cluster/cluster.ts";
 import { engineInternalsOf } from "../../cluster/internals.ts";
-import { type Broker, CHANNELS } from "./broker.ts";
+import { type Broker, CHANNELS } from "./engine/broker.ts";
 import { channel } from "./channel.ts";
 import type { Subscription } from "./types.ts";
 

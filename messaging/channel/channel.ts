@@ -1,6 +1,6 @@
 /**
- * The handle of a channel. It checks arguments and encodes messages; `broker.ts` batches them, and
- * `mesh.ts` sends them to the members that subscribe.
+ * The handle of a channel. It checks arguments and encodes messages; `engine/broker.ts` batches them, and
+ * `engine/mesh.ts` sends them to the members that subscribe.
  *
  * @module
  */
@@ -12,12 +12,11 @@ import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
-import { assertFunction, assertOptions } from "../../kit/pure/arguments.ts";
-import { misuse } from "../../kit/pure/options.ts";
+import { assertOptions } from "../../kit/pure/arguments.ts";
 import { encodeStored } from "../../store/values.ts";
-import { MAX_MESSAGE_LENGTH, MAX_NAME_LENGTH } from "./limits.ts";
+import { MAX_MESSAGE_LENGTH } from "./engine/limits.ts";
 import { metricsOf } from "./metrics.ts";
-import type { Callbacks } from "./subscriber.ts";
+import { assertChannelName, callbacksOf } from "./arguments.ts";
 import type { Channel, SubscribeOptions } from "./types.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import { MemberChannels } from "./member_channels.ts";
@@ -52,10 +51,7 @@ const CALL_OPTIONS = ["signal"];
  */
 export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T> {
   const internals = internalsOf(cluster, "use a channel");
-  if (typeof name !== "string" || name === "" || name.length > MAX_NAME_LENGTH) {
-    const rule = `its name must have 1 to ${MAX_NAME_LENGTH} characters`;
-    throw new TypeError(misuse("use a channel", rule, String(name).slice(0, 80)));
-  }
+  assertChannelName(name);
   const part = internals.part("channels", channelsPart);
 
   function enter(action: string, options: CallOptions, known: readonly string[]): Engine {
@@ -85,15 +81,9 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
     },
     async subscribe(listener: (message: T) => unknown, options: SubscribeOptions = NO_OPTIONS) {
       enter("subscribe", options, ["onGap", "signal"]);
-      const { onGap, signal } = options;
-      assertFunction("subscribe", "listener", listener);
-      if (onGap !== undefined) assertFunction("subscribe", "onGap", onGap);
+      const callbacks = callbacksOf(listener, options);
       const onReload = redeclare(internals, `subscription ${name}`);
-      const subscription = await part.channels!.subscribe(
-        name,
-        { listener, onGap } as Callbacks,
-        signal,
-      );
+      const subscription = await part.channels!.subscribe(name, callbacks, options.signal);
       onReload(subscription.close);
       return subscription;
     },

@@ -1,6 +1,6 @@
 import type { Internals } from "../../cluster/internals.ts";
 import type { Engine } from "../../coordination/engine.ts";
-import { CHANNELS, type Channels } from "./broker.ts";
+import { CHANNELS, type Channels } from "./engine/broker.ts";
 import type { Callbacks } from "./subscriber.ts";
 import { Subscribers } from "./subscribers.ts";
 import type { Subscription } from "./types.ts";

@@ -1,8 +1,8 @@
 import { callGuarded } from "../../kit/guard.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import { decodeValue } from "../../store/values.ts";
-import { MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES } from "./limits.ts";
-import { sizeOf } from "./wire.ts";
+import { MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES } from "./engine/limits.ts";
+import { sizeOf } from "./engine/wire.ts";
 import { detached } from "../../kit/context.ts";
 import type { Pacer } from "../../kit/scheduling/pacer.ts";
 

@@ -2,27 +2,40 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { detached } from "../../kit/context.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { decodeShared } from "../../store/values.ts";
-import { MAX_SUBSCRIPTIONS } from "./limits.ts";
+import { MAX_SUBSCRIPTIONS } from "./engine/limits.ts";
 import { type Callbacks, Subscriber, type SubscriberHost } from "./subscriber.ts";
-import type { Message } from "./wire.ts";
+import type { Message } from "./engine/wire.ts";
 import type { Engine } from "../../coordination/engine.ts";
 
 const LOG_PERIOD_MS = 10_000;
 
-/** The subscriptions of one member. */
+/** The process of a member or client. */
+export type SubscribersContext = Pick<Engine, "pacer" | "defer" | "clock" | "logger">;
+
+/** The subscriptions of one member or client. */
 export class Subscribers implements SubscriberHost {
   readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0, backlogBytes: 0 };
   readonly pacer: Engine["pacer"];
   size: number = 0;
-  readonly #context: Engine;
+  readonly #context: SubscribersContext;
+  readonly #owner: string;
   readonly #channels = new Map<string, Set<Subscriber>>();
   readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
   /** The subscribers that have yet to hear of a gap. */
   readonly #gaps = new Set<Subscriber>();
 
-  constructor(context: Engine) {
+  constructor(context: SubscribersContext, owner: "member" | "client" = "member") {
+    this.#owner = owner;
     this.#context = context;
     this.pacer = context.pacer;
+  }
+
+  get channels(): readonly string[] {
+    return [...this.#channels.keys()];
+  }
+
+  countOf(channel: string): number {
+    return this.#channels.get(channel)?.size ?? 0;
   }
 
   /** @throws {ClusterError} `overloaded` */
@@ -30,7 +43,7 @@ export class Subscribers implements SubscriberHost {
     if (this.size >= MAX_SUBSCRIPTIONS) {
       throw new ClusterError(
         "overloaded",
-        `Cannot subscribe as a member may have at most ${MAX_SUBSCRIPTIONS} subscriptions: close those that are no longer used`,
+        `Cannot subscribe as a ${this.#owner} may have at most ${MAX_SUBSCRIPTIONS} subscriptions: close those that are no longer used`,
       );
     }
     const subscriber = new Subscriber(channel, callbacks, this);
@@ -76,8 +89,8 @@ export class Subscribers implements SubscriberHost {
     const suppressed = this.#throttle.pass(`${level} ${channel}`, clock.now());
     if (suppressed === undefined) return;
     logger[level](message, {
-      channel,
-      ...(level === "error" && { error }),
+      ...(channel !== "" && { channel }),
+      ...((level === "error" || error !== undefined) && { error }),
       ...(suppressed > 0 && { suppressed }),
     });
   }

@@ -9,7 +9,7 @@ export interface SubscribeOptions extends CallOptions {
   readonly onGap?: () => unknown;
 }
 
-/** A listener's registration. It ends with `close()`, or when its member closes. */
+/** A listener's registration. It ends with `close()`, or when its member or client closes. */
 export interface Subscription extends Disposable, AsyncDisposable {
   /** Stops all calls of the listener and of `onGap` at once. Idempotent. */
   close(): void;

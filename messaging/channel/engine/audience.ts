@@ -1,13 +1,16 @@
-import type { Returned } from "../../coordination/engine.ts";
+import type { Returned } from "../../../coordination/engine.ts";
+import { Inboxes } from "./inboxes.ts";
 import { MAX_BACKLOG_BYTES } from "./limits.ts";
 import { type Counts, type Message, sizeOf } from "./wire.ts";
 
 /** Takes messages to the application side, or `undefined` for a gap. */
 export type Deliver = (messages: readonly Message[] | undefined) => Returned<void>;
 
-/** The engine's record of a member's subscriptions. It bounds what waits for a blocked application. */
+/** The engine's record of the subscriptions of a member and its clients. It bounds what waits for a blocked application. */
 export class Audience {
   receiver: Deliver | undefined;
+  readonly inboxes: Inboxes = new Inboxes();
+  /** Those of the application. */
   readonly #counts = new Map<string, number>();
   #waitingBytes = 0;
   /** Whether the report of a gap is on its way, and whether another gap has followed it. */
@@ -15,22 +18,32 @@ export class Audience {
   #hasLaterGap = false;
 
   get counts(): Counts {
-    return [...this.#counts];
+    const channels = new Set([...this.#counts.keys(), ...this.inboxes.counts.keys()]);
+    return [...channels].map((channel) => [channel, this.countOf(channel)]);
+  }
+
+  /** At least the number of channels in {@link counts}. */
+  get channelCount(): number {
+    return this.#counts.size + this.inboxes.counts.size;
   }
 
   countOf(channel: string): number {
-    return this.#counts.get(channel) ?? 0;
+    return (this.#counts.get(channel) ?? 0) + (this.inboxes.counts.get(channel) ?? 0);
   }
 
   count(channel: string, change: 1 | -1): void {
-    const count = this.countOf(channel) + change;
+    const count = (this.#counts.get(channel) ?? 0) + change;
     if (count > 0) this.#counts.set(channel, count);
     else this.#counts.delete(channel);
   }
 
   deliver(messages: readonly Message[]): void {
-    if (this.#counts.size === 0) return;
-    if (this.#waitingBytes > MAX_BACKLOG_BYTES) return this.reportGap();
+    this.inboxes.deliver(messages);
+    if (this.inboxes.size > 0) {
+      messages = messages.filter(({ channel }) => this.#counts.has(channel));
+    }
+    if (this.#counts.size === 0 || messages.length === 0) return;
+    if (this.#waitingBytes > MAX_BACKLOG_BYTES) return this.#reportOwnGap();
     if (this.#hasLaterGap) this.#sendGap();
     const delivered = this.receiver?.(messages);
     if (delivered === undefined) return;
@@ -41,6 +54,11 @@ export class Audience {
   }
 
   reportGap(): void {
+    this.inboxes.reportGap();
+    this.#reportOwnGap();
+  }
+
+  #reportOwnGap(): void {
     if (this.#isReporting) this.#hasLaterGap = true;
     else this.#sendGap();
   }

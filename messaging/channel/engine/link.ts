@@ -1,5 +1,5 @@
-import type { Connection } from "../../transport/rpc/connection.ts";
-import type { Method } from "../../transport/rpc/method.ts";
+import type { Connection } from "../../../transport/rpc/connection.ts";
+import type { Method } from "../../../transport/rpc/method.ts";
 import {
   BATCH_BYTES,
   CONGESTED_BYTES,

@@ -1,5 +1,5 @@
-import { ClusterError } from "../../coordination/errors.ts";
-import { Queue } from "../../kit/pure/queue.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { Queue } from "../../../kit/pure/queue.ts";
 import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES } from "./limits.ts";
 import { type Message, sizeOf } from "./wire.ts";
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Codec } from "../../transport/rpc/encoding.ts";
-import type { Method } from "../../transport/rpc/method.ts";
+import type { Codec } from "../../../transport/rpc/encoding.ts";
+import type { Method } from "../../../transport/rpc/method.ts";
 import { MAX_NAME_LENGTH, MAX_SUBSCRIPTIONS, OVERHEAD_BYTES } from "./limits.ts";
 
 /** A published message, with its value encoded. */

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
-import { Reader, Writer } from "../../transport/rpc/encoding.ts";
+import { Reader, Writer } from "../../../transport/rpc/encoding.ts";
 import { HELLO, PUBLISH, SUBSCRIBE } from "./wire.ts";
 
 const text = fc.oneof(

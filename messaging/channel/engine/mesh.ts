@@ -1,10 +1,10 @@
-import type { RuntimeContext } from "../../cluster/runtime_context.ts";
-import { backendOf } from "../../coordination/coordination.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
-import { memberOf, type State } from "../../coordination/core/state.ts";
-import { detached } from "../../kit/context.ts";
-import type { Connection, Reply } from "../../transport/rpc/connection.ts";
-import type { Method } from "../../transport/rpc/method.ts";
+import { backendOf } from "../../../coordination/coordination.ts";
+import { hasFeature } from "../../../coordination/core/features.ts";
+import { memberOf, type State } from "../../../coordination/core/state.ts";
+import type { MemberContext } from "../../../coordination/member_context.ts";
+import { detached } from "../../../kit/context.ts";
+import type { Connection, Reply } from "../../../transport/rpc/connection.ts";
+import type { Method } from "../../../transport/rpc/method.ts";
 import { DEFAULT_LEASE_MS, TIMEOUT_TICKS } from "./limits.ts";
 import type { Link } from "./link.ts";
 import { Peer, type PeerHost } from "./peer.ts";
@@ -20,12 +20,17 @@ import {
 } from "./wire.ts";
 import type { Audience } from "./audience.ts";
 
+/** What channels need of a running member. */
+export interface MeshContext extends MemberContext {
+  readonly options: { readonly clusterName: string };
+}
+
 /** Keeps a link to and from each other member that uses channels. */
 export class Mesh {
   /** By address. */
   readonly #peers = new Map<string, Peer>();
   readonly #links = new WeakMap<Connection, { readonly peer: Peer; readonly link: Link }>();
-  readonly #context: RuntimeContext;
+  readonly #context: MeshContext;
   readonly #subscribers: Audience;
   readonly #host: PeerHost;
   /** Counts the changes of this member's subscriptions. */
@@ -36,7 +41,7 @@ export class Mesh {
   #cancelTick: () => void = () => {};
 
   /** @param onChange Called when a link has closed or made progress. */
-  constructor(context: RuntimeContext, subscribers: Audience, onChange: () => void) {
+  constructor(context: MeshContext, subscribers: Audience, onChange: () => void) {
     this.#context = context;
     this.#subscribers = subscribers;
     this.#host = {
@@ -80,9 +85,9 @@ export class Mesh {
     for (const peer of this.#peers.values()) peer.outbound?.send(messages);
   }
 
-  /** Tells all publishers a channel's number of local subscriptions. Returns the version for {@link Peer.isBehind}. */
-  announce(channel: string): number {
-    const counts: Counts = [[channel, this.#subscribers.countOf(channel)]];
+  /** Tells all publishers the number of local subscriptions to some channels. Returns the version for {@link Peer.isBehind}. */
+  announce(channels: readonly string[]): number {
+    const counts: Counts = channels.map((channel) => [channel, this.#subscribers.countOf(channel)]);
     const version = ++this.#version;
     for (const peer of this.#peers.values()) peer.inbound?.announce(counts, version);
     return version;

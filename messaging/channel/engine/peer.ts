@@ -1,5 +1,5 @@
-import { NotServedError } from "../../transport/protocols/negotiation.ts";
-import type { Connection } from "../../transport/rpc/connection.ts";
+import { NotServedError } from "../../../transport/protocols/negotiation.ts";
+import type { Connection } from "../../../transport/rpc/connection.ts";
 import { TIMEOUT_TICKS } from "./limits.ts";
 import { InboundLink, type Link, OutboundLink } from "./link.ts";
 import type { Hello } from "./wire.ts";

@@ -9,6 +9,8 @@ export const MAX_NAME_LENGTH = 200;
 export const MAX_MESSAGE_LENGTH: number = 4 * MIB;
 /** Per member. It also bounds the channels that a member tracks for each peer. */
 export const MAX_SUBSCRIPTIONS = 100_000;
+/** The channels of all clients of one member, each counted for every client. */
+export const MAX_CLIENT_SUBSCRIPTIONS = 50_000;
 export const OVERHEAD_BYTES = 64;
 /** What a member may publish in one turn of the event loop. */
 export const MAX_TURN_BYTES: number = 16 * MIB;
@@ -22,9 +24,9 @@ export const BATCH_BYTES: number = 256 * 1024;
 export const CONGESTED_BYTES: number = 4 * MIB;
 /** How long one peer may delay `publish()` or `close()`. */
 export const MAX_DELAY_MS = 1_000;
-/** What may wait for one peer or one listener. Beyond it the backlog is dropped. */
+/** What may wait for one peer, client or listener. Beyond it the backlog is dropped. */
 export const MAX_BACKLOG_BYTES: number = 32 * MIB;
-/** What may wait for all listeners of a member together. */
+/** What may wait for all listeners of a member or client together, and for all clients of a member. */
 export const MAX_TOTAL_BACKLOG_BYTES: number = 128 * MIB;
 /** A link is reset after this many ticks of silence. Together they last two leases. */
 export const TIMEOUT_TICKS = 4;

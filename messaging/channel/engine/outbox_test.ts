@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "node:test";
-import { ClusterError } from "../../coordination/errors.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
 import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES, OVERHEAD_BYTES } from "./limits.ts";
 import { Outbox } from "./outbox.ts";
 

@@ -1,14 +1,13 @@
-import type { RuntimeContext } from "../../cluster/runtime_context.ts";
-import { ClusterError } from "../../coordination/errors.ts";
-import { StoppedError } from "../../kit/stopped_error.ts";
-import { until } from "../../kit/scheduling/until_condition.ts";
-import { Watchers } from "../../kit/watch.ts";
-import { MAX_DELAY_MS, MAX_TURN_BYTES } from "./limits.ts";
-import { Mesh } from "./mesh.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { StoppedError } from "../../../kit/stopped_error.ts";
+import { until } from "../../../kit/scheduling/until_condition.ts";
+import { Watchers } from "../../../kit/watch.ts";
+import { MAX_DELAY_MS, MAX_SUBSCRIPTIONS, MAX_TURN_BYTES } from "./limits.ts";
+import { Mesh, type MeshContext } from "./mesh.ts";
 import { Outbox } from "./outbox.ts";
 import { type Message, sizeOf } from "./wire.ts";
-import type { Endpoint, Returned } from "../../coordination/engine.ts";
-import type { CallOptions } from "../../kit/calls.ts";
+import type { Endpoint, Returned } from "../../../coordination/engine.ts";
+import type { CallOptions } from "../../../kit/calls.ts";
 import { Audience, type Deliver } from "./audience.ts";
 
 /** The messages that are published in one turn of the event loop. */
@@ -21,11 +20,11 @@ interface Turn {
 }
 
 /** The methods of {@link CHANNELS}. */
-export type Channels = Omit<Broker, "subscribers">;
+export type Channels = Omit<Broker, "subscribers" | "forward" | "announce">;
 
 export const CHANNELS: Endpoint<Channels> = {
   name: "channels",
-  create: (context: RuntimeContext) => new Broker(context),
+  create: (context: MeshContext) => new Broker(context),
   methods: {
     receive: "essential",
     publish: "request",
@@ -44,7 +43,7 @@ export class Broker {
     () => this.#watchers.changedSoon(),
   );
   readonly #left = Promise.withResolvers<void>();
-  readonly #context: RuntimeContext;
+  readonly #context: MeshContext;
 
   readonly #mesh: Mesh;
   /** The calls that wait for links. */
@@ -52,7 +51,7 @@ export class Broker {
   #turn: Turn | undefined;
   #isLeaving = false;
 
-  constructor(context: RuntimeContext) {
+  constructor(context: MeshContext) {
     this.#context = context;
     this.#mesh = new Mesh(context, this.subscribers, () => this.#watchers.changedSoon());
     context.drains.add((signal) => this.#leave(signal));
@@ -84,15 +83,36 @@ export class Broker {
     return this.#send({ channel, text });
   }
 
+  /** Publishes a client's batch. A client sends one at a time, so it takes nothing from the member's own limit. */
+  async forward(messages: readonly Message[]): Promise<void> {
+    if (this.#isLeaving) throw new StoppedError("publish");
+    await messages.map((message) => this.#send(message)).at(-1);
+  }
+
   /** Counts a subscription, even if it fails, and resolves once the peers know of it. */
   async subscribe(
     channel: string,
     { signal }: { readonly signal: AbortSignal | undefined },
   ): Promise<void> {
+    const { subscribers } = this;
+    const isNew = subscribers.countOf(channel) === 0;
+    subscribers.count(channel, 1);
+    if (isNew && subscribers.channelCount > MAX_SUBSCRIPTIONS) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot subscribe as a member and its clients may have at most ${MAX_SUBSCRIPTIONS} channels: close subscriptions that are no longer used`,
+      );
+    }
+    await this.announce([channel], signal);
+  }
+
+  /** Sends the counts of channels to the peers, and resolves once they know them. */
+  async announce(channels: readonly string[], signal: AbortSignal | undefined): Promise<void> {
     const mesh = this.#mesh;
-    this.subscribers.count(channel, 1);
+    if (this.#isLeaving) throw new StoppedError("subscribe");
     mesh.update();
-    const version = mesh.announce(channel);
+    if (channels.length === 0) return;
+    const version = mesh.announce(channels);
     const isKnown = () => !mesh.peers.some((peer) => peer.isBehind(version));
     await until(this.#watchers, isKnown, "subscribe", signal);
     if (this.#isLeaving) throw new StoppedError("subscribe");
@@ -100,7 +120,7 @@ export class Broker {
 
   unsubscribe(channel: string): void {
     this.subscribers.count(channel, -1);
-    this.#mesh.announce(channel);
+    this.#mesh.announce([channel]);
   }
 
   async subscriberCount(channel: string, { signal }: CallOptions): Promise<number> {
@@ -162,6 +182,7 @@ export class Broker {
   }
 
   #close(): void {
+    this.#isLeaving = true;
     this.#outbox.clear();
     this.subscribers.close();
     this.#left.resolve();

@@ -1,0 +1,63 @@
+import { ClusterError } from "../../coordination/errors.ts";
+import { systemClock } from "../../kit/clock.ts";
+import { Queue } from "../../kit/pure/queue.ts";
+import { within } from "../../kit/scheduling/clock_waits.ts";
+import {
+  MAX_DELAY_MS,
+  MAX_TURN_BYTES,
+  OUTBOX_SLICE_BYTES,
+} from "../../messaging/channel/engine/limits.ts";
+import { type Message, sizeOf } from "../../messaging/channel/engine/wire.ts";
+import type { Session } from "./session.ts";
+
+interface Batch extends PromiseWithResolvers<void> {
+  readonly messages: Message[];
+  bytes: number;
+}
+
+/** Sends a client's messages, one batch at a time so that they keep their order. No batch is repeated. */
+export class Publisher {
+  readonly #session: Pick<Session, "request">;
+  readonly #batches = new Queue<Batch>();
+  #bytes = 0;
+  #sending: Promise<void> | undefined;
+
+  constructor(session: Pick<Session, "request">) {
+    this.#session = session;
+  }
+
+  /** @throws {ClusterError} `overloaded` */
+  publish(message: Message): Promise<void> {
+    const bytes = sizeOf(message.text), batches = this.#batches;
+    if (this.#bytes + bytes > MAX_TURN_BYTES) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot publish as at most ${MAX_TURN_BYTES} bytes may wait to be sent: await earlier calls of publish()`,
+      );
+    }
+    if (batches.size === 0 || batches.at(batches.size - 1)!.bytes >= OUTBOX_SLICE_BYTES) {
+      batches.push({ ...Promise.withResolvers<void>(), messages: [], bytes: 0 });
+    }
+    const batch = batches.at(batches.size - 1)!;
+    batch.messages.push(message);
+    batch.bytes += bytes;
+    this.#bytes += bytes;
+    this.#sending ??= this.#send();
+    return batch.promise;
+  }
+
+  /** Waits briefly for the last messages. `undefined`: there are none. */
+  drain(): Promise<void> | undefined {
+    return this.#sending && within(systemClock(), MAX_DELAY_MS, this.#sending);
+  }
+
+  async #send(): Promise<void> {
+    await undefined; // batches the calls of this turn
+    while (this.#batches.size > 0) {
+      const { messages, bytes, resolve, reject } = this.#batches.shift();
+      await this.#session.request({ type: "channel", request: { kind: "publish", messages } })
+        .finally(() => this.#bytes -= bytes).then(() => resolve(), reject);
+    }
+    this.#sending = undefined;
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Publishes and subscribes for clients. A client's subscriptions last as long as its stream, so the
+ * end of that stream is its signal for a gap, as between members.
+ *
+ * @module
+ */
+import { hasFeature } from "../../../coordination/core/features.ts";
+import type { Engine } from "../../../coordination/engine.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { upgradePending } from "../../../coordination/protocol.ts";
+import { within } from "../../../kit/scheduling/clock_waits.ts";
+import { decodeValue } from "../../../store/values.ts";
+import type { Connection } from "../../../transport/rpc/connection.ts";
+import { type Broker, CHANNELS } from "./broker.ts";
+import type { Delivery, Inbox } from "./inboxes.ts";
+import {
+  MAX_CLIENT_SUBSCRIPTIONS,
+  MAX_MESSAGE_LENGTH,
+  MAX_NAME_LENGTH,
+  MAX_SUBSCRIPTIONS,
+} from "./limits.ts";
+import type { Counts, Message } from "./wire.ts";
+
+/** Below the time after which a client gives up on a call. */
+const MAX_POLL_MS = 2_500;
+
+/** A request of a client. Responses are JSON. */
+export type ChannelRequest =
+  | { readonly kind: "publish"; readonly messages: readonly Message[] }
+  | { readonly kind: "count"; readonly channel: string }
+  /** Sets the stream's counts of these channels, and responds once the other members know them. */
+  | { readonly kind: "subscribe"; readonly counts: Counts }
+  /** A long poll for the stream's next {@link Delivery}s. */
+  | { readonly kind: "poll" };
+
+/** What the relay needs of a client's connection. */
+export type ClientStream = Pick<Connection, "isClosed" | "closeListeners">;
+
+/** See the module. */
+export class ChannelRelay {
+  readonly #context: Engine;
+  readonly #inboxes = new WeakMap<ClientStream, Inbox>();
+
+  constructor(context: Engine) {
+    this.#context = context;
+  }
+
+  /** @throws {TypeError | ClusterError} When the request is malformed; `upgradePending`, `overloaded`. */
+  async handle(request: ChannelRequest, stream: ClientStream): Promise<unknown> {
+    const { state } = this.#context;
+    if (!hasFeature(state, "clientChannels")) {
+      throw upgradePending(state, "use a channel from a client", "clientChannels");
+    }
+    switch (request?.kind) {
+      case "publish":
+        if (!Array.isArray(request.messages) || !request.messages.every(isMessage)) break;
+        return await this.#broker.forward(
+          request.messages.map(({ channel, text }) => ({ channel, text })),
+        );
+      case "count":
+        if (!isName(request.channel)) break;
+        return await this.#broker.subscriberCount(request.channel, {});
+      case "subscribe":
+        if (!Array.isArray(request.counts) || !request.counts.every(isCount)) break;
+        return stream.isClosed ? undefined : await this.#subscribe(request.counts, stream);
+      case "poll":
+        return stream.isClosed ? [] : await this.#poll(this.#inboxOf(stream));
+    }
+    throw new TypeError("Cannot serve a client's channel as its request is malformed or unknown");
+  }
+
+  get #broker(): Broker {
+    return this.#context.connect(CHANNELS) as Broker;
+  }
+
+  async #subscribe(counts: Counts, stream: ClientStream): Promise<void> {
+    const { subscribers } = this.#broker, { inboxes } = subscribers;
+    const inbox = this.#inboxOf(stream);
+    const added = counts.filter(([channel, count]) => count > 0 && !inbox.counts.has(channel));
+    const free = Math.min(
+      MAX_CLIENT_SUBSCRIPTIONS - inboxes.size,
+      MAX_SUBSCRIPTIONS - subscribers.channelCount,
+    );
+    if (added.length > Math.max(0, free)) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot subscribe as a member serves at most ${MAX_CLIENT_SUBSCRIPTIONS} channels of clients, and ${MAX_SUBSCRIPTIONS} with its own: close subscriptions, or spread the clients over more members`,
+      );
+    }
+    for (const [channel, count] of counts) inboxes.set(inbox, channel, count);
+    await this.#broker.announce(counts.map(([channel]) => channel), undefined);
+    inbox.isActive ||= counts.length > 0;
+  }
+
+  async #poll(inbox: Inbox): Promise<readonly Delivery[]> {
+    if (inbox.isEmpty) {
+      await within(
+        this.#context.clock,
+        MAX_POLL_MS,
+        new Promise<void>((wake) => inbox.wake = wake),
+      );
+    }
+    return inbox.take();
+  }
+
+  #inboxOf(stream: ClientStream): Inbox {
+    const known = this.#inboxes.get(stream);
+    if (known !== undefined) return known;
+    const broker = this.#broker, { inboxes } = broker.subscribers;
+    const inbox = inboxes.open();
+    this.#inboxes.set(stream, inbox);
+    stream.closeListeners.add(() => {
+      broker.announce(inboxes.close(inbox), undefined).catch(() => {}); // the member has closed
+    });
+    return inbox;
+  }
+}
+
+function isName(channel: unknown): boolean {
+  return typeof channel === "string" && channel !== "" && channel.length <= MAX_NAME_LENGTH;
+}
+
+function isCount(entry: Counts[number]): boolean {
+  return Array.isArray(entry) && isName(entry[0]) && Number.isInteger(entry[1]) && entry[1] >= 0 &&
+    entry[1] <= MAX_SUBSCRIPTIONS;
+}
+
+/** Subscribers decode what members send without a check. */
+function isMessage(message: Message): boolean {
+  try {
+    const { channel, text } = message;
+    if (!isName(channel) || typeof text !== "string") return false;
+    return text.length <= MAX_MESSAGE_LENGTH && (decodeValue(text), true);
+  } catch {
+    return false;
+  }
+}
