@@ -1,3 +1,4 @@
+import { HEARTBEAT_MS } from "../../cluster/thread/protocol.ts";
 import { TARGETED_FAULTS, type WeightedFault } from "./targeted_faults.ts";
 import type { Process } from "./process.ts";
 import { TIMES } from "./process.ts";
@@ -22,7 +23,9 @@ const FAULTS: readonly WeightedFault[] = [
     const ms = isLong
       ? TIMES.evictAfterMs * (1 + 2 * world.random())
       : world.random() ** 2 * TIMES.evictAfterMs;
-    const suspended = world.chance(0.3);
+    // An engine shows its application a step of the wall clock only at its next heartbeat.
+    const isStepUnseen = world.time.nowMs - (process.clockSetBackMs ?? -Infinity) <= HEARTBEAT_MS;
+    const suspended = world.chance(0.3) && !isStepUnseen;
     const how = `${isLong ? " long" : ""}${suspended ? " suspended" : ""}`;
     world.report(`pauses ${process.name} for ${ms.toFixed(0)}${how}`);
     world.pause(process, ms, suspended);
@@ -50,6 +53,7 @@ const FAULTS: readonly WeightedFault[] = [
     );
     // Skip paused processes: a suspend combined with a backward step is invisible on both clocks.
     if (process.sim.awake) process.sim.setWall(byMs);
+    if (byMs < 0) process.clockSetBackMs = world.time.nowMs;
     if (isAlone) world.isolate(process);
   }],
   [5, (world, process, { name }) => {

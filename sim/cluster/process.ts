@@ -29,6 +29,8 @@ export interface Process {
   healthySinceMs: number;
   /** The end of its latest pause. */
   pausedUntilMs: number;
+  /** When a random fault last set its wall clock back. */
+  clockSetBackMs?: number;
   /** The calls in progress. */
   readonly calls: Set<string>;
 }

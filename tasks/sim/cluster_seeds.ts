@@ -14,7 +14,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   postgres: [424416, 424621],
   rollback: [413767, 1018980698],
   store: [9906097],
-  threads: [41, 9112098],
+  threads: [41, 9112098, 382448681],
 };
 
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
