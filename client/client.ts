@@ -1,10 +1,17 @@
+import type { Held } from "../coordination/leaderships.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import type { Channel } from "../messaging/channel/types.ts";
 import type { QueueOptions } from "../messaging/queue/engine/types.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
-import type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
+import type {
+  ClientExclusiveOptions,
+  ClientObjects,
+  ClientQueue,
+  ClientStore,
+  ClientStoreOptions,
+} from "./data/types.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { Quorum, QuorumOptions } from "./quorum.ts";
 import type { MemberCall, TimedOptions } from "./scope.ts";
@@ -118,6 +125,44 @@ export interface ClusterClient extends AsyncDisposable {
    * @throws {TypeError} Without `secret`, or when the name is invalid.
    */
   channel<T = unknown>(name: string): Channel<T>;
-  /** Ends the stream of changes, which keeps a process alive, and all calls under way. Running tasks abort and return to their queues. Idempotent. */
+  /**
+   * Runs `work` under the cluster-wide lock of this name, which members take with `exclusive`. The lock
+   * has a lease of its own, so a closed connection or a lost member frees nothing. If the lease cannot
+   * be renewed, `lock.signal` aborts before another caller can get the lock. It is not reentrant.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { createClient } from "@ck/cluster/client";
+   * import { exclusive } from "@ck/cluster/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   * await using client = await createClient({ endpoints: [cluster.self.addr], secret });
+   *
+   * const onMember = () => exclusive(cluster, "migration", () => "ran", { ifAvailable: true });
+   * assertEquals(await client.exclusive("migration", onMember), undefined);
+   * assertEquals(await onMember(), "ran");
+   * ```
+   *
+   * @param name 1 to 512 characters.
+   * @returns What `work` returns, also if the lock was lost; rejects with what it throws.
+   * @throws {ClusterError} `work` did not run. `noMajority`: no place in the queue was stored for 30 s.
+   * `overloaded`: this client has 1,000 calls, or clients have 10,000 in the partition. `full`, `upgradePending`.
+   * @throws {TypeError | RangeError} Without `secret`, or when an argument is wrong.
+   */
+  exclusive<R>(
+    name: string,
+    work: (lock: Held) => R,
+    options?: ClientExclusiveOptions & { readonly ifAvailable?: false | undefined },
+  ): Promise<Awaited<R>>;
+  /** With `ifAvailable: true`, resolves to `undefined` if another call holds or awaits the lock. */
+  exclusive<R>(
+    name: string,
+    work: (lock: Held) => R,
+    options: ClientExclusiveOptions,
+  ): Promise<Awaited<R> | undefined>;
+  /** Ends the stream of changes, which keeps a process alive, and all calls under way. Running tasks abort and return to their queues, and the signals of locks abort. Idempotent. */
   close(): Promise<void>;
 }

@@ -1,5 +1,6 @@
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { ClusterError } from "../coordination/errors.ts";
+import type { Held } from "../coordination/leaderships.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
 import { watch } from "../kit/watch.ts";
@@ -7,6 +8,7 @@ import { Cache } from "./cache.ts";
 import { call } from "./call.ts";
 import type { ClusterClient } from "./client.ts";
 import type { ClientData } from "./data/open.ts";
+import type { ClientExclusiveOptions } from "./data/types.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
@@ -148,6 +150,11 @@ function clientOf(
     objects: (kind) => (data ?? needsSecret("use objects")).objects(kind),
     queue: (name, options) => (data ?? needsSecret("use a queue")).queue(name, options),
     channel: (name) => (data ?? needsSecret("use a channel")).channel(name),
+    async exclusive<R>(name: string, work: (lock: Held) => R, options?: ClientExclusiveOptions) {
+      return await (data ?? needsSecret("take a lock")).exclusive(name, work, options) as Awaited<
+        R
+      >;
+    },
     close,
     [Symbol.asyncDispose]: close,
   };

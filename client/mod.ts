@@ -7,7 +7,13 @@ export { createClient } from "./create.ts";
 export type { ClusterClient } from "./client.ts";
 export type { ClientOptions } from "./options.ts";
 export type { Encryption } from "../kit/secrets.ts";
-export type { ClientObjects, ClientQueue, ClientStore, ClientStoreOptions } from "./data/types.ts";
+export type {
+  ClientExclusiveOptions,
+  ClientObjects,
+  ClientQueue,
+  ClientStore,
+  ClientStoreOptions,
+} from "./data/types.ts";
 export type {
   AddOptions,
   FailedTask,
@@ -25,6 +31,7 @@ export type {
 export { UnrecoverableError } from "../messaging/queue/engine/unrecoverable_error.ts";
 export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../messaging/queue/api/types.ts";
 export type { Channel, SubscribeOptions, Subscription } from "../messaging/channel/types.ts";
+export type { Held } from "../coordination/leaderships.ts";
 export type { LogFields, Logger } from "../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";
 export type { FetchOptions } from "./fetch.ts";

@@ -14,7 +14,7 @@ const SLOW: readonly RegExp[] = [
   /^adapters\/(bullmq|bullmq\/(monitoring|parity)|calls|express-session|keyv|rate-limit|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
-  /^client\/(call|client|data\/data)_test/,
+  /^client\/(call|client|data\/(data|channel|locks))_test/,
   /^(jobs\/api\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
   /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes)|handoff\/(durable|provide)|shutdown\/successors|monitoring\/status\/status)_test/,

@@ -10,7 +10,6 @@ import "../bench/raft/results_test.ts";
 import "../bench/slices_test.ts";
 import "../cli/help_test.ts";
 import "../cli/reading_test.ts";
-import "../client/data/channel_test.ts";
 import "../client/data/queue_calls_test.ts";
 import "../client/data/worker_test.ts";
 import "../cluster/acceptance/assertions_test.ts";
@@ -406,7 +405,9 @@ for (
     "client/browser_test.ts",
     "client/call_test.ts",
     "client/client_test.ts",
+    "client/data/channel_test.ts",
     "client/data/data_test.ts",
+    "client/data/locks_test.ts",
     "client/data/processes_test.ts",
     "client/etcd_test.ts",
     "client/topology_test.ts",

@@ -12,6 +12,7 @@ import type { ClusterClient } from "../client.ts";
 import type { ClientContext } from "../scope.ts";
 import { clientChannel } from "./channel.ts";
 import { environmentOf } from "./environment.ts";
+import { ClientLocks } from "./locks.ts";
 import { Publisher } from "./publisher.ts";
 import { clientQueue } from "./queue.ts";
 import { DeclaredPolicies } from "./queue_calls.ts";
@@ -25,6 +26,7 @@ import { ClientWorkers } from "./workers.ts";
 export type ClientData =
   & Pick<ClusterClient, "store" | "objects" | "queue" | "channel" | "close">
   & {
+    exclusive: ClientLocks["exclusive"];
     /** Ends the work that needs last requests. Call it while those are served. `undefined`: there is none. */
     drain(): Promise<void> | undefined;
     /** Sends a request that may be repeated, on the workers' connection. */
@@ -46,13 +48,25 @@ export async function openData(context: ClientContext): Promise<ClientData> {
   const workers = new ClientWorkers(context, environment, policies);
   const publisher = new Publisher(session);
   const subscriptions = new Subscriptions(context, environment);
+  const locks = new ClientLocks({
+    ...environment,
+    async request(request, timeoutMs) {
+      const options = { timeoutMs, repeat: "read" } as const;
+      const { value } = await workers.session.request(
+        { type: "lock", request, timeoutMs },
+        options,
+      );
+      return JSON.parse(value);
+    },
+  });
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
     queue: (name, options) => clientQueue({ session, workers, policies }, name, options),
     channel: (name) => clientChannel({ session, publisher, subscriptions }, name),
+    exclusive: (name, work, options) => locks.exclusive(name, work, options),
     drain() {
-      const pending = [workers.stop(), publisher.drain()];
+      const pending = [workers.stop(), locks.stop(), publisher.drain()];
       return pending.some(Boolean) ? Promise.all(pending).then(() => {}) : undefined;
     },
     send: async (request, destination) =>

@@ -1,8 +1,9 @@
 /**
- * The stores, objects and queues of a client that has the secret.
+ * The stores, objects, queues and locks of a client that has the secret.
  *
  * @module
  */
+import type { CallOptions } from "../../kit/calls.ts";
 import type { QueueClient, QueueControls } from "../../messaging/queue/engine/types.ts";
 import type { QueueWorker, TaskHandler, WorkOptions } from "../../messaging/queue/api/types.ts";
 import type { Remote } from "../../objects/types.ts";
@@ -48,6 +49,19 @@ export type ClientQueue<T, R = unknown> = QueueClient<T> & QueueControls<R> & {
    */
   work(handler: TaskHandler<T, R>, options?: WorkOptions): QueueWorker;
 };
+
+/** Options of `client.exclusive()`. `signal` ends the waiting, not work that has begun. */
+export interface ClientExclusiveOptions extends CallOptions {
+  /** Resolves to `undefined` without running `work` if another call holds or awaits the lock. @default {false} */
+  readonly ifAvailable?: boolean | undefined;
+  /**
+   * How long the lock outlasts this client's silence, in whole ms from 1,000 to 86,400,000. Its signal
+   * aborts after 90 % of that. Keep it well above a failover, and the longest block of the event loop.
+   *
+   * @default {30000}
+   */
+  readonly leaseMs?: number | undefined;
+}
 
 /** The objects of one kind, whose methods are those of `T`. */
 export interface ClientObjects<T> {

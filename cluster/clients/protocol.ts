@@ -7,6 +7,7 @@
 import type { BullmqRequest } from "../../adapters/bullmq/engine/method.ts";
 import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
+import type { LeaseRequest } from "../../jobs/engine/messages.ts";
 import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
 import type { FailedPage } from "../../messaging/queue/core/commands.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
@@ -93,6 +94,8 @@ export type ClientRequest =
   /** The result is JSON, or empty. */
   | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
   | { readonly type: "channel"; readonly request: ChannelRequest }
+  /** The result is the JSON of a `LeaseResponse`. The member looks for the leader for `timeoutMs`. */
+  | { readonly type: "lock"; readonly request: LeaseRequest; readonly timeoutMs: number }
   | ObjectRequest
   | { readonly type: "bullmq"; readonly partition: number; readonly request: BullmqRequest }
   | { readonly type: "worker"; readonly request: RelayRequest };

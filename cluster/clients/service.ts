@@ -49,6 +49,7 @@ export class ClientService {
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
   #channels: Promise<ChannelRelay> | undefined;
+  #locks: Promise<typeof import("./lock_calls.ts")> | undefined;
   #relay: Promise<WorkerRelay> | undefined;
   /** One promise for all requests, so that they go on in the order of their arrival. */
   #queues: Promise<typeof import("./queue_calls.ts")> | undefined;
@@ -117,6 +118,11 @@ export class ClientService {
         ) => new ChannelRelay(this.#context));
         const result = await (await this.#channels).handle(request.request, stream);
         return { type: "result", value: JSON.stringify(result) ?? "" };
+      }
+      case "lock": {
+        const { relayLock } = await (this.#locks ??= import("./lock_calls.ts"));
+        const response = await relayLock(this.#host, request.request, request.timeoutMs);
+        return { type: "result", value: JSON.stringify(response) };
       }
       case "worker":
         this.#relay ??= import("../../messaging/queue/engine/relay.ts").then(({ WorkerRelay }) =>

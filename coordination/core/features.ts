@@ -95,6 +95,8 @@ const LEVELS = {
   bullmq: 5,
   /** All members publish and subscribe for clients, so a client can change to any of them. */
   clientChannels: 5,
+  /** Tickets for locks that have a lease of their own, in place of a session. */
+  clientLocks: 5,
   /** Leaders respond to a query for one task. */
   taskLookups: 5,
   /** A report can fail a task that has attempts left. */

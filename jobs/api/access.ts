@@ -9,6 +9,7 @@ import { redeclare } from "../../cluster/start/redeclarations.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { Declaration } from "../core/declarations.ts";
+import { assertName } from "../core/names.ts";
 import {
   fullError,
   LEADER_TIMEOUT_MS,
@@ -20,23 +21,11 @@ import { JOB_CALLS } from "../engine/endpoint.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import type { Engine } from "../../coordination/engine.ts";
 
-const MAX_NAME_LENGTH = 512;
-
 /** The internals of a member. @throws {ClusterError} `noAgreement` without consensus. */
 export function consensusInternals(cluster: Cluster, action: string): Internals {
   const internals = internalsOf(cluster, action);
   internals.assertConsensus(action);
   return internals;
-}
-
-export function assertName(action: string, name: string): void {
-  if (
-    typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH && name.isWellFormed()
-  ) {
-    return;
-  }
-  const rule = `its name must be a well-formed string of 1 to ${MAX_NAME_LENGTH} characters`;
-  throw new TypeError(misuse(action, rule, String(name).slice(0, 80)));
 }
 
 const declaredNames = (): Set<string> => new Set();

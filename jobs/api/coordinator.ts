@@ -1,5 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import { assertName, consensusInternals, requestLeaderOf } from "./access.ts";
+import { assertName } from "../core/names.ts";
+import { consensusInternals, requestLeaderOf } from "./access.ts";
 import { LEADER_TIMEOUT_MS } from "../engine/messages.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 

@@ -2,7 +2,8 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
-import { assertName, consensusInternals } from "./access.ts";
+import { assertName } from "../core/names.ts";
+import { consensusInternals } from "./access.ts";
 import { assertBoolean, assertFunction } from "../../kit/pure/arguments.ts";
 import { JOB_CALLS } from "../engine/endpoint.ts";
 

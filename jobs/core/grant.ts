@@ -19,6 +19,8 @@ export interface LockGrant extends Grant {
   readonly kind: "lock";
   /** Identifies the call within its session. */
   readonly id: number;
+  /** Set for a client, from protocol level 5. It gets no offers: it asks for its lock, and renews this lease. */
+  readonly leaseMs?: number;
 }
 
 /** One term of a singleton. */
@@ -69,6 +71,8 @@ export type Effect =
   | { readonly type: "save"; readonly key: string; readonly value: unknown }
   /** Deletes with a later write. A leader that still finds the grant gets the same reply. */
   | { readonly type: "deleteLazily"; readonly key: string }
+  /** Deletes a client's ticket. No later offer is sent before that is committed, as the next leader could grant the ticket. */
+  | { readonly type: "revoke"; readonly key: string }
   /** Offers a grant once the latest save of the key `after` is committed. */
   | { readonly type: "offer"; readonly grant: AnyGrant; readonly after: string }
   | { readonly type: "warn"; readonly name: string; readonly message: string };

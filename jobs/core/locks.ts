@@ -1,5 +1,6 @@
 import { assert } from "../../kit/pure/assert.ts";
 import { type Effect, type LockGrant, type Replied, type Saved, savedWithPrefix } from "./grant.ts";
+import { TicketLeases } from "./ticket_leases.ts";
 
 /** Identifies one call for a lock. */
 export type TicketId = Pick<LockGrant, "session" | "id">;
@@ -9,8 +10,12 @@ export type LocksInput =
   /** `isFull`: nothing can be stored. */
   | { readonly type: "time"; readonly isFull: boolean }
   /** `inline`: a free lock is granted in the response, so it needs no offer yet. */
-  | { readonly type: "wait"; readonly name: string; readonly inline: boolean } & TicketId
-  /** The caller has stopped waiting, or has released an inline grant. */
+  | { readonly type: "wait"; readonly name: string; readonly inline: boolean }
+    & TicketId
+    & Pick<LockGrant, "leaseMs">
+  /** Extends the lease of a client's ticket, as a repeated `wait` does. */
+  | { readonly type: "renew" } & TicketId
+  /** The caller has stopped waiting, or has released an inline grant or a client's ticket. */
   | { readonly type: "cancel" } & TicketId
   /** What a registered session holds. It accepts no further inline grant of an earlier leader. */
   | { readonly type: "reported"; readonly session: number; readonly held: readonly LockGrant[] }
@@ -35,7 +40,7 @@ const REGISTERED_MS = 4 * SWEEP_INTERVAL_MS;
 
 const NO_EFFECTS: readonly never[] = [];
 
-function keyOf({ session, id }: TicketId): string {
+export function keyOf({ session, id }: TicketId): string {
   return `${PREFIX}${session} ${id}`;
 }
 
@@ -46,6 +51,8 @@ function keyOf({ session, id }: TicketId): string {
  * A free lock needs no write either. Tokens are reserved in blocks, and the session is registered
  * in place of its grants: the next leader grants nothing until each registered session has reported
  * what it holds, or has ended. A ticket is stored before it waits or is offered.
+ *
+ * A client's ticket is always stored, and lasts until it is cancelled or its lease expires.
  */
 export class Locks {
   readonly #canAskHolders: boolean;
@@ -56,6 +63,7 @@ export class Locks {
   /** Sessions that may hold grants that are not stored, with the time of the latest. */
   readonly #registered = new Map<number, number>();
   readonly #unreported: Set<number>;
+  readonly #leases = new TicketLeases();
   #deadline = Infinity;
   #lastToken: number;
   #reservedToken = 0;
@@ -70,12 +78,22 @@ export class Locks {
   }
 
   get deadline(): number {
-    return this.#deadline;
+    return Math.min(this.#deadline, this.#leases.deadline);
+  }
+
+  /** The number of clients' tickets. */
+  get leasedTickets(): number {
+    return this.#leases.size;
   }
 
   /** The sessions that earlier leaders registered. No ticket is in a queue until all have reported. */
   get unreported(): ReadonlySet<number> {
     return this.#unreported;
+  }
+
+  /** A holder's ticket need not be first: a new leader may find a released one before it. */
+  tokenOf(ticket: TicketId): number | undefined {
+    return this.#grants.get(keyOf(ticket))?.token;
   }
 
   /** The token of a ticket that is first in its queue. */
@@ -94,11 +112,17 @@ export class Locks {
   step(input: LocksInput, now: number): readonly Effect[] {
     switch (input.type) {
       case "begin":
+        for (const grant of this.#grants.values()) this.#leases.renew(grant, now);
         return this.#resume(now);
       case "reported":
         return this.#reported(input.session, input.held, now);
       case "time":
-        return now < this.#deadline ? NO_EFFECTS : this.#sweep(now, input.isFull);
+        return [
+          ...this.#leases.expired(now).flatMap((grant) => this.#remove(keyOf(grant))),
+          ...now < this.#deadline ? NO_EFFECTS : this.#sweep(now, input.isFull),
+        ];
+      case "renew":
+        return this.#renew(keyOf(input), now);
       case "wait":
         return this.#wait(input, now);
       case "cancel":
@@ -139,11 +163,21 @@ export class Locks {
     });
   }
 
+  #renew(key: string, now: number): readonly Effect[] {
+    const grant = this.#grants.get(key);
+    if (grant !== undefined) this.#leases.renew(grant, now);
+    return NO_EFFECTS;
+  }
+
   #wait(input: Extract<LocksInput, { type: "wait" }>, now: number): readonly Effect[] {
-    const { name, session, id, inline } = input;
+    const { name, session, id, inline, leaseMs } = input;
     const key = keyOf(input);
-    if (this.#grants.has(key)) return NO_EFFECTS;
-    const grant: LockGrant = { kind: "lock", name, session, id, token: ++this.#lastToken };
+    if (this.#grants.has(key)) return this.#renew(key, now);
+    let grant: LockGrant = { kind: "lock", name, session, id, token: ++this.#lastToken };
+    if (leaseMs !== undefined) {
+      assert(!inline, "a client's ticket is stored, as no leader can ask for it");
+      this.#leases.renew(grant = { ...grant, leaseMs }, now);
+    }
     const effects: Effect[] = [];
     if (grant.token > this.#reservedToken) {
       this.#reservedToken = grant.token + TOKEN_BLOCK;
@@ -214,10 +248,12 @@ export class Locks {
     const wasFirst = this.#first(grant.name) === grant;
     const queue = this.#queues.get(grant.name);
     this.#grants.delete(key);
+    this.#leases.delete(grant);
     queue?.delete(grant);
     if (queue?.size === 0) this.#queues.delete(grant.name);
     assert(!this.#unoffered.has(grant) || !queue?.size, "a holder with waiters has been offered");
     if (this.#unoffered.delete(grant) && this.#canAskHolders) return NO_EFFECTS;
-    return [{ type: "deleteLazily", key }, ...wasFirst ? this.#offer(grant.name) : NO_EFFECTS];
+    const type = grant.leaseMs === undefined ? "deleteLazily" : "revoke";
+    return [{ type, key }, ...wasFirst ? this.#offer(grant.name) : NO_EFFECTS];
   }
 }

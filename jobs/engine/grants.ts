@@ -5,6 +5,7 @@ import type { Held } from "../../coordination/leaderships.ts";
 import { LazyAbort } from "../../kit/lazy_abort.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "../core/grant.ts";
+import { LOCK_LOST } from "./messages.ts";
 import type { Timeouts } from "./timeouts.ts";
 import { LazyHeld } from "../../coordination/lazy_held.ts";
 
@@ -120,8 +121,6 @@ export class HeldGrant {
 
 /** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
 const CHECK_INTERVAL_MS = 100;
-const LOCK_LOST =
-  "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";
 
 /** The grants that this member holds. Aborts each before its session can expire. */
 export class Grants {

@@ -9,7 +9,7 @@ import type { State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Claim } from "../core/claims.ts";
 import type { Declaration } from "../core/declarations.ts";
-import type { AnyGrant } from "../core/grant.ts";
+import type { AnyGrant, LockGrant } from "../core/grant.ts";
 
 /** A session's declarations and lock requests for one partition. */
 export interface SessionUpdate {
@@ -28,8 +28,30 @@ export interface SessionUpdate {
 /** With `inline`, a token for each of `waits` that is granted, and `null` for each that is queued. */
 export type UpdateResponse = true | "full" | readonly (number | null)[];
 
+/** Identifies a client's call for a lock. Its session is a random number, which no member's reaches. */
+export type LeasedTicket = Pick<LockGrant, "name" | "session" | "id">;
+
+/** Protocol level 5: a client's request, which any member passes on. Each may be repeated. */
+export type LeaseRequest =
+  & LeasedTicket
+  & (
+    /** Takes or renews a ticket, and waits for its lock, at most for `waitMs`. */
+    | {
+      readonly type: "acquire";
+      readonly leaseMs: number;
+      readonly waitMs: number;
+      readonly ifAvailable: boolean;
+    }
+    | { readonly type: "renew"; readonly token: number }
+    | { readonly type: "release" }
+  );
+
+/** To `acquire`: the token, `queued`, `taken`, `full` or `overloaded`. To the others: `done`, or `lost` for a renewal. */
+export type LeaseResponse = number | "queued" | "taken" | "full" | "overloaded" | "done" | "lost";
+
 export type LeaderRequest =
   | SessionUpdate
+  | LeaseRequest
   | { readonly type: "claim"; readonly name: string } & Claim
   | { readonly type: "reliesOn"; readonly session: number }
   /** Protocol level 2: `true` if the ticket waits for a holder; otherwise retry until it is granted. */
@@ -71,6 +93,10 @@ export const LEADER_TIMEOUT_MS = 30_000;
 
 /** How long a leader waits for a polled holder, in leases. A holder reports a release by itself within half that time. */
 export const POLL_TIMEOUT_LEASES = 0.25;
+
+/** The warning of a member or client. */
+export const LOCK_LOST =
+  "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";
 
 /** The delay after a number of consecutive failures. */
 export function backoffMs(failures: number): number {

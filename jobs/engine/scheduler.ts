@@ -9,15 +9,22 @@ import { pauseAtMost, within } from "../../kit/scheduling/clock_waits.ts";
 import { Claims } from "../core/claims.ts";
 import type { Assignments } from "../core/declarations.ts";
 import { Singletons } from "../core/singletons.ts";
-import { Locks, type LocksInput, type TicketId } from "../core/locks.ts";
+import { keyOf, Locks, type LocksInput, type TicketId } from "../core/locks.ts";
 import { Runs, type RunsOptions } from "../core/runs.ts";
+import { MAX_LEASED_TICKETS } from "../core/ticket_leases.ts";
 import type { AnyGrant, Effect, Reply, Saved } from "../core/grant.ts";
 import { scheduleOf } from "./cron.ts";
 import { heldLocksOf } from "./held_locks.ts";
 import { jobMetricsOf } from "./job_metrics.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
-import { backoffMs, type LeaderRequest, POLL_TIMEOUT_LEASES } from "./messages.ts";
+import {
+  backoffMs,
+  type LeaderRequest,
+  type LeaseRequest,
+  type LeaseResponse,
+  POLL_TIMEOUT_LEASES,
+} from "./messages.ts";
 
 /** Options of {@link Scheduler}. */
 export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
@@ -51,6 +58,10 @@ export class Scheduler {
   readonly #claims: Claims;
   readonly #timer: DeadlineTimer;
   readonly #startedMs: number;
+  /** Ends the long poll of a client's ticket, by its key. */
+  readonly #polls = new Map<string, () => void>();
+  /** The commit of the latest `revoke`. */
+  #revoked: Promise<boolean> | true = true;
   #isHalted = false;
 
   constructor(options: SchedulerOptions) {
@@ -65,7 +76,10 @@ export class Scheduler {
     this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, memberNameOf });
     this.#claims = new Claims(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
-    signal.addEventListener("abort", () => this.#timer.cancel());
+    signal.addEventListener("abort", () => {
+      this.#timer.cancel();
+      for (const wake of this.#polls.values()) wake();
+    });
     const { schedulers } = jobMetricsOf(options.context);
     const progress = () => this.#runs.progress(this.#wallMs);
     schedulers.add(progress);
@@ -92,11 +106,13 @@ export class Scheduler {
   async handle(request: LeaderRequest): Promise<unknown> {
     const { store, signal } = this.#options;
     if (signal.aborted) return null;
-    const response = this.#decide(request);
+    const response = request.type === "acquire"
+      ? await this.#acquire(request)
+      : this.#decide(request);
     return await store.committed() && !this.#isHalted ? response : null;
   }
 
-  #decide(request: LeaderRequest): unknown {
+  #decide(request: Exclude<LeaderRequest, { readonly type: "acquire" }>): unknown {
     const { store, context } = this.#options;
     switch (request.type) {
       case "stats":
@@ -112,6 +128,13 @@ export class Scheduler {
         return this.#runs.reliesOn(request.session);
       case "isBlocked":
         return this.#isBlocked(request);
+      case "renew":
+        if (this.#locks.tokenOf(request) !== request.token) return "lost";
+        this.#stepLocks(request);
+        return "done";
+      case "release":
+        this.#stepLocks({ ...request, type: "cancel" });
+        return "done";
       case "claim":
         if (store.isFull) return "full";
         this.#perform(() => this.#claims.step(request, context.clock.now()));
@@ -131,12 +154,43 @@ export class Scheduler {
     }
   }
 
+  /** A ticket that is `taken` stays until its client releases it, as this may be a late copy of a request that succeeded. */
+  async #acquire(
+    { name, session, id, leaseMs, waitMs, ifAvailable }: LeaseRequest & {
+      readonly type: "acquire";
+    },
+  ): Promise<LeaseResponse | null> {
+    const { context: { clock, local }, store, signal } = this.#options;
+    const locks = this.#locks, ticket = { session, id };
+    if (locks.tokenOf(ticket) === undefined) {
+      if (store.isFull) return "full";
+      if (locks.leasedTickets >= MAX_LEASED_TICKETS) return "overloaded";
+    }
+    this.#stepLocks({ type: "wait", ...ticket, name, inline: false, leaseMs });
+    this.#arm();
+    if (ifAvailable && await this.#isBlocked(ticket)) return "taken";
+    if (locks.grantedToken(ticket) === undefined && !signal.aborted) {
+      const key = keyOf(ticket), { promise, resolve } = Promise.withResolvers<void>();
+      this.#polls.get(key)?.();
+      this.#polls.set(key, resolve);
+      // A request to a leader times out after one of the member's leases.
+      await within(clock, Math.min(waitMs, local.leaseMs / 2), promise);
+      if (this.#polls.get(key) === resolve) this.#polls.delete(key);
+    }
+    // A stopped scheduler no longer saves what it decides.
+    return signal.aborted ? null : locks.grantedToken(ticket) ?? "queued";
+  }
+
   /** Polls the holder, whose release may not have been reported yet. An unreachable holder blocks until its lease expires. */
   async #isBlocked(ticket: TicketId): Promise<true | null> {
     const { context, sessions, store, partition, signal } = this.#options;
     while (!signal.aborted) {
       const holder = this.#locks.blockerOf(ticket);
       if (holder === undefined || !await store.committed()) break;
+      if (holder.leaseMs !== undefined) {
+        if (this.#locks.blockerOf(ticket) === holder) return true;
+        continue;
+      }
       const polled = sessions.send<Reply>(holder.session, {
         type: "poll",
         partition,
@@ -199,13 +253,20 @@ export class Scheduler {
       if (effect.type === "save") store.save(effect.key, effect.value);
       else if (effect.type === "deleteLazily") store.deleteLazily(effect.key);
       else if (effect.type === "warn") warn(effect.message, { name: effect.name });
-      else void this.#offer(effect.grant, effect.after);
+      else if (effect.type === "revoke") {
+        store.save(effect.key, undefined);
+        this.#revoked = store.committed(effect.key);
+        this.#polls.get(effect.key)?.();
+      } else if (effect.grant.kind === "lock" && effect.grant.leaseMs !== undefined) {
+        this.#polls.get(keyOf(effect.grant))?.();
+      } else void this.#offer(effect.grant, effect.after);
     }
   }
 
   async #offer(grant: AnyGrant, after: string): Promise<void> {
     const { context, sessions, store, partition, signal } = this.#options;
-    if (!await store.committed(after)) return;
+    const revoked = this.#revoked;
+    if (!await store.committed(after) || (revoked !== true && !await revoked)) return;
     for (let failures = 0; !signal.aborted; failures++) {
       const reply = await sessions.send<Reply>(grant.session, {
         type: "offer",

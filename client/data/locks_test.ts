@@ -1,0 +1,306 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { relayLock } from "../../cluster/clients/lock_calls.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { Members, SLOW } from "../../jobs/api/_harness.ts";
+import { StateStore } from "../../jobs/engine/state_store.ts";
+import { exclusive } from "../../jobs/mod.ts";
+import { SILENT } from "../../kit/logger.ts";
+import { pause, untilAborted, within } from "../../kit/scheduling/clock_waits.ts";
+import { Pacer } from "../../kit/scheduling/pacer.ts";
+import { Cluster } from "../../mod.ts";
+import { assertRefused, range } from "../../store/_harness.ts";
+import { runtimeOf } from "../../store/wal/_harness.ts";
+import { needs } from "../../tests/_needs.ts";
+import { createClient, StoppedError } from "../mod.ts";
+import { ClientLocks } from "./locks.ts";
+
+const NAME = "lock";
+const leaseMs = 10_000;
+const never = new Promise(() => {});
+
+function relay(member, request, timeoutMs) {
+  const host = { running: () => runtimeOf(member), partition: (key) => member.partition(key) };
+  return relayLock(host, request, timeoutMs);
+}
+
+/** A client in the virtual time of a member that stays. `link.send` stands for its connection. */
+function clientOf(timekeeper, via = timekeeper) {
+  const { clock, wallMs, random, defer } = runtimeOf(timekeeper);
+  const link = { via, suspendedMs: 0, send: (request, ms) => relay(link.via, request, ms) };
+  const locks = new ClientLocks({
+    clock,
+    wallMs: () => wallMs() + link.suspendedMs,
+    random,
+    pacer: new Pacer({ clock, defer }),
+    logger: SILENT,
+    async request(request, timeoutMs) {
+      const response = await within(
+        clock,
+        timeoutMs,
+        link.send(request, timeoutMs).catch((error) =>
+          error instanceof StoppedError ? undefined : Promise.reject(error)
+        ),
+      );
+      return response ?? Promise.reject(new ClusterError("unreachable", "no response"));
+    },
+  });
+  const take = (work, options) => locks.exclusive(NAME, work, { leaseMs, ...options });
+  return { locks, link, take, clock };
+}
+
+const memberOf = (member) => ({ take: (work, options) => exclusive(member, NAME, work, options) });
+
+/** Asks for the lock, and holds it until `end()`. */
+function hold({ take }, options) {
+  const { promise, resolve } = Promise.withResolvers();
+  const call = { held: undefined, end: resolve };
+  call.done = take((held) => (call.held = held, promise), options);
+  call.done.catch(() => {});
+  return call;
+}
+
+describe("a client's lock", SLOW, () => {
+  it("shares one queue and growing tokens with members", async () => {
+    const members = await Members.of("abc", 3);
+    const [leader, b, c] = members.around(NAME);
+    const callers = [memberOf(b), clientOf(c), memberOf(leader), clientOf(b), clientOf(leader)];
+    const calls = [];
+    for (const caller of callers) await members.world.advance(50, calls.push(hold(caller)));
+    for (const [at, call] of calls.entries()) {
+      await members.world.advance(at < 2 ? 2 * leaseMs : 50);
+      assertEquals(
+        calls.map(({ held }) => held?.signal.aborted === false),
+        calls.map((one) => one === call),
+      );
+      assert(call.held.token > (calls[at - 1]?.held.token ?? 0));
+      for (const { take } of [memberOf(c), clientOf(c)]) {
+        assertEquals(await members.finish(take(() => "ran", { ifAvailable: true })), undefined);
+      }
+      call.end(at);
+      assertEquals(await members.finish(call.done), at);
+    }
+    // The member reports this release lazily.
+    await members.finish(memberOf(b).take(() => {}));
+    assertEquals(await members.finish(callers[1].take(() => "ran", { ifAvailable: true })), "ran");
+  });
+
+  for (const event of ["its member crashes", "the leader crashes", "the leader hands off"]) {
+    it(`is kept, as is a place in the queue, when ${event}`, async () => {
+      const members = await Members.of("abc", 3);
+      const [leader, b, c] = members.around(NAME);
+      const clients = [clientOf(c, b), clientOf(c, b)];
+      const calls = [];
+      for (const one of [...clients, memberOf(c)]) {
+        await members.world.advance(50, calls.push(hold(one)));
+      }
+      if (event === "the leader hands off") {
+        await members.finish(leader.transferLeadership(NAME, c.self.name));
+      } else members.crash(event === "its member crashes" ? b : leader);
+      await members.world.advance(1_000);
+      for (const { link } of clients) link.via = c;
+      await members.world.advance(2 * leaseMs);
+      assertEquals(calls.map(({ held }) => held?.signal.aborted), [false, undefined, undefined]);
+      await members.world.advance(100, calls[0].end());
+      assertEquals(calls.map(({ held }) => held?.signal.aborted), [true, false, undefined]);
+    });
+  }
+
+  for (const changesLeader of [false, true]) {
+    it(`aborts before it passes on if its client is cut off, ${changesLeader ? "with" : "without"} a new leader`, async () => {
+      const members = await Members.of("abc", 3);
+      const [leader, b] = members.around(NAME);
+      const [holder, waiter] = [clientOf(b), clientOf(b)];
+      const first = hold(holder);
+      await members.until(() => first.held);
+      const dead = hold(waiter);
+      await members.world.advance(3_000);
+      const next = memberOf(b).take((
+        { token },
+      ) => [first.held.signal.aborted, token > first.held.token]);
+      const cutMs = holder.clock.now();
+      holder.link.send = waiter.link.send = () => never;
+      if (changesLeader) members.crash(leader);
+      await members.world.advance(0.75 * leaseMs);
+      assert(!first.held.signal.aborted);
+      assertEquals(await members.finish(next), [true, true]);
+      assert(holder.clock.now() - cutMs < leaseMs + (changesLeader ? 4_000 : 300));
+      assertEquals([first.held.signal.reason.reason, dead.held], ["gone", undefined]);
+    });
+  }
+
+  it("aborts after a suspend, and does not start on a late grant", async () => {
+    const members = await Members.of("a", 1);
+    const [a] = members.all;
+    const { link, clock, take } = clientOf(a);
+    const call = hold({ take });
+    await members.until(() => call.held);
+    link.suspendedMs += leaseMs;
+    await members.world.advance(100);
+    assert(call.held.signal.aborted);
+    await members.world.advance(100, call.end());
+
+    const { send } = link;
+    let other;
+    link.send = async (...args) => {
+      link.send = send;
+      const token = await send(...args);
+      await send({ ...args[0], type: "release" }, 1_000); // as its expiry would
+      other = hold(memberOf(a));
+      await pause(clock, 100);
+      link.suspendedMs += leaseMs;
+      return token;
+    };
+    const late = hold({ take });
+    await members.world.advance(3_000);
+    assertEquals([late.held, other.held.signal.aborted], [undefined, false]);
+    other.end();
+    await members.until(() => late.held);
+  });
+
+  it("passes on only once the deletion of a client's ticket is committed", async () => {
+    const members = await Members.of("abc", 3);
+    const [leader, b] = members.around(NAME);
+    const first = hold(clientOf(b));
+    await members.until(() => first.held);
+    const next = hold(memberOf(leader));
+    await members.world.advance(100);
+    const { committed } = StateStore.prototype, commit = Promise.withResolvers();
+    StateStore.prototype.committed = function (key) {
+      const result = committed.call(this, key);
+      return result === true ? true : commit.promise.then(() => result);
+    };
+    try {
+      await members.world.advance(500, first.end());
+    } finally {
+      StateStore.prototype.committed = committed;
+    }
+    assertEquals(next.held, undefined);
+    commit.resolve();
+    await members.until(() => next.held, 100);
+  });
+
+  it("leaves nothing behind after an abort, an error or the client's close", async () => {
+    const members = await Members.of("a", 1);
+    const [a] = members.all;
+    const client = clientOf(a);
+    const isFree = () => members.finish(memberOf(a).take(() => true, { ifAvailable: true }));
+    const abort = new AbortController();
+    const [first, aborted] = [hold(client), hold(client, { signal: abort.signal })];
+    await members.world.advance(100);
+    abort.abort(new RangeError("enough"));
+    await assertRejects(() => aborted.done, RangeError);
+    first.end(Promise.reject(new SyntaxError("failed")));
+    await assertRejects(() => members.finish(first.done), SyntaxError);
+    assert(await isFree());
+
+    const heeding = client.take(({ signal }) => untilAborted(signal).then(() => signal.reason));
+    const waiting = hold(client);
+    await members.world.advance(100);
+    await members.finish(client.locks.stop());
+    assert(await heeding instanceof StoppedError);
+    for (const call of [waiting, hold(client)]) await assertRejects(() => call.done, StoppedError);
+    assert(await isFree());
+
+    const other = clientOf(a), ignoring = hold(other);
+    await members.until(() => ignoring.held);
+    await members.finish(other.locks.stop());
+    assertEquals([ignoring.held.signal.aborted, await isFree()], [true, undefined]);
+    await members.world.advance(leaseMs);
+    assert(await isFree());
+  });
+
+  for (const seed of range(4)) {
+    it(`has one holder through lost, late and repeated requests and leader changes (seed ${seed})`, async () => {
+      let state = seed + 1;
+      const random = (below) => (state = state * 48_271 % 2_147_483_647) % below;
+      const members = await Members.of("abc", 3);
+      const [, , stays] = members.around(NAME);
+      const { clock } = runtimeOf(stays);
+      const anyMember = () => members.all[random(members.all.length)];
+      const clients = range(3).map(() => clientOf(stays));
+      for (const { link } of clients) {
+        link.send = async (request, ms) => {
+          if (clock.now() < link.cutUntilMs) return never;
+          const send = () => relay(anyMember(), request, ms);
+          if (random(20) === 0) pause(clock, random(3_000)).then(send).catch(() => {});
+          const response = await send();
+          return await pause(clock, random(10) === 0 ? random(2_000) : 1), response;
+        };
+      }
+      const holds = [], violations = [];
+      const work = async (held) => {
+        const last = holds.at(-1);
+        if (last && (!last.signal.aborted || last.token >= held.token)) violations.push(held.token);
+        holds.push(held);
+        await pause(clock, random(5) === 0 ? 5_000 : 50);
+      };
+      let isRunning = true;
+      const callers = [...clients, memberOf(stays)].map(async ({ take, link }) => {
+        while (isRunning) {
+          await take(work, { ifAvailable: random(5) === 0, ...link && { leaseMs: 3_000 } });
+          await pause(clock, 50);
+        }
+      });
+      for (const round of range(16)) {
+        clients[random(3)].link.cutUntilMs = clock.now() + random(6_000);
+        const [leader] = members.around(NAME);
+        if (round >= 8 && members.all.length === 3 && leader !== stays) members.crash(leader);
+        else stays.transferLeadership(NAME, anyMember().self.name).catch(() => {});
+        await members.world.advance(2_000 + random(3_000));
+      }
+      isRunning = false;
+      await members.finish(Promise.all(callers));
+      assertEquals(violations, []);
+      assert(holds.length > 10, `${holds.length} holds`);
+    });
+  }
+
+  it("refuses bad input, too many calls and protocol level 4, and gives up without a leader", async () => {
+    const members = new Members({ maxProtocol: 4 });
+    const client = clientOf(await members.join("a", 1));
+    await assertRefused(members.finish(client.take(() => {})), "upgradePending");
+    await assertRejects(() => client.take(7), TypeError, "work");
+    await assertRejects(() => client.take(() => {}, { leaseMs: 10 }), RangeError, "leaseMs");
+    await assertRejects(() => client.locks.exclusive("", () => {}), TypeError, "name");
+    client.link.send = () => never;
+    await assertRefused(members.finish(client.take(() => {})), "noMajority");
+    await members.world.advance(2 * leaseMs);
+    for (const _ of range(1_000)) hold(client);
+    await assertRefused(client.take(() => {}), "overloaded");
+
+    const [current] = (await Members.of("a", 1)).all;
+    const release = {
+      type: "release",
+      name: NAME,
+      session: runtimeOf(current).local.session,
+      id: 1,
+    };
+    await assertRejects(() => relay(current, release, 1_000), RangeError, "session");
+    await assertRejects(() => relay(current, { ...release, type: "wishes" }, 1_000), TypeError);
+  });
+});
+
+describe("client.exclusive", { ...needs("net", "env", "sys"), ...SLOW }, () => {
+  it("excludes a member, and outlasts the member that it came through", async () => {
+    const options = { secret: "correct horse battery staple", logger: false };
+    const join = (more) =>
+      Cluster.join({ listen: "127.0.0.1:0", partitions: 2, ...options, ...more });
+    await using a = await join({ name: "a" });
+    await using b = await join({ name: "b", seeds: [a.self.addr], thread: true });
+    await using client = await createClient({
+      endpoints: [b.self.addr],
+      timeoutMs: 30_000,
+      ...options,
+    });
+    const tryOnMember = () => memberOf(a).take(({ token }) => token, { ifAvailable: true });
+    const token = await client.exclusive(NAME, async ({ token, signal }) => {
+      assertEquals(await tryOnMember(), undefined);
+      await b.close();
+      assertEquals([await tryOnMember(), signal.aborted], [undefined, false]);
+      return token;
+    }, { leaseMs: 120_000 });
+    assert(await memberOf(a).take((held) => held.token > token));
+  });
+});
