@@ -190,7 +190,7 @@ export class Backend extends BackendAttempts implements IQueueBackend {
   }
 
   async pause(pause: boolean): Promise<void> {
-    await this.call("setPaused", pause);
+    checked(await this.call("setPaused", pause), { command: "pause" });
   }
 
   async drain(delayed: boolean): Promise<void> {
@@ -233,8 +233,9 @@ export class Backend extends BackendAttempts implements IQueueBackend {
     return Promise.resolve(0);
   }
 
-  setQueueMeta(values: Record<string, string | number>): Promise<number> {
-    return this.call("setMeta", Object.entries(values).map(([name, value]) => [name, `${value}`]));
+  async setQueueMeta(values: Record<string, string | number>): Promise<number> {
+    const fields = Object.entries(values).map(([name, value]) => [name, `${value}`] as const);
+    return checked(await this.call("setMeta", fields), { command: "setQueueMeta" });
   }
 
   removeQueueMetaFields(fields: string[]): Promise<number> {

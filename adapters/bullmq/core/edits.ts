@@ -100,8 +100,8 @@ export function enqueueAll(
   return false;
 }
 
-export function setPaused(queue: Queue, isPaused: boolean): null {
-  setMeta(queue, [["paused", isPaused ? "1" : null]]);
+export function setPaused(queue: Queue, isPaused: boolean): Failure | null {
+  if (setMeta(queue, [["paused", isPaused ? "1" : null]]) < 0) return FAILURE.full;
   queue.events.emit(isPaused ? "paused" : "resumed");
   return null;
 }
@@ -114,6 +114,8 @@ export function setMeta(
   const meta = new Map(Object.entries(queue.meta));
   const { size } = meta;
   if (fields.every(([name, value]) => (meta.get(name) ?? null) === value)) return 0;
+  // A queue with jobs must still be paused and obliterated.
+  if (queue.transaction.now.isFull && size === 0 && queue.index.isEmpty) return FAILURE.full;
   for (const [name, value] of fields) {
     if (value === null) meta.delete(name);
     else meta.set(name, value);

@@ -265,6 +265,12 @@ describe("BullmqPartition", () => {
     ]);
     assertEquals(partition.run("upsertScheduler", "new", { every: 1 }, iteration(0)), FAILURE.full);
     assertEquals(partition.run("publish", "news", [], 10), FAILURE.full);
+    const pauses = [["setPaused", "new", true], ["setPaused", "q", true], [
+      "setPaused",
+      "q",
+      false,
+    ]];
+    assertEquals(partition.batch(pauses), [[FAILURE.full], [null], [null]]);
     partition.advance(20);
     assertEquals(partition.claim().id, "1");
     const grow = (
