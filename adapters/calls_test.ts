@@ -6,8 +6,10 @@ import { ClusterError } from "../cluster/mod.ts";
 import { clusterOf, range } from "../store/_harness.ts";
 import { runtimeOf } from "../store/wal/_harness.ts";
 import { StoreCalls } from "./_store_calls.ts";
+import { secondaryStorage } from "./better-auth.ts";
 import { sessionStore } from "./express-session.ts";
 import { keyvStore } from "./keyv.ts";
+import { throttlerStorage } from "./nestjs-throttler.ts";
 import { rateLimitStore } from "./rate-limit.ts";
 import { unstorageDriver } from "./unstorage.ts";
 
@@ -22,6 +24,10 @@ function callsOf(cluster, options = {}) {
   const [sessions, keyv, driver, hits] = [sessionStore, keyvStore, unstorageDriver, limiter].map((
     create,
   ) => create(cluster, options));
+  const [auth, throttler] = [
+    secondaryStorage(cluster, options),
+    throttlerStorage(cluster, options),
+  ];
   const session = (method, ...args) => () => promisify(sessions[method]).call(sessions, ...args);
   return [
     session("set", "id", {}),
@@ -38,6 +44,10 @@ function callsOf(cluster, options = {}) {
     () => hits.increment("ada"),
     () => hits.get("ada"),
     () => hits.resetKey("ada"),
+    () => auth.set("token", "1", 60),
+    () => auth.getAndDelete("token"),
+    () => auth.increment("count", 60),
+    () => throttler.increment("ada", 60_000, 1, 60_000, "default"),
   ];
 }
 

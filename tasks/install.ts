@@ -30,6 +30,7 @@ const hono = "hono@4";
 /** The exports that import an optional peer. All others must load without it. */
 const PEERS: Readonly<Record<string, string>> = {
   "./adapters/express-session": "express-session@1",
+  "./adapters/rate-limiter-flexible": "rate-limiter-flexible@11",
   "./adapters/socket.io": "socket.io-adapter@2",
 };
 const withoutPeers = Object.keys(exports).filter((name) => !(name in PEERS));

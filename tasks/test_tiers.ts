@@ -11,7 +11,7 @@ import { rootFolder } from "./runtimes.ts";
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
   /^(examples|tests\/embedding)\//,
-  /^adapters\/(bullmq|bullmq\/(monitoring|parity)|calls|express-session|keyv|rate-limit|socket\.io\/parity|unstorage)_test/,
+  /^adapters\/(bullmq|bullmq\/(monitoring|parity)|calls|express-session|keyv|rate-limit|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/(data|channel|locks))_test/,
@@ -158,6 +158,7 @@ export const THREADED = "tests/support/threaded.ts";
 /** The acceptance tests, which run with and without `thread: true`. */
 export function isAcceptance(file: string): boolean {
   return [
+    /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
     /^cluster\/acceptance\/(bad_input|callbacks|events|exits|gossip|hooks|messages|moves|protocol)_test/,
     /^cluster\/(cluster|backup\/backup|handoff\/(durable|provide)|shutdown\/successors|start\/early_calls)_test/,

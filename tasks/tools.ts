@@ -2,13 +2,15 @@
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
  * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`,
- * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv` and `fastify`; the default is all.
+ * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
+ * `nest-throttler`, `better-auth` and `flexible`; the default is all.
  * It downloads over 1,000 packages and takes minutes, so CI does not run it.
  *
  * @module
  */
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { adapters, fastify, keyvSuite } from "./tools/adapters.ts";
+import { bullBoard, nestBullmq } from "./tools/bullmq.ts";
 import {
   bundles,
   logs,
@@ -18,6 +20,7 @@ import {
   tests,
   typescript,
 } from "./tools/libraries.ts";
+import { betterAuth, flexible, nestThrottler } from "./tools/limiters.ts";
 import { Project } from "./tools/project.ts";
 import { next, nitro, pm2, tutorial } from "./tools/servers.ts";
 import { threadBundles, threadPrograms, threadSources } from "./tools/thread.ts";
@@ -33,6 +36,16 @@ const NEXT = [
   "typescript@5",
   "@types/node@24",
   "@types/react@19",
+];
+
+const TYPES = ["typescript@5", "@types/node@24"];
+const NEST = [
+  "@nestjs/common@12",
+  "@nestjs/core@12",
+  "@nestjs/platform-express@12",
+  "reflect-metadata@0.2",
+  "rxjs@7",
+  ...TYPES,
 ];
 
 /** Each check has a project of its own, so that no tool's dependency hides a missing one. */
@@ -90,6 +103,11 @@ const CHECKS: Readonly<
     "@fastify/session@11",
     "express-session@1",
   ],
+  "nest-bullmq": [nestBullmq, ...NEST, "@nestjs/bullmq@12", "bullmq@6"],
+  "bull-board": [bullBoard, "@bull-board/api@9", "@bull-board/express@9", "bullmq@6", "express@5"],
+  "nest-throttler": [nestThrottler, ...NEST, "@nestjs/throttler@6"],
+  "better-auth": [betterAuth, ...TYPES, "better-auth@1"],
+  flexible: [flexible, ...TYPES],
 };
 
 const names = Deno.args.length > 0 ? Deno.args : Object.keys(CHECKS);

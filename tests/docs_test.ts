@@ -62,6 +62,14 @@ const ELSEWHERE = [{
   ],
   file: "tasks/tools/vite.ts",
 }, {
+  page: "docs/guides/adapters.md",
+  blocks: ["throttling.module.ts", "auth.ts"],
+  file: "tasks/tools/limiters.ts",
+}, {
+  page: "docs/guides/bullmq.md",
+  blocks: ["mail.module.ts", "board.mjs"],
+  file: "tasks/tools/bullmq.ts",
+}, {
   page: "docs/guides/embedding.md",
   blocks: ["Bun.serve(", "server.prependListener("],
   file: "tests/embedding/shutdown_test.ts",

@@ -1,0 +1,153 @@
+/**
+ * Checks of the adapters for `@nestjs/throttler`, Better Auth and rate-limiter-flexible, with those libraries.
+ *
+ * @module
+ */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { compile, READY, threeCopies } from "./copies.ts";
+import type { Project } from "./project.ts";
+
+/** Sends requests at once, and counts the responses by status. */
+async function statuses(
+  length: number,
+  send: (at: number) => Promise<{ readonly status: number }>,
+): Promise<Record<number, number>> {
+  const counts: Record<number, number> = {};
+  for (const { status } of await Promise.all(Array.from({ length }, (_, at) => send(at)))) {
+    counts[status] = (counts[status] ?? 0) + 1;
+  }
+  return counts;
+}
+
+/** Exactly the limit passes three copies, and a route's own block outlasts its window and a crash. */
+export async function nestThrottler(project: Project): Promise<void> {
+  project.copy("guides/adapters.md", "throttling.module.ts");
+  project.write(
+    "main.ts",
+    `import { Controller, Get, Module } from "@nestjs/common";
+    import { NestFactory } from "@nestjs/core";
+    import { Throttle } from "@nestjs/throttler";
+    import { joining, ThrottlingModule } from "./throttling.module.js";
+    @Controller()
+    class Routes {
+      @Get("page") page() {}
+      @Throttle({ default: { limit: 2, ttl: 20_000, blockDuration: 600_000 } }) @Get("login") login() {}
+    }
+    @Module({ imports: [ThrottlingModule], controllers: [Routes] })
+    class App {}
+    await (await NestFactory.create(App, { logger: ["error"] })).listen(process.env.PORT!, "127.0.0.1");
+    ${READY}`,
+  );
+  await compile(project, "main.ts");
+  await using copies = await threeCopies(project, "main.js");
+  const [a, b, c] = copies;
+  assertEquals(await statuses(60, (at) => copies[at % 3]!.request("GET", "/page")), {
+    200: 10,
+    429: 50,
+  });
+  const header = async (copy: typeof a, name: string) =>
+    (await copy.request("GET", "/login")).headers.get(name);
+  assertEquals(await header(a, "x-ratelimit-reset"), "20");
+  assertEquals(await header(b, "x-ratelimit-remaining"), "0");
+  assertEquals(await header(c, "retry-after"), "600");
+  await c.program.end();
+  assertMatch((await header(a, "retry-after"))!, /^(5\d\d|600)$/);
+}
+
+/** A session holds on three copies and ends on all, a token is accepted once, and sign-ins are limited. */
+export async function betterAuth(project: Project): Promise<void> {
+  project.copy("guides/adapters.md", "auth.ts");
+  project.write(
+    "database.ts",
+    `import { DatabaseSync } from "node:sqlite";
+    export const database = new DatabaseSync("users.db", { timeout: 10_000 });`,
+  );
+  project.write(
+    "main.ts",
+    `import { getMigrations } from "better-auth/db/migration";
+    import { toNodeHandler } from "better-auth/node";
+    import { createServer } from "node:http";
+    import { exclusive } from "@ck/cluster/jobs";
+    import { auth, joining } from "./auth.js";
+    await exclusive(await joining, "migration", async () => await (await getMigrations(auth.options)).runMigrations());
+    const { internalAdapter } = await auth.$context;
+    createServer(async (request, response) => {
+      if (request.url !== "/token") return toNodeHandler(auth)(request, response);
+      const identifier = "reset-password:once";
+      const { user } = (await internalAdapter.findUserByEmail("ada@example.com"))!;
+      await internalAdapter.createVerificationValue({ identifier, value: user.id, expiresAt: new Date(Date.now() + 600_000) });
+      response.end();
+    }).listen(Number(process.env.PORT), "127.0.0.1");
+    ${READY}`,
+  );
+  await compile(project, "main.ts");
+  const origin = "http://127.0.0.1";
+  await using copies = await threeCopies(project, "main.js", {
+    BETTER_AUTH_SECRET: crypto.randomUUID(),
+    BETTER_AUTH_TELEMETRY: "0",
+    BETTER_AUTH_URL: origin,
+  });
+  const call = (at: number, path: string, body?: object, headers = {}) =>
+    copies[at % 3]!.request(body ? "POST" : "GET", `/api/auth${path}`, {
+      body,
+      headers: { origin, "x-forwarded-for": "192.0.2.1", ...headers },
+    });
+  const ada = { name: "Ada", email: "ada@example.com", password: "a long password" };
+  const signedUp = await call(0, "/sign-up/email", ada);
+  assert(signedUp.status === 200, signedUp.text);
+  const cookie = signedUp.headers.getSetCookie()[0]!.split(";")[0]!;
+  const emailAt = async (at: number) =>
+    JSON.parse((await call(at, "/get-session", undefined, { cookie })).text)?.user.email;
+  for (const at of [0, 1, 2]) assertEquals(await emailAt(at), ada.email);
+
+  assertEquals(await statuses(12, (at) => call(at, "/sign-in/email", ada)), { 200: 3, 429: 9 });
+  await copies[1].request("GET", "/token");
+  const reset = { token: "once", newPassword: "another password" };
+  assertEquals(await statuses(6, (at) => call(at, "/reset-password", reset)), { 200: 1, 400: 5 });
+
+  await copies[0].program.end();
+  assertEquals(await emailAt(1), ada.email);
+  assertEquals((await call(1, "/sign-out", {}, { cookie })).status, 200);
+  assertEquals(await emailAt(2), undefined);
+}
+
+/** The limiter has the library's types, and works in both module formats and with its oldest supported version. */
+export async function flexible(project: Project): Promise<void> {
+  for (const file of ["app.mts", "app.cts"]) {
+    project.write(
+      file,
+      `import { Cluster, memory } from "@ck/cluster";
+      import { flexibleLimiter } from "@ck/cluster/adapters/rate-limiter-flexible";
+      import { RateLimiterMemory, RateLimiterRes, RateLimiterUnion } from "rate-limiter-flexible";
+      async function main() {
+        const cluster = await Cluster.join({ coordination: memory() });
+        const options = { points: 1, duration: 60, blockDuration: 100 };
+        const limiter = flexibleLimiter(cluster, { ...options, insuranceLimiter: new RateLimiterMemory(options) });
+        new RateLimiterUnion(limiter, limiter);
+        // @ts-expect-error
+        const wrong = () => flexibleLimiter(cluster, { ...options, storeClient: {} });
+        const first = await limiter.consume("ada");
+        const second = await limiter.consume("ada").catch((refusal) => refusal);
+        console.log(first.consumedPoints, second instanceof RateLimiterRes, second.msBeforeNext, await limiter.delete("ada"));
+      }
+      main();`,
+    );
+  }
+  for (const version of ["11", "2.4.0"]) {
+    await project.install([`rate-limiter-flexible@${version}`]);
+    await project.run([
+      "tsc",
+      "--strict",
+      "--skipLibCheck",
+      "--module",
+      "nodenext",
+      "app.mts",
+      "app.cts",
+    ]);
+    for (
+      const args of [["app.mjs"], ["app.cjs"], ["--no-experimental-require-module", "app.cjs"]]
+    ) {
+      assertEquals(await project.run(["node", ...args]), "1 true 100000 true\n");
+    }
+  }
+}
