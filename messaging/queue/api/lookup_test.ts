@@ -1,8 +1,11 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { SILENT } from "../../../kit/logger.ts";
 import { assertRefused, clusterOf } from "../../../store/_harness.ts";
 import { queue, UnrecoverableError } from "../../mod.ts";
+import { decodeCommand, encodeCommand } from "../core/commands.ts";
+import { Attempt } from "../engine/attempt.ts";
 import { gated, keyLedBy } from "./_harness.ts";
 
 describe("a queue's get", () => {
@@ -66,18 +69,22 @@ describe("an UnrecoverableError", () => {
   class Bounced extends UnrecoverableError {
     name = "Bounced";
   }
-  const unreadable = Object.defineProperty(new UnrecoverableError("x"), "stack", {
-    get() {
-      throw new Error("unreadable");
-    },
+
+  it("is reported as final even if it cannot be read", () => {
+    const unreadable = Object.defineProperty(new UnrecoverableError("x"), "stack", {
+      get() {
+        throw new Error("unreadable");
+      },
+    });
+    const reports = [new Attempt(0, ["x", 1, 7], "", SILENT).failed(unreadable)];
+    const decoded = decodeCommand(encodeCommand({ type: "report", queue: "q", reports }));
+    assertEquals(decoded.reports[0][5], true);
   });
 
   for (const [options, attempts] of [[{}, 1], [{ thread: true }, 1], [{ maxProtocol: 4 }, 3]]) {
     it(`fails its task after ${attempts} of 3 attempts with ${JSON.stringify(options)}`, async () => {
       const { world, members: [a, b] } = await clusterOf("ab", options);
       const errors = { plain: new UnrecoverableError("x"), subclass: new Bounced("x") };
-      // No field of an unreadable error reaches another thread.
-      if (!options.thread) errors.unreadable = unreadable;
       queue(b, "q").work(({ id }) => Promise.reject(errors[id] ?? new Error("x")));
       for (const id of [...Object.keys(errors), "other"]) {
         await queue(a, "q").add(0, { id, key: "k", attempts: 3, backoffMs: 0 });
