@@ -10,8 +10,8 @@ import { Queue } from "../../../kit/pure/queue.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { CommandResponse } from "../core/partition.ts";
-import { closedError, isMistake, isStopped, mayHaveRun } from "./errors.ts";
 import type { Link } from "./link.ts";
+import { closedError, isMistake, isStopped, mayHaveRun, NoHostError } from "./request_errors.ts";
 
 const MAX_BATCH_COMMANDS = 256;
 const MAX_BATCH_LENGTH = 128 * 1024;
@@ -23,6 +23,8 @@ const TIMEOUT_MS = 30_000;
 /** With a member's own retries, this stays within the five minutes for which leaders remember a batch. */
 const MAX_RETRY_AGE_MS = 180_000;
 const MAX_BACKOFF_MS = 1_000;
+/** Takes the place of a command that was given up. The leader refuses it. */
+const NO_COMMAND = "0";
 
 /** The owner of commands. */
 export interface Caller {
@@ -36,6 +38,8 @@ export interface Caller {
 export interface Pending {
   readonly text: string;
   readonly isRead: boolean;
+  /** Whether no later write may share its batch. After a retry, a read is repeated behind those. */
+  readonly precedesWrites: boolean;
   readonly caller: Caller;
   readonly sinceMs: number;
   readonly resolve: (result: unknown) => void;
@@ -92,22 +96,28 @@ export class Channel {
 
   #take(): Pending[] {
     const batch: Pending[] = [];
-    let length = 0;
+    let length = 0, takesWrites = true;
     while (
       this.#waiting.size > 0 && batch.length < MAX_BATCH_COMMANDS && length < MAX_BATCH_LENGTH
     ) {
+      if (!takesWrites && !this.#waiting.at(0)!.isRead) break;
       const pending = this.#waiting.shift();
       this.#waitingLength -= pending.text.length + COMMAND_OVERHEAD_LENGTH;
       if (pending.isSettled) continue;
       batch.push(pending);
       length += pending.text.length;
+      if (pending.precedesWrites) takesWrites = false;
     }
     return batch;
   }
 
-  /** Repeats a batch unchanged while it may have run. @returns The commands that need another batch. */
+  /**
+   * Repeats a batch under its id while it may have run. Each command keeps its position, so the
+   * response to any attempt fits.
+   *
+   * @returns The commands that need another batch.
+   */
   async #send(batch: readonly Pending[], failures: number): Promise<Pending[]> {
-    const text = `[${batch.map(({ text }) => text)}]`;
     const isRead = batch.every(({ isRead }) => isRead);
     const sequence = ++this.#sequence;
     const first = this.#link();
@@ -115,6 +125,7 @@ export class Channel {
     const sender = this.#sender ??= first.uniqueName();
     for (let isOpen = false;; failures++) {
       const link = this.#link();
+      const text = `[${batch.map(({ text, isSettled }) => isSettled ? NO_COMMAND : text)}]`;
       try {
         const request = { kind: "batch", text, isRead, sender, sequence } as const;
         return settle(batch, JSON.parse(await link.waiting(link.send(this.#placement, request))));
@@ -125,9 +136,9 @@ export class Channel {
         await link.waiting(pause(link.clock, Math.min(10 * 2 ** failures, MAX_BACKOFF_MS)));
         // The monotonic clock stands still while a machine sleeps.
         const ageMs = Math.max(link.clock.now() - startedMs, link.wallMs() - startedWallMs);
-        if (isOpen && ageMs < MAX_RETRY_AGE_MS) continue;
-        if (isOpen) this.#fail(batch, error, true, true);
-        return batch.filter(({ isSettled }) => !isSettled);
+        if (isOpen && ageMs >= MAX_RETRY_AGE_MS) this.#fail(batch, error, true, true);
+        const unsettled = batch.filter(({ isSettled }) => !isSettled);
+        if (!isOpen || unsettled.length === 0) return unsettled;
       }
     }
   }
@@ -139,8 +150,11 @@ export class Channel {
       if (pending.isSettled) return;
       if (isStopped(cause)) return pending.reject(closedError("the member or client", cause));
       if (!(isSent && isFinal) && !isMistake(cause) && nowMs - pending.sinceMs < TIMEOUT_MS) return;
-      if (pending.caller.isPatient) pending.caller.report(cause);
-      else pending.reject(withOutcome(cause, isSent && isOpen && !pending.isRead));
+      if (!pending.caller.isPatient) {
+        return pending.reject(withOutcome(cause, isSent && isOpen && !pending.isRead));
+      }
+      pending.caller.report(cause);
+      if (cause instanceof NoHostError) pending.reject(closedError("the member or client", cause));
     };
     for (const pending of batch) fail(pending, true);
     const waiting = this.#waiting;

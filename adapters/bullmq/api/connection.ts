@@ -15,8 +15,8 @@ import {
 import { placementOf } from "../core/records.ts";
 import type { Wait, Wakeup } from "../engine/method.ts";
 import { type Caller, Channel, type Pending } from "./channel.ts";
-import { closedError, isStopped } from "./errors.ts";
 import type { Link } from "./link.ts";
+import { closedError, isStopped, NoHostError } from "./request_errors.ts";
 
 const MAX_COMMAND_LENGTH = 8 * 1024 * 1024;
 /** Below a client's timeout. */
@@ -94,6 +94,8 @@ export class Connection implements Caller {
       const pending: Pending = {
         text,
         isRead: name in READS,
+        // Its result is where a listener's events begin.
+        precedesWrites: name === "announce",
         caller: this,
         sinceMs: this.link().clock.now(),
         resolve: (result) => (end(), resolve(result)),
@@ -146,14 +148,17 @@ export class Connection implements Caller {
     for (let leftMs = wait.timeoutMs; leftMs > 0 && !signal.aborted;) {
       const link = this.link();
       const timeoutMs = Math.min(Math.ceil(leftMs), MAX_POLL_MS);
+      const sentMs = link.clock.now();
       try {
         const wakeup = JSON.parse(await link.send(placementOf(wait.queue), { ...wait, timeoutMs }));
         if (wakeup !== null) return wakeup;
         leftMs -= timeoutMs;
       } catch (error) {
-        if (isStopped(error)) throw closedError("the member or client", error);
+        if (isStopped(error) || error instanceof NoHostError) {
+          throw closedError("the member or client", error);
+        }
         await pauseAtMost(link.clock, POLL_RETRY_MS, signal);
-        leftMs -= POLL_RETRY_MS;
+        leftMs -= Math.max(POLL_RETRY_MS, link.clock.now() - sentMs);
       }
     }
     return null;

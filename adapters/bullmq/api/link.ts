@@ -8,7 +8,7 @@ import type { ClusterClient } from "../../../client/client.ts";
 import type { ClientData } from "../../../client/data/open.ts";
 import { senderOf } from "../../../client/internals.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
-import { internalsOf } from "../../../cluster/internals.ts";
+import { assertNotClosed, internalsOf } from "../../../cluster/internals.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { type Clock, systemClock } from "../../../kit/clock.ts";
@@ -17,6 +17,7 @@ import { Pacer } from "../../../kit/scheduling/pacer.ts";
 import { BULLMQ_CALLS, provideService } from "../engine/endpoint.ts";
 import type { BullmqRequest } from "../engine/method.ts";
 import { createService } from "../engine/service.ts";
+import { NoHostError } from "./request_errors.ts";
 
 const ACTION = "use BullMQ";
 /** Taken now, so that a test's mock of the time ages no batch. */
@@ -47,19 +48,21 @@ export interface Link {
  * @throws {TypeError | ClusterError} For no member or client, or one that cannot store data.
  */
 export function linkTo(host: BullmqHost): () => Link {
+  let member: Cluster | undefined;
   let link = systemLink(() => {
+    if (member !== undefined) assertNotClosed(internalsOf(member, ACTION), ACTION);
     throw new ClusterError("timeout", `Cannot ${ACTION} as the member has not started`);
   });
   const attach = (ready: Cluster | ClusterClient): void => {
     const send = senderOf(ready, ACTION);
     if (send !== undefined) link = clientLink(ready as ClusterClient, send);
-    else whenStarted(ready as Cluster, (started) => link = started);
+    else whenStarted(member = ready as Cluster, (started) => link = started);
   };
   if (typeof (host as PromiseLike<unknown> | undefined)?.then !== "function") {
     attach(host as Cluster | ClusterClient);
   } else {
     Promise.resolve(host).then(attach).catch((cause) => {
-      const error = new TypeError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
+      const error = new NoHostError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
       link = systemLink(() => Promise.reject(error));
     });
   }

@@ -11,6 +11,7 @@ export class LockClock {
   readonly #clock: Clock;
   #originMs: number;
   #commitSinceMs = Infinity;
+  #hasLaterCommit = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -21,14 +22,16 @@ export class LockClock {
     return Math.min(this.#clock.now(), this.#commitSinceMs + STALL_MS) - this.#originMs;
   }
 
-  /** Times a commit, unless an earlier one is being timed. */
+  /** Times a commit, from the end of an earlier one that is being timed. */
   observe(commit: () => Promise<unknown>): void {
-    if (this.#commitSinceMs < Infinity) return;
+    this.#hasLaterCommit = this.#commitSinceMs < Infinity;
+    if (this.#hasLaterCommit) return;
     this.#commitSinceMs = this.#clock.now();
     // The leader is still in the step that appends the change.
     void Promise.resolve().then(commit).then(() => {
       this.#originMs += Math.max(0, this.#clock.now() - this.#commitSinceMs - STALL_MS);
       this.#commitSinceMs = Infinity;
+      if (this.#hasLaterCommit) this.observe(commit);
     });
   }
 }

@@ -31,9 +31,10 @@ export class Waiters {
     this.#view = view;
   }
 
-  wait({ queue, after, timeoutMs }: Wait): Promise<Wakeup> {
+  /** `false`: too many are waiting, so the caller must pause before it asks again. */
+  wait({ queue, after, timeoutMs }: Wait): Promise<Wakeup | false> {
     const wakeup = wakeupOf(this.#view(queue), after);
-    if (wakeup !== null || this.#size >= MAX_WAITERS) return Promise.resolve(wakeup);
+    if (wakeup !== null || this.#size >= MAX_WAITERS) return Promise.resolve(wakeup ?? false);
     const line = this.#lines.get(queue) ?? { waiters: new Set(), cancelRecheck: undefined };
     this.#lines.set(queue, line);
     this.#size++;
