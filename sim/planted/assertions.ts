@@ -179,3 +179,15 @@ export const assertedLivenessBugs: readonly ClusterBug[] = [
     ]),
   ),
 ];
+
+/** For the `bullmq` scenario. */
+export const assertedBullmqBugs: readonly ClusterBug[] = [
+  tripping(
+    "only an active job has a lock",
+    bug("lock-outlasts-attempt", "A job keeps its lock when it leaves the active state.", [
+      "adapters/bullmq/core/queue.ts",
+      "job.fields.lock = undefined;",
+      "",
+    ]),
+  ),
+];
