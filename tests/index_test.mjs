@@ -3,7 +3,12 @@
 // the library once. It needs a list, since it has no permission to read directories.
 import { it } from "node:test";
 import "../adapters/better-auth_test.ts";
+import "../adapters/bullmq/api/channel_test.ts";
+import "../adapters/bullmq/api/link_test.ts";
 import "../adapters/bullmq/core/partition_test.ts";
+import "../adapters/bullmq/engine/leader_test.ts";
+import "../adapters/bullmq/engine/lock_clock_test.ts";
+import "../adapters/bullmq/engine/waiters_test.ts";
 import "../adapters/nestjs-throttler_test.ts";
 import "../advertise/advertise_address_test.ts";
 import "../advertise/first_address_test.ts";
@@ -338,6 +343,7 @@ import "../store/values_test.ts";
 import "../tasks/checks/execute_test.ts";
 import "../tasks/checks/plans_test.ts";
 import "../tasks/checks/schedule_test.ts";
+import "../tasks/failures/bullmq/checks_test.ts";
 import "../tasks/network/checkers_test.ts";
 import "../tasks/network/recovery_test.ts";
 import "../tasks/network/schedule_test.ts";

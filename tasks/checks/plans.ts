@@ -105,7 +105,13 @@ export async function releasePlan(seed: number): Promise<Plan> {
     interop: ["interop --seconds 30 --nodes 50", "interop:grpc"].map((args) =>
       task("exclusive", args, ONLINE)
     ),
-    failures: ["etcd:failures", "postgres:failures", "soak:data", "trials:objects --short"]
+    failures: [
+      "etcd:failures",
+      "postgres:failures",
+      "bullmq:failures",
+      "soak:data",
+      "trials:objects --short",
+    ]
       .map((args) => task("exclusive", args, ONLINE)),
     security: ["noise", "memory", "exit", "proxy Node", "proxy RaftNode", "proxy Cluster"].map((
       args,
