@@ -185,7 +185,7 @@ function bullmq(inventory: Inventory): Markup {
     state[0]!.toUpperCase() + state.slice(1).replace("-", " ")
   );
   const bytes = Math.max(0, ...inventory.memory.map(({ bullmqBytes = 0 }) => bullmqBytes));
-  const aside = markup`<small>up to ${size(bytes)} per member</small>`;
+  const aside = markup`<small>${size(bytes)} on the fullest member</small>`;
   return markup`${head("BullMQ", inventory, ["bullmqQueues"], aside)}
 ${scrolling("BullMQ's queues", facts(["Queue", ...states, "Workers"], rows))}`;
 }
