@@ -76,6 +76,11 @@ export class StoreCalls<V> {
     return this.#context === undefined ? 0 : levelOf(this.#context.state);
   }
 
+  /** `undefined` until the member has started. */
+  get engine(): Engine | undefined {
+    return this.#context;
+  }
+
   /** The member's wall clock, which is virtual with `memory()`. */
   wallMs(): number {
     return this.#context?.wallMs() ?? Date.now();
@@ -103,8 +108,14 @@ export class StoreCalls<V> {
   /** Logs a failure of the cluster that need not fail the request. @throws Any other error. */
   tolerate(message: string, error: unknown): void {
     // By name, as the member may come from another copy of the package.
-    const { name, reason } = Object(error);
+    const { name } = Object(error);
     if (name !== "ClusterError" && name !== "StoppedError") throw error;
+    this.warn(message, error);
+  }
+
+  /** Logs a failure, at most once in 10 s for each reason. */
+  warn(message: string, error: unknown): void {
+    const { name, reason } = Object(error);
     const context = this.#context;
     if (context && this.#throttle.pass(reason ?? name, context.clock.now()) !== undefined) {
       context.logger.warn(message, { store: this.#name, error });

@@ -5,10 +5,11 @@
  */
 import type { Cluster, StoreEntry } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { AWAIT_PENDING_WRITES } from "../store/client/arguments.ts";
+import { AWAIT_PENDING_WRITES, checkedTtlMs } from "../store/client/arguments.ts";
 import { storeKey } from "./_entries.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
+import { LocalLimiter, type LocalLimiterOptions } from "./rate-limit/local_limiter.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 
 export type { AdapterOptions } from "./_options.ts";
@@ -28,11 +29,34 @@ export interface RateLimitStoreOptions extends AdapterOptions {
    * @default {"all"}
    */
   readonly confirm?: "all" | "leader";
+  /**
+   * The fraction of the limit by which a client may exceed it, from 0 to 1. Each member then counts
+   * its share of that excess locally and sends it in batches, so that requests do not wait for the
+   * leader. A client within its limit is never refused. At most `limit × (1 + tolerance)` requests
+   * pass in a window, and each crash can add one share.
+   *
+   * Counting stays exact if the limit is a function, or if `limit × tolerance` is less than the
+   * number of members.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { rateLimitStore } from "@ck/cluster/adapters/rate-limit";
+   * import { rateLimit } from "express-rate-limit";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const store = rateLimitStore(cluster, { name: "api", tolerance: 0.1 });
+   * const middleware = rateLimit({ windowMs: 60_000, limit: 600, store }); // 600 to 660 pass
+   * ```
+   *
+   * @default {0}
+   */
+  readonly tolerance?: number;
 }
 
 /** A client's count in its current window. */
 export interface RateLimitInfo {
-  /** Requests on all members. */
+  /** Requests on all members. With a `tolerance`, those that this member knows of. */
   readonly totalHits: number;
   /** When the window ends, by `Date.now()` even if the member runs in virtual time. */
   readonly resetTime: Date;
@@ -80,13 +104,16 @@ export function rateLimitStore(
   options: RateLimitStoreOptions = {},
 ): RateLimitStore {
   const action = "create a rate limit store";
-  checkArguments(action, cluster, options, ["confirm"]);
-  const { confirm = "all" } = options;
+  checkArguments(action, cluster, options, ["confirm", "tolerance"]);
+  const { confirm = "all", tolerance = 0 } = options;
+  assertRange(action, "tolerance", tolerance, { type: "number", min: 0, max: 1 });
   if (confirm !== "all" && confirm !== "leader") {
     throw new TypeError(misuse(action, "'confirm' must be all or leader", confirm));
   }
   let settings = "";
   let ttlMs = 0;
+  let localOptions: LocalLimiterOptions | undefined;
+  let limiter: LocalLimiter | undefined;
   const open = () =>
     new StoreCalls<number>(cluster, action, (member) => defaultName(member, settings), {
       ...options,
@@ -99,6 +126,12 @@ export function rateLimitStore(
     throw new Error("Cannot use a rate limit store as no limiter has initialized it");
   }
 
+  /** `undefined` without a tolerance, and until the member has started. */
+  function local(): LocalLimiter | undefined {
+    const { engine } = counters();
+    return limiter ??= localOptions && engine && LocalLimiter.of(engine, counters(), localOptions);
+  }
+
   return Object.freeze<RateLimitStore>({
     get prefix() {
       return `${options.name ?? calls?.name ?? ""}\0`;
@@ -108,6 +141,9 @@ export function rateLimitStore(
       settings = `${windowMs}:${typeof limit === "number" ? limit : "dynamic"}`;
       calls ??= open();
       ttlMs = windowMs;
+      localOptions = localOptionsOf(limit, windowMs, tolerance, confirm);
+      limiter = undefined;
+      local();
     },
     async get(key) {
       // Only the leader knows the counts that it has not replicated yet.
@@ -115,19 +151,45 @@ export function rateLimitStore(
       const entry = await counters().run((store, signal) =>
         store.entry(keyOf(key), { signal, ...exact })
       );
-      return entry && infoOf(counters(), entry, 0);
+      if (entry === undefined) return undefined;
+      const unsent = local()?.unsent(keyOf(key), Number(entry.expiresAt)) ?? 0;
+      return infoOf(counters(), { ...entry, value: entry.value + unsent }, 0);
     },
     async increment(key) {
+      const counted = local()?.hit(keyOf(key));
+      const hit = counted instanceof Promise ? await counted : counted;
+      if (hit !== undefined) {
+        return infoOf(counters(), { value: hit.totalHits, expiresAt: new Date(hit.endMs) }, 1);
+      }
       const entry = await counters().run((store, signal) =>
         store.increment(keyOf(key), 1, { ttlMs, confirm, signal })
       );
       return infoOf(counters(), entry, 1);
     },
-    decrement: async (key) => await decrement(counters(), keyOf(key), ttlMs, confirm),
-    resetKey: async (key) =>
-      await counters().run((store, signal) => store.delete(keyOf(key), { signal })),
-    resetAll: async () => void await counters().runLong((store, signal) => store.clear({ signal })),
+    async decrement(key) {
+      if (!local()?.takeBack(keyOf(key))) await decrement(counters(), keyOf(key), ttlMs, confirm);
+    },
+    async resetKey(key) {
+      local()?.delete(keyOf(key));
+      await counters().run((store, signal) => store.delete(keyOf(key), { signal }));
+    },
+    async resetAll() {
+      local()?.clear();
+      await counters().runLong((store, signal) => store.clear({ signal }));
+    },
   });
+}
+
+function localOptionsOf(
+  limit: unknown,
+  windowMs: number,
+  tolerance: number,
+  confirm: "all" | "leader",
+): LocalLimiterOptions | undefined {
+  if (typeof limit !== "number" || checkedTtlMs(windowMs) === 0) return undefined;
+  const excess = Math.floor(limit * tolerance);
+  if (!(excess >= 1 && excess < Infinity)) return undefined;
+  return { limit: Math.floor(limit), windowMs: Math.ceil(windowMs), excess, confirm };
 }
 
 /**

@@ -10,6 +10,8 @@ import "../adapters/bullmq/engine/leader_test.ts";
 import "../adapters/bullmq/engine/lock_clock_test.ts";
 import "../adapters/bullmq/engine/waiters_test.ts";
 import "../adapters/nestjs-throttler_test.ts";
+import "../adapters/rate-limit/core/local_counts_test.ts";
+import "../adapters/rate-limit/tolerance_test.ts";
 import "../advertise/advertise_address_test.ts";
 import "../advertise/first_address_test.ts";
 import "../bench/peers/show_test.ts";

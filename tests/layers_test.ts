@@ -21,7 +21,7 @@ const LAYERS = [
   ["raft"],
   ["coordination"],
   ["store"],
-  ["jobs/core", "messaging/queue/core", "adapters/bullmq/core"],
+  ["jobs/core", "messaging/queue/core", "adapters/bullmq/core", "adapters/rate-limit/core"],
   ["jobs/engine"],
   // Both use the paced loads of jobs.
   ["messaging/queue/engine", "adapters/bullmq/engine"],

@@ -101,6 +101,8 @@ const LEVELS = {
   taskLookups: 5,
   /** A report can fail a task that has attempts left. */
   unrecoverableErrors: 5,
+  /** The operation `count`, with which rate limiters send the requests that they counted locally. */
+  windowCounts: 5,
 } as const;
 
 /** The name of a feature. */

@@ -58,6 +58,7 @@ const RESULTS = {
   touch: isTrue,
   take: textOf,
   increment: textOf,
+  count: textOf,
 };
 
 /** The writes that take one operation. */

@@ -10,6 +10,7 @@ import { claimOf, isRevoked, revokeAll } from "./claims.ts";
 import { CLAIMS } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import { ABSENT, type Operation, readResultOf, type Value } from "./operation.ts";
+import { evaluateCount } from "./window_count.ts";
 
 const PAGE_BYTES = 128 * 1024;
 
@@ -104,6 +105,8 @@ function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
       const result = keptExpiryMs === Infinity ? `[${sum}]` : `[${sum},${keptExpiryMs}]`;
       return { writes: [writeOf(key, String(sum), keptExpiryMs)], result };
     }
+    case "count":
+      return evaluateCount(operation, old, now.wallMs);
     default:
       throw new TypeError(`Cannot evaluate '${type}' as it is not a write`);
   }

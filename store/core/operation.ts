@@ -42,6 +42,8 @@ export const OPERATIONS = [
   "read",
   /** A `set` that requires the key to exist, from protocol 3 on. */
   "replace",
+  /** Adds `argument` to the window that `text` names, from protocol 5 on. */
+  "count",
 ] as const;
 
 /** Makes a `get` wait for its key's uncommitted changes. */

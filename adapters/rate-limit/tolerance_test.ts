@@ -1,0 +1,214 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import express from "express";
+import { rateLimit } from "express-rate-limit";
+import { Hono } from "hono";
+import { rateLimiter } from "hono-rate-limiter";
+import { describe, it } from "node:test";
+import { Cluster } from "../../cluster/mod.ts";
+import { clusterOf, range } from "../../store/_harness.ts";
+import { runtimeOf } from "../../store/wal/_harness.ts";
+import { needs } from "../../tests/_needs.ts";
+import { ODD_KEYS, serve } from "../_harness.ts";
+import { rateLimitStore } from "../rate-limit.ts";
+
+const windowMs = 10_000;
+const LIMIT = 300;
+const SHARE = 10;
+
+function limiterOn(member, limit = LIMIT) {
+  const store = rateLimitStore(member, { name: "api", tolerance: 0.1 });
+  store.init({ windowMs, limit });
+  return store;
+}
+
+/** Three members whose limiters have run for more than a window. */
+async function limiters(options, limit) {
+  const cluster = await clusterOf("abc", options);
+  const stores = cluster.members.map((member) => limiterOn(member, limit));
+  await cluster.members[0].store("api").set("data", 0);
+  await cluster.world.advance(2 * windowMs);
+  return { ...cluster, stores };
+}
+
+const writesOf = (member) => runtimeOf(member).data.stats.of("api").writes.count;
+const stored = (member) => member.store("api").get("ada");
+const passes = async (store) => (await store.increment("ada")).totalHits <= LIMIT;
+
+async function passed(count, storeOf) {
+  let sum = 0;
+  for (const i of range(count)) sum += await passes(storeOf(i));
+  return sum;
+}
+
+async function burst(count, stores) {
+  const results = await Promise.all(range(count).map((i) => passes(stores[i % stores.length])));
+  return results.filter(Boolean).length;
+}
+
+function assertWithinBounds(count) {
+  assert(count >= LIMIT && count <= 1.1 * LIMIT, `${count} requests passed`);
+}
+
+describe("rateLimitStore with a tolerance", () => {
+  it("passes between the limit and its tolerance in each window", async () => {
+    const { world, stores, warnings } = await limiters();
+    const loads = [
+      () => burst(1_000, stores),
+      () => passed(1_000, (i) => stores[i % 3]),
+      () => passed(1_200, (i) => stores[Math.floor(i / 400)]),
+    ];
+    for (const load of loads) {
+      assertWithinBounds(await load());
+      await world.advance(windowMs);
+    }
+    assertEquals(warnings, []);
+  });
+
+  it("waits for the leader only once the share is used", async () => {
+    const { world, members, stores } = await limiters();
+    const at = members.findIndex((member) => !member.isLeader("ada"));
+    world.pause(members[0].leader("ada").name, 1_000);
+    const { clock } = runtimeOf(members[at]);
+    const waitedMs = [];
+    for (const _ of range(SHARE + 1)) {
+      const beforeMs = clock.now();
+      await stores[at].increment("ada");
+      waitedMs.push(clock.now() - beforeMs);
+    }
+    assert(waitedMs.pop() > 900);
+    assertEquals(Math.max(...waitedMs), 0);
+  });
+
+  it("sends batches, and what remains within a few seconds", async () => {
+    const { world, members: [a, b], stores: [store] } = await limiters();
+    const before = writesOf(a);
+    for (const hits of range(103)) {
+      assertEquals((await store.increment("ada")).totalHits, hits + 1);
+      await world.advance(5);
+    }
+    assert(writesOf(a) - before <= 22, `${writesOf(a) - before} writes`);
+    assertEquals([await stored(b), (await store.get("ada")).totalHits], [101, 103]);
+    await world.advance(2_000);
+    assertEquals(await stored(b), 103);
+  });
+
+  it("carries no count into the next window", async () => {
+    const { world, members, stores: [a, b] } = await limiters();
+    await a.increment("ada");
+    await world.advance(8_000);
+    await passed(3, () => a);
+    world.pause("a", 3_000);
+    await world.advance(2_500);
+    await b.increment("ada");
+    await world.advance(5_000);
+    assertEquals(await stored(members[1]), 1);
+  });
+
+  it("counts exactly if the limit is small or unknown, or the protocol is older", async () => {
+    for (const [options, limit] of [[{}, 29], [{}, () => LIMIT], [{ maxProtocol: 4 }, LIMIT]]) {
+      const { stores } = await limiters(options, limit);
+      for (const i of range(12)) {
+        assertEquals((await stores[i % 3].increment("ada")).totalHits, i + 1);
+      }
+    }
+  });
+
+  it("sends its share at close(), and gives a successor none beyond the limit", async () => {
+    const { world, members: [a, b], stores, join } = await limiters();
+    await stores[0].increment("ada");
+    await world.advance(100);
+    await passed(3, () => stores[0]);
+    await a.close();
+    assertEquals(await stored(b), 4);
+    await assertRejects(() => stores[0].increment("ada"), Error, "stopped");
+    await burst(LIMIT, [stores[1]]);
+    assertEquals(await burst(50, [limiterOn(await join("a"))]), 0);
+  });
+
+  it("has one share for equal limiters of a member", async () => {
+    const { members, stores } = await limiters();
+    await burst(2 * LIMIT, [stores[0]]);
+    assertEquals(await burst(100, range(5).map(() => limiterOn(members[1]))), SHARE);
+  });
+
+  it("refuses with a message a second, and notices a reset by another member", async () => {
+    const { world, members: [member], stores: [a, b] } = await limiters();
+    await burst(2 * LIMIT, [a]);
+    await world.advance(1_000);
+    await a.increment("ada");
+    await world.advance(10);
+    const before = writesOf(member);
+    for (const _ of range(40)) {
+      assertEquals(await burst(50, [a]), 0);
+      await world.advance(100);
+    }
+    assert(writesOf(member) - before <= 5, `${writesOf(member) - before} writes`);
+    await b.resetKey("ada");
+    await world.advance(2_000);
+    assert(await passes(a));
+  });
+
+  it("takes requests back, and resets its own counts at once", async () => {
+    const { world, members, stores: [a] } = await limiters();
+    for (const _ of range(2 * LIMIT)) {
+      assertEquals((await a.increment("ada")).totalHits, 1);
+      await a.decrement("ada");
+    }
+    await burst(2 * LIMIT, [a]);
+    await a.resetKey("ada");
+    assertEquals((await a.increment("ada")).totalHits, 1);
+    await passed(20, () => a);
+    await a.resetAll();
+    assertEquals((await a.increment("ada")).totalHits, 1);
+    await world.advance(2_000);
+    assertEquals(await stored(members[1]), 1);
+  });
+
+  it("counts odd keys, logs a failed batch, and refuses an invalid tolerance", async () => {
+    const { world, members: [member], stores: [a, b], warnings } = await limiters();
+    for (const key of ODD_KEYS) await a.increment(key);
+    await world.advance(100);
+    for (const key of ODD_KEYS) assertEquals((await b.get(key)).totalHits, 1);
+    await member.store("api").set("ada", "no counter");
+    await assertRejects(() => passed(SHARE + 1, () => a), TypeError, "not a number");
+    assertEquals(warnings, ["a rate limiter could not send its counts"]);
+    for (const tolerance of [-0.1, 10, NaN, "0.1", null]) {
+      assertThrows(() => rateLimitStore(member, { tolerance }), Error, "tolerance");
+    }
+  });
+});
+
+describe("a tolerance with the libraries", needs("net", "env", "read"), () => {
+  it("gives a refused request no credit with skipFailedRequests", async () => {
+    const { stores } = await limiters();
+    const apps = stores.map((store) =>
+      new Hono().use(rateLimiter({
+        windowMs,
+        limit: LIMIT,
+        skipFailedRequests: true,
+        keyGenerator: () => "ada",
+        store,
+      })).get("/", (c) => c.text("ok"))
+    );
+    let count = 0;
+    for (const i of range(600)) count += (await apps[i % 3].request("/")).ok;
+    assertWithinBounds(count);
+  });
+
+  it("limits Express on a member with a thread that is still joining", async () => {
+    const joining = Cluster.join({ listen: "127.0.0.1:0", logger: false, thread: true });
+    const store = rateLimitStore(joining, { name: "api", tolerance: 0.5 });
+    const limiter = rateLimit({ windowMs: 600_000, limit: 40, store, keyGenerator: () => "ada" });
+    await using server = await serve(express().use(limiter, (_req, res) => res.end()));
+    await using member = await joining;
+    let count = 0;
+    for (const _ of range(60)) {
+      const response = await fetch(server.url);
+      await response.text();
+      count += response.ok;
+    }
+    assertEquals(count, 40);
+    assert(await stored(member) < 60, "no request was counted locally");
+  });
+});
