@@ -1,0 +1,79 @@
+import { bug, type ClusterBug } from "../../planted/cluster.ts";
+import { Limits } from "../limits/workload.ts";
+import type { Scenario } from "../scenario.ts";
+import { mixedVersions } from "../store/mixed_versions.ts";
+
+const CORE = "adapters/rate-limit/core/local_counts.ts";
+const DRIVER = "adapters/rate-limit/local_limiter.ts";
+const LEADER = "store/core/window_count.ts";
+
+const tripping = (trips: string, bugs: readonly ClusterBug[]): ClusterBug[] =>
+  bugs.map((one) => ({ ...one, trips }));
+
+const bugs: readonly ClusterBug[] = [
+  ...tripping("counted too high", [
+    bug("window-name-ignored", "A late batch is added to the next window.", [
+      LEADER,
+      ": namedMs === endMs",
+      ": true",
+    ]),
+    bug("late-proposal-counted", "A client's first hits are added to a later window.", [
+      LEADER,
+      "? namedMs >= endMs",
+      "? true",
+    ]),
+    bug("failed-batch-repeated", "A batch with an unknown outcome is sent again.", [
+      CORE,
+      "return this.#lose(client, hits);",
+      "return void (client.unsent += hits);",
+    ]),
+    bug("window-end-trusted", "A member counts in a window until it has certainly ended.", [
+      CORE,
+      "const isLocal = nowMs < client.earliestEndMs &&",
+      "const isLocal = client.earliestEndMs > -Infinity &&",
+    ]),
+  ]),
+  ...tripping("too many passed", [
+    bug("share-not-divided", "Each member takes the whole tolerance.", [
+      DRIVER,
+      "excess / this.#memberCount",
+      "excess",
+    ]),
+    bug("batch-frees-share", "Hits in flight do not use the share.", [
+      CORE,
+      ": client.pending + client.lost <",
+      ": client.unsent + client.lost <",
+    ]),
+    bug("lost-hits-forgotten", "Hits that were not counted free the share.", [
+      CORE,
+      "client.lost += hits;",
+      "",
+    ]),
+    bug("open-window-evicted", "An idle client is dropped before its window ends.", [
+      CORE,
+      "let batches = 0;",
+      "let batches = 0;\n" +
+      "    for (const [key, { batch }] of this.#clients) if (!batch) this.delete(key);",
+    ]),
+  ]),
+  ...tripping("reset was not noticed", [
+    bug("old-count-refuses", "A count of any age refuses requests.", [
+      CORE,
+      "nowMs - client.countedMs < MAX_COUNT_AGE_MS",
+      "client.countedMs > -Infinity",
+    ]),
+  ]),
+  ...tripping("close() lost", [
+    bug("share-kept-at-close", "A member that closes does not send its share.", [
+      CORE,
+      "const isSmaller = share < this.#share;\n    this.#share = share;",
+      "const isSmaller = false;\n    if (share > 0) this.#share = share;\n    else this.clear();",
+    ]),
+  ]),
+];
+
+/** A rate limiter with a tolerance on every member, sometimes during an upgrade. */
+export const scenario: Scenario = {
+  workloads: (world) => [mixedVersions(world), new Limits(world)],
+  bugs,
+};
