@@ -133,8 +133,9 @@ export class LocalCounts {
     if (nowMs >= client.latestEndMs) client.forgetWindow();
     if (nowMs >= client.lostUntilMs) client.lost = 0;
     if (client.isProposed && client.batch === undefined) {
-      client.endMs = Math.floor(wallMs) + this.#options.windowMs;
-      if (isAtLimit) client.earliestEndMs = -Infinity;
+      const { windowMs } = this.#options;
+      client.endMs = Math.floor(wallMs) + windowMs;
+      client.earliestEndMs = isAtLimit ? -Infinity : nowMs + windowMs * (1 - MAX_DRIFT);
     }
     const totalHits = client.count + client.pending + 1;
     const isRefused = totalHits > this.#options.limit;

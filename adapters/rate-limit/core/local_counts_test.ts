@@ -52,9 +52,14 @@ describe("LocalCounts", () => {
   it("gives no new share for hits that a late response cannot place in a window", () => {
     const { counts, sent, hits } = table();
     hits(1, 0);
-    hits(3, 1.1 * windowMs);
-    counts.settle(sent.pop(), { ...opened, remainingMs: 0.1 * windowMs }, 1.1 * windowMs);
-    assertEquals(hits(2, 1.3 * windowMs), [1, 0]);
+    hits(3, 0.5 * windowMs);
+    counts.settle(sent.pop(), { ...opened, remainingMs: 0.1 * windowMs }, 0.5 * windowMs);
+    assertEquals(hits(2, 0.7 * windowMs), [1, 0]);
+  });
+
+  it("does not extend a window that no leader has confirmed", () => {
+    const { hits } = table();
+    assertEquals([...hits(2, 0), ...hits(1, windowMs)], [1, 2, 0]);
   });
 });
 
