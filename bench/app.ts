@@ -1,10 +1,10 @@
 /**
  * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--warmup SECONDS] [--release NAME]… [--soak MINUTES]`: requests a second of
- * `examples/without-redis` on the built package, with leader-confirmed and exact rate limits, of the same example in each `--release`, and of
+ * `examples/without-redis` on the built package, with tolerant and exact rate limits, of the same example in each `--release`, and of
  * its Redis version, with three copies each and 1,000 users. Redis is one `redis-server` without replicas or persistence.
  *
  * The versions take turns in slices of 500 ms. Each warms up for 40 s, and then runs three rounds of 8 s, whose medians are printed.
- * A slice ends when all its tasks are done and all its broadcasts have arrived.
+ * With `--warmup 16 --seconds 4` a run takes about two minutes. A slice ends when all its tasks are done and all its broadcasts have arrived.
  *
  * `--soak` runs the cluster version under a steady load instead, prints each copy's heap after GC and its RSS, and fails if they grow by
  * 5 % and 10 % from the middle third to the last. Give it at least 5 minutes, since entries accumulate for the first one.
@@ -34,6 +34,14 @@ const ACTION = "measure the example";
 /** A version never waits so long for its turn that its servers close their idle connections. */
 const SLICE_MS = 500;
 const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
+const TOLERANT = "cluster, limits with a tolerance";
+const EXACT = "cluster, exact limits";
+const PROMISES = {
+  [TOLERANT]:
+    "from the limit to 1.1 times the limit; a crash can add one copy's share of that tenth",
+  [EXACT]: "exactly the limit, also if a copy crashes",
+  Redis: "exactly the limit while Redis runs; its crash loses all counts",
+};
 const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
@@ -112,8 +120,8 @@ if (soakMs > 0) {
   const projects = await installedProjects(releases);
   await using cleanup = new AsyncDisposableStack();
   const versions: Record<string, Version> = {
-    "cluster, leader-confirmed limits": await start(cleanup, {}, projects.current),
-    "cluster, exact limits": await start(cleanup, { EXACT_LIMITS: "1" }, projects.current),
+    [TOLERANT]: await start(cleanup, {}, projects.current),
+    [EXACT]: await start(cleanup, { EXACT_LIMITS: "1" }, projects.current),
   };
   for (const [name, project] of projects.releases) {
     versions[`cluster of ${name}`] = await start(cleanup, {}, project);
@@ -140,4 +148,6 @@ if (soakMs > 0) {
     const medians = figures[0]!.map((_, column) => median(figures.map((one) => one[column]!)));
     row(name, title, ...medians, await used("rssBytes") / MIB);
   }
+  head("version", "requests of a user that pass in a window");
+  for (const cells of Object.entries(PROMISES)) row(...cells);
 }

@@ -15,6 +15,7 @@ import { type Release, RELEASES } from "../tests/released/releases.ts";
 const PROGRAMS = [
   "bench/data/load.ts",
   "bench/data/writer.ts",
+  "bench/requests/copy.ts",
   "tests/support/app/copy.ts",
   "tests/support/program.ts",
   "tests/support/remote.ts",

@@ -41,10 +41,7 @@ describe(
   needs("net", "read", "write", "run", "env", "sys"),
   () => {
     it("keeps every feature working when one of three copies is killed under load", async (t) => {
-      await using copies = await startCopies(process.execPath, {
-        API_LIMIT: "1e9",
-        EXACT_LIMITS: "1",
-      });
+      await using copies = await startCopies(process.execPath, { API_LIMIT: "1e9" });
       const [a, b, c] = copies.ports;
       const cookies = await Promise.all(USERS.map(async (user) => {
         using connection = new Connection(a);

@@ -15,15 +15,15 @@ const cluster = await Cluster.join({
   ...(connectionString &&
     { clusterName: "without-redis", coordination: postgres({ connectionString, persist: true }) }),
 });
-// As on a Redis with asynchronous replicas, a crash may forget the last few requests.
-const confirm = process.env.EXACT_LIMITS ? "all" : "leader";
+// A user may exceed a limit by a tenth, so that requests need not wait for another copy.
+const tolerance = process.env.EXACT_LIMITS ? 0 : 0.1;
 
 await serve({
   sessions: sessionStore(cluster, { touchAfterMs: 30_000 }), // expires after 30 to 30.5 idle minutes
   cache: keyvStore(cluster, { name: "cache", evict: "lru" }),
   results: keyvStore(cluster),
   socketAdapter: createAdapter(cluster),
-  limits: (name) => rateLimitStore(cluster, { name, confirm }),
+  limits: (name) => rateLimitStore(cluster, { name, tolerance }),
   tasks<T>(name: string, handle: (data: T) => Promise<void>) {
     const tasks = queue<T>(cluster, name);
     tasks.work(({ data }) => handle(data), { concurrency: 10 });

@@ -16,12 +16,14 @@ export interface Copies extends AsyncDisposable {
  * Resolves when all serve and, in a cluster, each leads its share. `REDIS_URL` selects the Redis version.
  *
  * @param project A folder with the example and an installed package, to run instead of the sources.
+ * @param program Another server than the example, relative to the project.
  */
 export async function startCopies(
   runtime: string,
   settings: Readonly<Record<string, string>>,
   count: number = 3,
   project?: URL,
+  program: string = "tests/support/app/copy.ts",
 ): Promise<Copies> {
   const free = await freePorts(2 * count);
   const [ports, addrs] = [
@@ -32,7 +34,7 @@ export async function startCopies(
   const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };
   const programs = ports.map((port, at) =>
     Program.of(
-      new URL("tests/support/app/copy.ts", project ?? new URL("../../../", import.meta.url)),
+      new URL(program, project ?? new URL("../../../", import.meta.url)),
       {
         runtime,
         isInstalled: project !== undefined,

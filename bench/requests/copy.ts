@@ -1,0 +1,83 @@
+/**
+ * One copy of the route that `bench:requests` loads. `REDIS_URL` selects Redis; otherwise it joins a
+ * cluster, and its limiter has the tolerance `TOLERANCE`.
+ *
+ * @module
+ */
+import process from "node:process";
+import { Hono } from "hono";
+import { serveCalls } from "../../tests/support/remote.ts";
+
+const LIMIT = 60_000;
+const WINDOW_MS = 600_000;
+const RENDER_MS = 20;
+const SESSION = { user: "ada", roles: ["reader"], cookie: { maxAge: 1_800_000 } };
+const { PORT, REDIS_URL, TOLERANCE } = process.env;
+
+interface Backend {
+  get(key: string): Promise<unknown>;
+  set(key: string, value: unknown): Promise<unknown>;
+  /** Resolves to the client's count. */
+  hit(key: string): Promise<number>;
+}
+
+async function onRedis(): Promise<Backend> {
+  const { Redis } = await import("ioredis");
+  const redis = new Redis(REDIS_URL!, { enableAutoPipelining: true });
+  redis.defineCommand("hit", {
+    numberOfKeys: 1,
+    lua: `local n = redis.call("INCR", KEYS[1])
+      if n == 1 then redis.call("PEXPIRE", KEYS[1], ${WINDOW_MS}) end
+      return n`,
+  });
+  return {
+    get: async (key) => JSON.parse(await redis.get(key) ?? "null"),
+    set: (key, value) => redis.set(key, JSON.stringify(value)),
+    hit: (key) => (redis as unknown as Backend).hit(`hits:${key}`),
+  };
+}
+
+async function onCluster(): Promise<Backend> {
+  const { Cluster } = await import("@ck/cluster");
+  const { rateLimitStore } = await import("@ck/cluster/adapters/rate-limit");
+  const cluster = await Cluster.join();
+  const data = cluster.store("data");
+  const limits = rateLimitStore(cluster, { name: "api", tolerance: Number(TOLERANCE) });
+  limits.init({ windowMs: WINDOW_MS, limit: LIMIT });
+  return {
+    get: (key) => data.get(key),
+    set: (key, value) => data.set(key, value),
+    hit: async (key) => (await limits.increment(key)).totalHits,
+  };
+}
+
+const { get, set, hit } = await (REDIS_URL === undefined ? onCluster() : onRedis());
+const { fetch } = new Hono().get("/:user", async (c) => {
+  const user = c.req.param("user");
+  if (!await get(`session:${user}`)) return c.text("", 401);
+  return await hit(user) > LIMIT ? c.text("", 429) : c.json(await get(`page:${user}`) as object);
+});
+
+const address = { hostname: "127.0.0.1", port: Number(PORT) };
+const { Bun } = globalThis as { Bun?: { serve(options: object): unknown } };
+if ("Deno" in globalThis) Deno.serve({ ...address, onListen() {} }, (request) => fetch(request));
+else (Bun ?? await import("@hono/node-server")).serve({ ...address, fetch });
+
+/** Blocks the event loop half of the time, without taking a processor from the other copies. */
+const cell = new Int32Array(new SharedArrayBuffer(4));
+let timer: ReturnType<typeof setTimeout> | undefined;
+function renderSoon(): void {
+  timer = setTimeout(() => {
+    Atomics.wait(cell, 0, 0, RENDER_MS);
+    renderSoon();
+  }, Math.random() * 2 * RENDER_MS);
+}
+
+serveCalls({
+  fill: (users: number) =>
+    Promise.all(Array.from({ length: users }, async (_, i) => {
+      await set(`session:${i}`, SESSION);
+      await set(`page:${i}`, { title: "t".repeat(200) });
+    })),
+  render: (isOn: boolean) => isOn ? renderSoon() : clearTimeout(timer),
+});
