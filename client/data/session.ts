@@ -21,6 +21,8 @@ import { Link } from "./link.ts";
 const DIRECT_DIAL_TIMEOUT_MS = 500;
 /** A request's destination is dialled at most this often. */
 const DETOUR_MS = 2_000;
+/** By then the stream of a silent member has closed, so a destination that is still connected works. */
+const SUSPECT_MS = 10_000;
 
 /** A response to a request that was executed. */
 export type Served = ClientResponse & { readonly type: "result" | "conflict" };
@@ -57,6 +59,7 @@ export class Session {
   #preferred: string | undefined;
   /** The address at which a request last timed out. Its stream may stay open for seconds more. */
   #suspect: string | undefined;
+  #suspectUntilMs = -Infinity;
 
   /** @param lowLatency Whether to try a plain TCP stream before HTTP. */
   constructor(context: ClientContext, lowLatency: boolean = false) {
@@ -93,6 +96,7 @@ export class Session {
             if (this.#preferred === addr) this.#preferred = undefined;
             if (scope.ended !== "timeout") return;
             this.#suspect = addr;
+            this.#suspectUntilMs = performance.now() + SUSPECT_MS;
             throw failure(failures.get(addr)!.reason);
           };
           const link = await scope.run(() => this.#link(addr)).catch(failed);
@@ -150,6 +154,9 @@ export class Session {
     const members = cache.view.members.filter(({ live }) => live && settings.discover);
     const first = this.#preferred === undefined ? [] : [this.#preferred];
     if (settings.discover && destination !== undefined && this.#isConnected(destination)) {
+      if (destination === this.#suspect && performance.now() >= this.#suspectUntilMs) {
+        this.#suspect = undefined;
+      }
       first.unshift(destination);
     }
     const all = new Set([...first, ...this.#endpoints, ...members.map(({ addr }) => addr)]);

@@ -28,6 +28,7 @@ describe("OrderedSet", () => {
         assertEquals(set.countBelow(score), model.filter((one) => one.score < score).length);
         assertEquals(set.range(start, end, true), model.slice(start, end + 1));
         assertEquals(set.range(start, end, false), model.toReversed().slice(start, end + 1));
+        assertEquals(set.range(0, 0, true), model.slice(0, 1));
         assertEquals(set.range(-3, -2, true), model.slice(-3, -1));
         assertEquals([...set.from()], model);
       }

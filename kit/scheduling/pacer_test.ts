@@ -50,6 +50,20 @@ function loop() {
 }
 
 describe("Pacer", () => {
+  it("ends a slice after exactly 25 ms, and resumes one waiter at a time", async () => {
+    const own = loop();
+    assert(own.pacer.hasTime);
+    own.nowMs = 25;
+    assert(!own.pacer.hasTime);
+    own.turn();
+    const ran = [];
+    for (let i = 0; i < 3; i++) {
+      own.pacer.resume(() => queueMicrotask(() => ran.push(own.nowMs += 30)));
+    }
+    await settle();
+    assertEquals(ran, [55]);
+  });
+
   it("gives an idle member its results and errors in the same turn", async () => {
     const { pacer } = loop();
     assertEquals(await pacer.pace(Promise.resolve(1)), 1);

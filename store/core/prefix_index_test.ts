@@ -92,5 +92,7 @@ describe("PrefixIndexes", () => {
     const usage = new Usage();
     pages(filled(31, usage), "user1:");
     assertEquals(usage.prefixIndexBytes, 0);
+    pages(filled(32, usage), "user1:");
+    assertEquals(usage.prefixIndexBytes, 32 * 32);
   });
 });

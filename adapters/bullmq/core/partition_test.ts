@@ -251,6 +251,7 @@ describe("BullmqPartition", () => {
       ..."113336",
     ]);
     assertEquals([add(50, { replace: true }), add(49), add(1)], [..."779"]);
+    assertEquals([add(50, { replace: true, extend: true }), add(99)], ["10", "10"]);
   });
 
   it("on a full member refuses adds and holds schedulers, but completes jobs", () => {
@@ -330,6 +331,52 @@ describe("BullmqPartition", () => {
     partition.add(1);
     assertEquals(partition.events().length, 4);
     assertEquals(partition.run("trimEvents", 2), { count: 2, hasMore: false });
+  });
+
+  it("splits events into bounded entries and pages", () => {
+    const partition = new TestPartition();
+    const firstPage = (after) => partition.core.view("q", partition.now).events.after(after);
+    partition.add(600);
+    assertEquals(firstPage("0").length, 1_000);
+    const [cursor] = partition.events().at(-1);
+    const large = ["publish", "q", "news", ["text", "x".repeat(600_000)], 10_000];
+    partition.batch([large, large, large]);
+    assertEquals(firstPage(cursor).length, 2);
+  });
+
+  it("reads a job's log in both directions, and clears it", () => {
+    const partition = new TestPartition();
+    partition.add(1);
+    for (const row of "abcd") partition.run("addLog", "1", row, 3);
+    const logs = (...range) => partition.run("logs", "1", ...range);
+    assertEquals([logs(0, 1, true).logs, logs(0, 1, false).logs], [["b", "c"], ["d", "c"]]);
+    partition.run("clearLogs", "1", 1);
+    assertEquals(logs(0, -1, true), { logs: ["d"], count: 1 });
+  });
+
+  it("lets a worker fail a parent at once, also a delayed one, and forgets that at a retry", () => {
+    for (const state of [{ hasChildren: true }, { delay: 9_000 }]) {
+      const partition = new TestPartition();
+      const child = newJob({ id: "c", parent: { id: "p", queueKey: "q", fpof: true } });
+      const flow = [newJob({ id: "p", ...state }), child].map((job) => ({ queue: "q", job }));
+      partition.run("addFlow", flow);
+      partition.finish(partition.claim().id, { state: "failed" });
+      assertEquals(partition.claim().job.fields.deferredFailure, "child q:c failed");
+      partition.finish("p", { state: "failed" });
+      partition.run("retryFinished", "p", "failed", {});
+      assertEquals(partition.claim().job.fields.deferredFailure, undefined);
+    }
+  });
+
+  it("deletes a finished job once it has reached its retention's age", () => {
+    const partition = new TestPartition();
+    const kept = [0, 999, 1].map((afterMs) => {
+      partition.advance(afterMs);
+      partition.add(1);
+      partition.finish(partition.claim().id, { retention: { age: 1 } });
+      return partition.ids("completed").join();
+    });
+    assertEquals(kept, ["1", "1,2", "2,3"]);
   });
 
   it("counts finished jobs by the minute", () => {

@@ -274,7 +274,7 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "clear-ignores-prefix",
     "A page includes keys of other prefixes.",
-    "core/evaluate",
+    "core/prefix_indexes",
     "key.startsWith(prefix)",
     "true",
   ),
