@@ -7,6 +7,7 @@
 
 /** Seeds that once failed, by scenario. CI runs them all, beside those in the scenarios' tests. */
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  etcd: [11001070],
   lasting: [5013, 5029],
   members: [1276, 2611],
   network: [8210058, 8210164, 9203235, 9203239],

@@ -15,7 +15,7 @@ export const scenario: Scenario = {
       what: "A grant is offered before it is stored.",
       patches: [{
         file: "jobs/engine/scheduler.ts",
-        search: "if (!await store.committed(after)) return;",
+        search: "!await store.committed(after) || ",
         replace: "",
       }],
     },
