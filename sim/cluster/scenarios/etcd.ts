@@ -75,7 +75,7 @@ class EtcdFaults implements Workload {
     this.#world.report("etcd-outage");
     this.model.untilMs.away = time.nowMs + 1.5 * TIMES.evictAfterMs;
     // A member that was recently slow has a longer lease on record.
-    const records = [...living.values()].flatMap(({ strategy }) => strategy!.state.members);
+    const records = [...living.values()].flatMap(({ state }) => state?.members ?? []);
     await this.#wait(1.1 * Math.max(TIMES.leaseMs, ...records.map(({ leaseMs = 0 }) => leaseMs)));
     if ([...living.values()].some(({ strategy }) => strategy!.holdsLease)) {
       return "leads without etcd";

@@ -115,8 +115,8 @@ export const scenario: Scenario = {
       "A last attempt is repeated although its failure was reported.",
       [
         CORE,
-        "this.#fail(index, task, report[3], step, report[4]);",
-        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, report[3], step, report[4]);",
+        "this.#fail(index, task, report[3], step, report[4], isFinal);",
+        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, report[3], step, report[4], isFinal);",
       ],
     ),
     bug(
