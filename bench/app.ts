@@ -3,6 +3,8 @@
  * `examples/without-redis` on the built package, with tolerant and exact rate limits, of the same example in each `--release`, and of
  * its Redis version, with three copies each and 1,000 users. Redis is one `redis-server` without replicas or persistence.
  *
+ * The limits are so high that no request is refused, so the tolerance also applies to the limit on messages.
+ *
  * The versions take turns in slices of 500 ms. Each warms up for 40 s, and then runs three rounds of 8 s, whose medians are printed.
  * With `--warmup 16 --seconds 4` a run takes about two minutes. A slice ends when all its tasks are done and all its broadcasts have arrived.
  *

@@ -11,7 +11,7 @@ import { rootFolder } from "./runtimes.ts";
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
   /^(examples|tests\/embedding)\//,
-  /^adapters\/(bullmq|bullmq\/(monitoring|parity)|calls|express-session|keyv|rate-limit|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
+  /^adapters\/(bullmq|bullmq\/(monitoring|parity)|calls|express-session|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/(data|channel|locks))_test/,

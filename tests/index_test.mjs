@@ -11,7 +11,6 @@ import "../adapters/bullmq/engine/lock_clock_test.ts";
 import "../adapters/bullmq/engine/waiters_test.ts";
 import "../adapters/nestjs-throttler_test.ts";
 import "../adapters/rate-limit/core/local_counts_test.ts";
-import "../adapters/rate-limit/tolerance_test.ts";
 import "../advertise/advertise_address_test.ts";
 import "../advertise/first_address_test.ts";
 import "../bench/peers/show_test.ts";
@@ -402,6 +401,7 @@ for (
     "adapters/calls_test.ts",
     "adapters/express-session_test.ts",
     "adapters/keyv_test.ts",
+    "adapters/rate-limit/tolerance_test.ts",
     "adapters/rate-limit_test.ts",
     "adapters/rate-limiter-flexible_test.ts",
     "adapters/socket.io/parity_test.ts",
