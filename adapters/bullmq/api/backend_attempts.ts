@@ -8,8 +8,7 @@ import type {
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { Attempt } from "../core/attempts.ts";
 import type { Claim, Claimed } from "../core/claims.ts";
-import type { FinishedState } from "../core/records.ts";
-import { NO_TOKEN } from "../core/transitions.ts";
+import { type FinishedState, NO_TOKEN } from "../core/records.ts";
 import { BackendReads } from "./backend_reads.ts";
 import { checked, errorOf } from "./errors.ts";
 import { jobJsonOf, numberOf, retentionOf } from "./jobs.ts";

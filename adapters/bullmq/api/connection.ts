@@ -5,13 +5,7 @@
  */
 import { ClusterError } from "../../../coordination/errors.ts";
 import { pauseAtMost, within } from "../../../kit/scheduling/clock_waits.ts";
-import {
-  type ArgumentsOf,
-  READS,
-  type Reads,
-  type ResultOf,
-  type Writes,
-} from "../core/commands.ts";
+import type { ArgumentsOf, Reads, ResultOf, Writes } from "../core/commands.ts";
 import { placementOf } from "../core/records.ts";
 import type { Wait, Wakeup } from "../engine/method.ts";
 import { type Caller, Channel, type Pending } from "./channel.ts";
@@ -26,6 +20,26 @@ const CLOSE_TIMEOUT_MS = 1_000;
 const REPORT_INTERVAL_MS = 30_000;
 /** Idle channels are dropped beyond this number. */
 const MAX_CHANNELS = 1_024;
+
+/** Listed again, so that a client need not load the commands. */
+const READS: Readonly<Record<keyof Reads, true>> = {
+  job: true,
+  counts: true,
+  priorityCounts: true,
+  range: true,
+  children: true,
+  logs: true,
+  metrics: true,
+  meta: true,
+  isMaxed: true,
+  limiter: true,
+  holder: true,
+  scheduler: true,
+  renewLocks: true,
+  announce: true,
+  leave: true,
+  listeners: true,
+};
 
 export type Commands = Reads & Writes;
 

@@ -14,9 +14,8 @@ import { ClusterError } from "../../../coordination/errors.ts";
 import { type Clock, systemClock } from "../../../kit/clock.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
-import { BULLMQ_CALLS, provideService } from "../engine/endpoint.ts";
+import { BULLMQ_CALLS, preloadService } from "../engine/endpoint.ts";
 import type { BullmqRequest } from "../engine/method.ts";
-import { createService } from "../engine/service.ts";
 import { NoHostError } from "./request_errors.ts";
 
 const ACTION = "use BullMQ";
@@ -53,19 +52,23 @@ export function linkTo(host: BullmqHost): () => Link {
     if (member !== undefined) assertNotClosed(internalsOf(member, ACTION), ACTION);
     throw new ClusterError("timeout", `Cannot ${ACTION} as the member has not started`);
   });
+  const fail = (cause: Error | undefined): void => {
+    const error = new NoHostError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
+    link = systemLink(() => Promise.reject(error));
+  };
   const attach = (ready: Cluster | ClusterClient): void => {
     const send = senderOf(ready, ACTION);
-    if (send !== undefined) link = clientLink(ready as ClusterClient, send);
-    else whenStarted(member = ready as Cluster, (started) => link = started);
+    if (send !== undefined) return void (link = clientLink(ready as ClusterClient, send));
+    internalsOf(member = ready as Cluster, ACTION).assertConsensus(ACTION);
+    const use = () => whenStarted(member!, (started) => link = started);
+    // Virtual time would not wait for the import.
+    const loading = preloadService();
+    if (loading === undefined) use();
+    else loading.then(use).catch(fail);
   };
   if (typeof (host as PromiseLike<unknown> | undefined)?.then !== "function") {
     attach(host as Cluster | ClusterClient);
-  } else {
-    Promise.resolve(host).then(attach).catch((cause) => {
-      const error = new NoHostError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
-      link = systemLink(() => Promise.reject(error));
-    });
-  }
+  } else Promise.resolve(host).then(attach).catch(fail);
   return () => link;
 }
 
@@ -91,9 +94,7 @@ function clientLink(client: ClusterClient, send: ClientData["send"]): Link {
 }
 
 function whenStarted(cluster: Cluster, use: (link: Link) => void): void {
-  const { assertConsensus, onStart, running, waiting } = internalsOf(cluster, ACTION);
-  assertConsensus(ACTION);
-  provideService(createService);
+  const { onStart, running, waiting } = internalsOf(cluster, ACTION);
   onStart((engine: Engine) =>
     use({
       clock: engine.clock,

@@ -5,8 +5,8 @@
  */
 import type { Queue } from "./queue.ts";
 import { type JobText, readJob } from "./reads.ts";
-import { KIND } from "./records.ts";
-import { enqueueFirst, holderOf, lock, NO_TOKEN, promoteDue } from "./transitions.ts";
+import { KIND, NO_TOKEN } from "./records.ts";
+import { enqueueFirst, holderOf, lock, promoteDue } from "./transitions.ts";
 
 /** On a full member the first delayed job may have to wait, so workers look again only this often. */
 const FULL_POLL_MS = 1_000;

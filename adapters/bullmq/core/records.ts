@@ -46,6 +46,9 @@ export type FinishedState = "completed" | "failed";
 export const CHILD_STATES = ["unprocessed", "processed", "ignored", "failed"] as const;
 export type ChildState = typeof CHILD_STATES[number];
 
+/** The token of a caller that takes no lock, and overrides any. */
+export const NO_TOKEN = "0";
+
 /** A job's parent, and what the job's failure does to it. */
 export interface Parent {
   readonly id: string;

@@ -46,7 +46,8 @@ export function removeAndTell(job: Job): void {
 /** Whether a job is the next iteration of a scheduler, which would end without it. */
 export function isNextIteration({ queue, id, fields: { repeatJobKey } }: Job): boolean {
   if (repeatJobKey === undefined) return false;
-  return id === `repeat:${repeatJobKey}:${queue.readListed(KIND.scheduler, repeatJobKey)?.score}`;
+  const scheduler = queue.readListed(KIND.scheduler, repeatJobKey);
+  return scheduler !== undefined && JSON.parse(scheduler.text).jobId === id;
 }
 
 /** @returns 0 if the job or one of its descendants is locked. */

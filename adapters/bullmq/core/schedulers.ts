@@ -26,6 +26,8 @@ export interface Schedule {
   /** The template's data and options, as JSON. */
   readonly data?: string | undefined;
   readonly opts?: string | undefined;
+  /** Of the next job. Its time names it, unless that id was taken. */
+  readonly jobId?: string | undefined;
   /** The number of iterations. */
   readonly ic?: number | undefined;
 }
@@ -49,7 +51,7 @@ export function upsertScheduler(
   const old = readScheduler(queue, id);
   if (old === null && queue.transaction.now.isFull) return FAILURE.full;
   const { every } = schedule;
-  const pending = old && queue.job(jobIdOf(id, old.dueMs));
+  const pending = old && queue.job(old.schedule.jobId!);
   // As with Redis, a job that waits in a paused queue stays.
   const replaceable = ["delayed", "prioritized", ...queue.meta.paused ? [] : ["waiting"]];
   const replaced = replaceable.includes(pending?.place?.list ?? "") ? pending : undefined;
@@ -86,7 +88,7 @@ export function continueScheduler(
   iteration: Iteration,
 ): string | null {
   const old = readScheduler(queue, id);
-  if (old === null || startedId !== jobIdOf(id, old.dueMs)) return null;
+  if (old === null || startedId !== old.schedule.jobId) return null;
   const { schedule } = old;
   const dueMs = schedule.every
     ? intervalDueMs(schedule, old.dueMs, iteration.nowMs)
@@ -102,7 +104,7 @@ export function continueScheduler(
 export function removeScheduler(queue: Queue, id: string): boolean {
   const old = readScheduler(queue, id);
   if (old === null) return false;
-  const job = queue.job(jobIdOf(id, old.dueMs));
+  const job = queue.job(old.schedule.jobId!);
   if (job?.place?.list === "delayed") {
     discard(job);
     queue.events.emit("removed", "jobId", job.id, "prev", "delayed");
@@ -142,10 +144,10 @@ function addIteration(
   const jobId = jobIdOf(id, idMs);
   // On a full member it must wait among the delayed jobs.
   const delay = Math.max(dueMs - nowMs, queue.transaction.now.isFull ? 1 : 0);
-  const text = JSON.stringify(schedule);
+  const text = JSON.stringify({ ...schedule, jobId });
   queue.writeListed(KIND.scheduler, id, {
     list: LIST,
-    score: idMs,
+    score: dueMs,
     order: queue.nextOrder(),
     text,
   });

@@ -5,10 +5,7 @@
  */
 import { FAILURE, type Failure } from "./failures.ts";
 import type { Job, Queue } from "./queue.ts";
-import type { JobState } from "./records.ts";
-
-/** The token of a caller that takes no lock, and overrides any. */
-export const NO_TOKEN = "0";
+import { type JobState, NO_TOKEN } from "./records.ts";
 
 /** Puts a job in line. @param isFirst Applies only to a job without a priority. */
 export function enqueue(job: Job, previous?: JobState, isFirst: boolean = false): void {

@@ -32,6 +32,12 @@ export function provideService(factory: NonNullable<typeof create>): void {
   create = factory;
 }
 
+/** Imports the service for the members of this thread. `undefined`: they have it already. */
+export function preloadService(): Promise<void> | undefined {
+  if (create !== undefined) return undefined;
+  return import("./service.ts").then(({ createService }) => provideService(createService));
+}
+
 /** Lets a member lead BullMQ's jobs, even if its program does not use them. */
 export function serveBullmq(context: StoreContext): void {
   const { data, rpc, services, logger } = context;
@@ -46,6 +52,6 @@ export function serveBullmq(context: StoreContext): void {
 }
 
 async function load(context: StoreContext): Promise<BullmqService> {
-  const factory = create ?? (await import("./service.ts")).createService;
-  return context.services.get(BULLMQ_SERVICE, () => factory(context));
+  if (create === undefined) await preloadService();
+  return context.services.get(BULLMQ_SERVICE, () => create!(context));
 }
