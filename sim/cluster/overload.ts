@@ -119,7 +119,9 @@ export class Overload implements Workload {
 
   async #spike(): Promise<void> {
     if (this.#fault === "guardedSpike") {
-      return await this.#expectService(CAPACITY / 2, SPIKE_LOAD, "in a guarded spike", 3 * leaseMs);
+      await this.#expectService(CAPACITY / 2, SPIKE_LOAD, "in a guarded spike", 3 * leaseMs);
+      // The guard cannot see admitted calls that wait for a replica, and those can add a second of work.
+      return void await this.#send(USUAL_LOAD, leaseMs);
     }
     await this.#send(SPIKE_LOAD, 2 * leaseMs);
     await this.#send(USUAL_LOAD, leaseMs);

@@ -11,7 +11,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   lasting: [5013, 5029],
   members: [1276, 2611],
   network: [8210058, 8210164, 9203235, 9203239],
-  overload: [16, 11001019],
+  overload: [16, 11001019, 11008035],
   postgres: [424416, 424621],
   rollback: [413767, 1018980698],
   store: [9906097],
