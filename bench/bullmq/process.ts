@@ -41,9 +41,11 @@ export const functions = {
   async join(listen: string, seeds: string[], connectionString: string | null): Promise<void> {
     const options = { listen, secret: SECRET, encryption: "off", maxDataBytes: 2 ** 31 } as const;
     cluster = await Cluster.join(
-      connectionString === null
-        ? { ...options, seeds }
-        : { ...options, coordination: postgres({ connectionString, persist: true }) },
+      connectionString === null ? { ...options, seeds } : {
+        ...options,
+        clusterName: "bench",
+        coordination: postgres({ connectionString, persist: true }),
+      },
     );
     setDefaultBackendFactory(bullmqBackend(cluster));
   },

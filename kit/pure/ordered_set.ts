@@ -1,6 +1,6 @@
 import { assert } from "./assert.ts";
 
-const MAX_BLOCK_SIZE = 512;
+const MAX_BLOCK_SIZE = 256;
 
 /** A place in an {@link OrderedSet}. No two members share one. */
 export interface Place {

@@ -13,6 +13,8 @@ export const END_CURSOR: number = 2 ** 32;
 const INTS = 10, HASH = 0, NEXT = 1, KEY_BYTES = 2, VALUE_BYTES = 3;
 const FLOATS = 5, ADDRESS = 2, POSITION = 3, LAST_USE = 4;
 const MIN_CAPACITY = 4;
+/** Resizing more entries blocks the event loop for tens of ms, so such a table shrinks later. */
+const QUICK_RESIZE_SLOTS = 2 ** 17;
 
 /**
  * A hash table of strings outside the JavaScript heap, which the garbage collector need not visit.
@@ -127,7 +129,8 @@ export class Table {
       this.expiry.set(slot, this.expiry.get(last));
     }
     this.expiry.set(last, Infinity);
-    if (last >= MIN_CAPACITY && last * 3 * INTS < this.#ints.length) this.#resize();
+    const slack = last > QUICK_RESIZE_SLOTS ? 16 : 3;
+    if (last >= MIN_CAPACITY && last * slack * INTS < this.#ints.length) this.#resize();
   }
 
   /** The slots of about `maxBytes` from a cursor on, and the next cursor. The first cursor is 0. */

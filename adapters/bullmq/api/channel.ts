@@ -14,6 +14,8 @@ import type { Link } from "./link.ts";
 import { closedError, isMistake, isStopped, mayHaveRun, NoHostError } from "./request_errors.ts";
 
 const MAX_BATCH_COMMANDS = 256;
+/** Batches of this size take turns: the leader executes one while this process handles the other's results. */
+const MIN_OVERLAP_COMMANDS = 16;
 const MAX_BATCH_LENGTH = 128 * 1024;
 const MAX_WAITING_LENGTH = 256 * 1024 * 1024;
 /** The heap of a waiting command beside its text. */
@@ -56,6 +58,8 @@ export class Channel {
   #sender: string | undefined;
   #sequence = 0;
   #isRunning = false;
+  /** Whether the next batch leaves before the last one's results are handled. */
+  #isOverlapping = false;
 
   constructor(link: () => Link, placement: string) {
     this.#link = link;
@@ -84,9 +88,15 @@ export class Channel {
 
   async #run(): Promise<void> {
     while (this.#waiting.size > 0) {
-      // The handlers of the last batch's results add their commands in this turn.
-      await this.#link().waiting(new Promise<void>((resolve) => this.#link().defer(resolve)));
-      let batch = this.#take();
+      let count = this.#waiting.size;
+      if (!this.#isOverlapping) {
+        // The handlers of the last batch's results add their commands in this turn.
+        await this.#link().waiting(new Promise<void>((resolve) => this.#link().defer(resolve)));
+        count = this.#waiting.size;
+        if (count >= 2 * MIN_OVERLAP_COMMANDS) count /= 2;
+      }
+      this.#isOverlapping = false;
+      let batch = this.#take(Math.min(count, MAX_BATCH_COMMANDS));
       for (let failures = 0; batch.length > 0; failures++) {
         batch = await this.#send(batch, failures);
       }
@@ -94,11 +104,11 @@ export class Channel {
     this.#isRunning = false;
   }
 
-  #take(): Pending[] {
+  #take(count: number): Pending[] {
     const batch: Pending[] = [];
     let length = 0, takesWrites = true;
     while (
-      this.#waiting.size > 0 && batch.length < MAX_BATCH_COMMANDS && length < MAX_BATCH_LENGTH
+      this.#waiting.size > 0 && batch.length < count && length < MAX_BATCH_LENGTH
     ) {
       if (!takesWrites && !this.#waiting.at(0)!.isRead) break;
       const pending = this.#waiting.shift();
@@ -128,7 +138,8 @@ export class Channel {
       const text = `[${batch.map(({ text, isSettled }) => isSettled ? NO_COMMAND : text)}]`;
       try {
         const request = { kind: "batch", text, isRead, sender, sequence } as const;
-        return settle(batch, JSON.parse(await link.waiting(link.send(this.#placement, request))));
+        const responses = JSON.parse(await link.waiting(link.send(this.#placement, request)));
+        return this.#settle(batch, responses);
       } catch (error) {
         isOpen ||= !isRead && mayHaveRun(error);
         this.#fail(batch, error, isOpen);
@@ -141,6 +152,19 @@ export class Channel {
         if (!isOpen || unsettled.length === 0) return unsettled;
       }
     }
+  }
+
+  /** @returns The reads that must be repeated. */
+  #settle(batch: readonly Pending[], responses: readonly CommandResponse[]): Pending[] {
+    const repeated = batch.filter(({ isSettled }, i) => !isSettled && responses[i] === null);
+    this.#isOverlapping = repeated.length === 0 && this.#waiting.size >= MIN_OVERLAP_COMMANDS;
+    if (!this.#isOverlapping) deliver(batch, responses);
+    else {
+      // The transport writes the next batch in the first of these turns.
+      const { defer } = this.#link();
+      defer(() => defer(() => deliver(batch, responses)));
+    }
+    return repeated;
   }
 
   /** Rejects the commands that wait no longer after a failed attempt. */
@@ -168,12 +192,11 @@ export class Channel {
   }
 }
 
-function settle(batch: readonly Pending[], responses: readonly CommandResponse[]): Pending[] {
-  return batch.filter((pending, i) => {
+function deliver(batch: readonly Pending[], responses: readonly CommandResponse[]): void {
+  batch.forEach((pending, i) => {
     const response = responses[i];
     if (Array.isArray(response)) pending.resolve(response[0]);
     else if (response !== null) pending.reject(new TypeError(`Cannot use BullMQ as ${response}`));
-    return !pending.isSettled;
   });
 }
 
