@@ -1,15 +1,20 @@
 /**
- * `deno run -A bench/prefixes.ts`: what the index of `list` and `clear` gains and costs, on one member.
- * Without replication its share of a write is at its largest.
+ * `deno run -A bench/prefixes.ts`: what the index of `list` and `clear` gains and costs. Its three
+ * members share one process.
  *
  * @module
  */
 import { median } from "../kit/pure/median.ts";
 import { Cluster, type Store } from "../mod.ts";
+import { freePorts } from "../tests/_free_ports.ts";
 import { alternate } from "./slices.ts";
 
 const BURST = 1_000;
-const cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false, maxDataBytes: 2 ** 30 });
+const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+const members = await Promise.all(
+  seeds.map((listen) => Cluster.join({ listen, seeds, logger: false, maxDataBytes: 2 ** 30 })),
+);
+const cluster = members[0]!;
 let lastKey = 0;
 
 async function timed(act: () => Promise<unknown>): Promise<number> {
@@ -29,20 +34,19 @@ async function insert(store: Store<number>, count: number): Promise<void> {
 
 const [indexed, plain] = [cluster.store<number>("indexed"), cluster.store<number>("plain")];
 const listMs = () => timed(() => Array.fromAsync(indexed.list({ prefix: "user7:" })));
-for (const count of [4_000, 996_000]) {
+for (const count of [4_000, 396_000]) {
   await insert(indexed, count);
-  const times = [await listMs()];
+  const times: number[] = [];
   while (times.length < 50) times.push(await listMs());
-  const [firstMs, laterMs] = [times[0]!, median(times)].map((ms) => ms.toFixed(1));
-  console.log(`four of ${lastKey} keys: ${firstMs} ms at first, then ${laterMs} ms`);
+  console.log(`four of ${lastKey} keys: ${median(times).toFixed(1)} ms`);
 }
-await insert(plain, 1_000_000);
+await insert(plain, 400_000);
 const shares: number[] = [];
 while (shares.length < 3) {
   const sides = await alternate({ indexed, plain }, 6, async (store) => ({
-    ms: await timed(() => insert(store, 20_000)),
+    ms: await timed(() => insert(store, 10_000)),
   }));
   shares.push(sides.plain.ms / sides.indexed.ms);
 }
 console.log(`inserts with an index: ${median(shares).toFixed(2)} of the rate without`);
-await cluster.close();
+await Promise.all(members.map((member) => member.close()));

@@ -369,6 +369,7 @@ import "../transport/http1/decoders_test.ts";
 import "../transport/http1/downloader_test.ts";
 import "../transport/http1/socket_pool_test.ts";
 import "../transport/http1/upload_plan_test.ts";
+import "../transport/http1/uploader_test.ts";
 import "../transport/http2/connect_failure_test.ts";
 import "../transport/http2/node_stream_conn_test.ts";
 import "../transport/http2/options_test.ts";

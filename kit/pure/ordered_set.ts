@@ -34,29 +34,25 @@ export class OrderedSet {
     return block && memberAt(block, block.ids.length - 1);
   }
 
-  has(place: Place): boolean {
-    const block = this.#blocks[this.#blockOf(place)];
-    return block !== undefined && isAt(block, countBefore(block, place), place);
-  }
-
-  add(place: Place, id: string): void {
-    if (this.size++ === 0) {
-      return void this.#blocks.push({ scores: [place.score], orders: [place.order], ids: [id] });
-    }
+  /** @returns False, without a change, if the place is taken. */
+  add(place: Place, id: string): boolean {
+    if (this.size === 0) this.#blocks.push({ scores: [], orders: [], ids: [] });
     const number = this.#blockOf(place);
     const block = this.#blocks[number]!;
     const at = countBefore(block, place);
-    assert(!isAt(block, at, place), "no two members of an ordered set share a place");
+    if (isAt(block, at, place)) return false;
+    this.size++;
     block.scores.splice(at, 0, place.score);
     block.orders.splice(at, 0, place.order);
     block.ids.splice(at, 0, id);
-    if (block.ids.length <= MAX_BLOCK_SIZE) return;
+    if (block.ids.length <= MAX_BLOCK_SIZE) return true;
     const half = MAX_BLOCK_SIZE / 2;
     this.#blocks.splice(number + 1, 0, {
       scores: block.scores.splice(half),
       orders: block.orders.splice(half),
       ids: block.ids.splice(half),
     });
+    return true;
   }
 
   delete(place: Place): void {

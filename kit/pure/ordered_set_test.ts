@@ -22,7 +22,6 @@ describe("OrderedSet", () => {
         assertEquals([set.size, set.first, set.last], [model.length, model[0], model.at(-1)]);
         const place = model[int(2 * model.length)] ?? { score: int(21), order: int(3_000) };
         assertEquals(set.after(place), model.find((one) => compare(one, place) > 0));
-        assertEquals(set.has(place), model.some((one) => compare(one, place) === 0));
         if (order % 100 > 0) continue;
         const score = int(22), start = int(model.length + 2), end = start + int(700);
         assertEquals(set.countBelow(score), model.filter((one) => one.score < score).length);
@@ -35,11 +34,11 @@ describe("OrderedSet", () => {
     });
   }
 
-  it("fails an assertion for a place that is taken, or is not", () => {
+  it("keeps a taken place, and fails an assertion for the deletion of a free one", () => {
     const set = new OrderedSet();
     assertThrows(() => set.delete({ score: 0, order: 1 }), InvariantError);
     set.add({ score: 0, order: 1 }, "a");
     assertThrows(() => set.delete({ score: 0, order: 2 }), InvariantError);
-    assertThrows(() => set.add({ score: 0, order: 1 }, "b"), InvariantError);
+    assertEquals([set.add({ score: 0, order: 1 }, "b"), set.size, set.first.id], [false, 1, "a"]);
   });
 });

@@ -39,7 +39,7 @@ export class PrefixIndex {
   /** Call after a key was added to the table. */
   add(key: string): void {
     const place = this.#placeOf(key);
-    if (place !== undefined && !this.#places.has(place)) this.#places.add(place, "");
+    if (place !== undefined) this.#places.add(place, "");
   }
 
   /** Call after a key was deleted from the table. Another key may share both hashes. */

@@ -31,6 +31,8 @@ export interface PostOptions extends Partial<ResponseHandlers> {
   readonly headers?: string;
   /** Identifies a series of requests. After a large one, its socket is reserved for that series. */
   readonly owner?: string;
+  /** Whether the series has lasted, which reserves its socket too. */
+  readonly isSteady?: boolean;
   /** Whether a new socket would probably carry only this request, and so must be cheap. */
   readonly isBrief?: boolean;
   /** The beginning of the body. */
@@ -83,7 +85,7 @@ export class SocketPool {
     const { path, contentType = CONTENT_TYPE, headers = "", chunks, length, timeoutMs, owner } =
       request;
     const pooled = this.#take(to, request);
-    if (length > BULK_BYTES) pooled.owner = owner;
+    if (length > BULK_BYTES || request.isSteady) pooled.owner = owner;
     const { socket } = pooled;
     let unsentBytes = chunks.reduce((rest, chunk) => rest - chunk.length, length);
     let isOver = false, isKeptAlive = false;

@@ -6,6 +6,11 @@ import { type PlannedUpload, UploadPlan } from "./upload_plan.ts";
 
 /** Enough to halve the longest upload down to the shortest. */
 const MAX_FAILURES = 14;
+/**
+ * After this many uploads a connection keeps its socket. A new one would wait behind the clients that an
+ * overloaded server has yet to accept, for longer than a lease.
+ */
+const STEADY_UPLOADS = 6;
 
 /** Options of {@link Uploader}. */
 export interface UploaderOptions {
@@ -36,6 +41,7 @@ export class Uploader {
   #unacknowledgedBytes = 0;
   #offset = 0;
   #failures = 0;
+  #uploads = 0;
   #upload: Upload | undefined;
   #flushed: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
@@ -109,7 +115,17 @@ export class Uploader {
     const end = (outcome: number | Error) => this.#end(upload, outcome);
     try {
       const { chunks } = upload;
-      upload.post = post({ path: UPLOAD_PATH, owner: id, headers, chunks, length, timeoutMs, end });
+      const isSteady = ++this.#uploads > STEADY_UPLOADS;
+      upload.post = post({
+        path: UPLOAD_PATH,
+        owner: id,
+        isSteady,
+        headers,
+        chunks,
+        length,
+        timeoutMs,
+        end,
+      });
     } catch (error) {
       return onFailure(error);
     }

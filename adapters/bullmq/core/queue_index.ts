@@ -1,3 +1,4 @@
+import { assert } from "../../../kit/pure/assert.ts";
 import { OrderedSet, type Place } from "../../../kit/pure/ordered_set.ts";
 import { type ChildState, KIND, type Kind } from "./records.ts";
 
@@ -31,7 +32,7 @@ export class QueueIndex {
     const listName = listNameOf(kind, name, entry.list);
     let list = this.#lists.get(listName);
     if (list === undefined) this.#lists.set(listName, list = new OrderedSet());
-    list.add(entry, name);
+    assert(list.add(entry, name), "no two entries of a list share a place");
   }
 
   delete(kind: Kind, name: string, entry: Place & { readonly list: string }): void {
