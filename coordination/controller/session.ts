@@ -327,7 +327,7 @@ export class MemberSession {
     const { isSlow } = this;
     const isPressed = isSlow || sentAt.monotonicMs - this.#sentMs < this.#options.leaseMs / 5;
     this.#sentMs = sentAt.monotonicMs;
-    const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs);
+    const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs, isSlow);
     const response = await this.#controller.request({
       type: "renew",
       cluster,

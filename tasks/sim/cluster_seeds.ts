@@ -9,6 +9,7 @@
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   etcd: [11001070],
   lasting: [5013, 5029],
+  limits: [11020071],
   members: [1276, 2611],
   network: [8210058, 8210164, 9203235, 9203239],
   overload: [16, 11001019, 11008035],

@@ -2,6 +2,8 @@ import { ExpiryTracker } from "./session_expiry.ts";
 
 /** Longer than the transport takes to replace a dead connection. */
 const MIN_STALE_MS = 4_000;
+/** Updates may wait behind the clients that an overloaded server has yet to accept: on Node, for 13 s. */
+const OVERLOAD_FACTOR = 5;
 
 /**
  * Detects a member whose renewals reach the controller while no state updates reach the member. It
@@ -9,10 +11,13 @@ const MIN_STALE_MS = 4_000;
  */
 export class StateWatchdog {
   readonly #behind: ExpiryTracker<number>;
+  readonly #farBehind: ExpiryTracker<number>;
   #controllerVersion = 0;
 
   constructor(leaseMs: number, nowMs: number) {
-    this.#behind = new ExpiryTracker(Math.max(MIN_STALE_MS, leaseMs), leaseMs / 2, nowMs);
+    const staleMs = Math.max(MIN_STALE_MS, leaseMs);
+    this.#behind = new ExpiryTracker(staleMs, leaseMs / 2, nowMs);
+    this.#farBehind = new ExpiryTracker(OVERLOAD_FACTOR * staleMs, leaseMs / 2, nowMs);
   }
 
   /** Records the controller's version, from the response to a renewal. It falls after a restore. */
@@ -21,7 +26,9 @@ export class StateWatchdog {
   }
 
   /** Whether the member has been stuck at this version for too long. Call it several times per lease. */
-  check(version: number, nowMs: number): boolean {
-    return this.#behind.tick(version < this.#controllerVersion ? [version] : [], nowMs).length > 0;
+  check(version: number, nowMs: number, isOverloaded: boolean = false): boolean {
+    const stuck = version < this.#controllerVersion ? [version] : [];
+    const [late, veryLate] = [this.#behind.tick(stuck, nowMs), this.#farBehind.tick(stuck, nowMs)];
+    return (isOverloaded ? veryLate : late).length > 0;
   }
 }

@@ -4,15 +4,21 @@ import { describe, it } from "node:test";
 import { StateWatchdog } from "./state_watchdog.ts";
 
 /** The first time at which a member is stale, with the controller at version 100. */
-function staleAtMs(versionAt, leaseMs = 2_000) {
+function staleAtMs(versionAt, leaseMs = 2_000, isOverloaded = false) {
   const watchdog = new StateWatchdog(leaseMs, 0);
   watchdog.observe(100);
-  for (let ms = 0; ms < 60_000; ms += 500) if (watchdog.check(versionAt(ms), ms)) return ms;
+  for (let ms = 0; ms < 60_000; ms += 500) {
+    if (watchdog.check(versionAt(ms), ms, isOverloaded)) return ms;
+  }
 }
 
 describe("StateWatchdog", () => {
   it("finds a member stale after 4 s, or a longer lease, behind the controller", () => {
     assertEquals([staleAtMs(() => 99), staleAtMs(() => 99, 9_000)], [4_000, 9_000]);
+  });
+
+  it("gives an overloaded member five times as long", () => {
+    assertEquals(staleAtMs(() => 99, 2_000, true), 20_000);
   });
 
   it("accepts a member that is current, or that advances", () => {

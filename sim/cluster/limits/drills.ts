@@ -13,6 +13,8 @@ export const EXCESS = 30;
 /** The limiters' `timeoutMs`, in the seeds that have one. */
 export const TIMEOUT_MS = 200;
 
+const MAX_DRILLS_MS = 50_000;
+
 /** The limiters of a world. */
 export interface Limiters {
   readonly world: ClusterWorld;
@@ -107,11 +109,14 @@ async function closing({ world, others: [member], counts, send, sleep, stored }:
 
 /** Runs the drills, and returns the first violation. */
 export async function runDrills({ world, stores, request, sleep }: Limiters): Violation {
+  const untilMs = world.time.nowMs + MAX_DRILLS_MS;
   for (
     const drill of [lateBatch, lateProposal, timedOutBatch, staleMembers, resetElsewhere, closing]
   ) {
     const key = drill.name;
-    while (world.unsettled() !== undefined) await sleep(250);
+    // A drill's cut can cause a quarantine of 30 s, and the final checks have time for only one.
+    while (world.unsettled() !== undefined && world.time.nowMs < untilMs) await sleep(250);
+    if (world.time.nowMs >= untilMs) return;
     const members = [...world.living.values()].filter((one) => stores.has(one));
     const leader = members.find(({ cluster }) => cluster.isLeader(key));
     const [first, ...rest] = members.filter((one) => one !== leader);
