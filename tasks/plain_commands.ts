@@ -22,6 +22,8 @@ import { help, parseOrExit } from "./usage.ts";
 const TIMEOUT_MS = 300_000;
 const TEST_PATH = /_test\.|_harness|_conformance|(^|\/)(tests|testdata|bench|examples)\//;
 const PRIVATE_KEY = /^-----BEGIN .*PRIVATE KEY/m;
+/** These ignored tests are the last that the index defines. */
+const SELECT_SLOW = ["--no-check", "--filter=/^slow: /", "--reporter=tap"];
 const GENERATED = /^(\.git|\.runtimes|node_modules|dist)$/;
 
 help(import.meta.url);
@@ -52,8 +54,13 @@ function captures(text: string, pattern: RegExp): string[] {
 
 const checks: Readonly<Record<string, () => Promise<void>>> = {
   async test(): Promise<void> {
-    const output = await deno("test", ...runFlags, ...selection ? ["--reporter=tap"] : []);
+    const output = await deno("test", ...selection ? SELECT_SLOW : []);
     assertEquals(captures(output, /^(?:# |running \d+ tests? from )\.\/(\S+)$/gm), [TEST_INDEX]);
+    // After a file that fails to load, Deno runs the tests before it, and reports success.
+    assert(
+      output.includes("slow: deno task"),
+      "a test file failed to load, probably for lack of a permission",
+    );
   },
   async bench(): Promise<void> {
     const output = await deno("bench", ...runFlags);

@@ -10,6 +10,7 @@ import { rootFolder } from "./runtimes.ts";
 
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
+  /^adapters\/bullmq\/api\/link_test/,
   /^(examples|tests\/embedding)\//,
   /^adapters\/(bullmq|bullmq\/(monitoring|parity)|calls|express-session|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,

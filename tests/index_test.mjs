@@ -4,7 +4,6 @@
 import { it } from "node:test";
 import "../adapters/better-auth_test.ts";
 import "../adapters/bullmq/api/channel_test.ts";
-import "../adapters/bullmq/api/link_test.ts";
 import "../adapters/bullmq/core/partition_test.ts";
 import "../adapters/bullmq/engine/leader_test.ts";
 import "../adapters/bullmq/engine/lock_clock_test.ts";
@@ -396,6 +395,7 @@ import "../transport/websocket/tls_test.ts";
 
 for (
   const file of [
+    "adapters/bullmq/api/link_test.ts",
     "adapters/bullmq/monitoring_test.ts",
     "adapters/bullmq/parity_test.ts",
     "adapters/bullmq_test.ts",
