@@ -1,9 +1,6 @@
-import { OrderedSet, type Place } from "../../kit/pure/ordered_set.ts";
 import type { KeyHash } from "../table/hash.ts";
-import type { Table } from "../table/table.ts";
-
-/** A key in three arrays, with their spare capacity. */
-const KEY_BYTES = 32;
+import { SortedNumbers } from "../table/sorted_numbers.ts";
+import { END_CURSOR, type Table } from "../table/table.ts";
 
 /** The keys of a page, and the next cursor. */
 export interface KeyPage {
@@ -22,7 +19,7 @@ export class PrefixIndex {
   readonly depth: number;
   readonly #table: Table;
   readonly #hash: KeyHash;
-  readonly #places = new OrderedSet();
+  readonly #places = new SortedNumbers();
   #builtCursor = 0;
 
   constructor(table: Table, hash: KeyHash, separator: string, depth: number) {
@@ -33,22 +30,19 @@ export class PrefixIndex {
   }
 
   get bytes(): number {
-    return this.#places.size * KEY_BYTES;
+    return this.#places.bytes;
   }
 
   /** Call after a key was added to the table. */
   add(key: string): void {
     const place = this.#placeOf(key);
-    if (place !== undefined) this.#places.add(place, "");
+    if (place !== undefined) this.#places.add(place);
   }
 
-  /** Call after a key was deleted from the table. Another key may share both hashes. */
+  /** Call after a key was deleted from the table. */
   delete(key: string): void {
-    const table = this.#table, place = this.#placeOf(key);
-    if (place === undefined) return;
-    const isShared = table.slotsOf(place.order)
-      .some((slot) => this.#placeOf(table.keyAt(slot))?.score === place.score);
-    if (!isShared) this.#places.delete(place);
+    const place = this.#placeOf(key);
+    if (place !== undefined) this.#places.delete(place);
   }
 
   /** A page of about `maxBytes`, which may include keys without the prefix. */
@@ -61,13 +55,15 @@ export class PrefixIndex {
       for (const key of page.keys) this.add(key);
       return page;
     }
-    const score = this.#hash(prefix, table.prefix.length);
+    const first = this.#firstPlaceOf(prefix);
     const keys: string[] = [];
-    let bytes = 0;
-    for (const place of this.#places.from({ score, order: cursor - 1 })) {
-      if (place.score !== score) break;
-      if (bytes >= maxBytes) return { keys, cursor: place.order };
-      for (const slot of table.slotsOf(place.order)) {
+    let bytes = 0, lastHash = -1;
+    for (const place of this.#places.from(first + cursor)) {
+      const hash = place - first;
+      if (hash >= END_CURSOR) break;
+      if (hash === lastHash) continue;
+      if (bytes >= maxBytes) return { keys, cursor: hash };
+      for (const slot of table.slotsOf(lastHash = hash)) {
         keys.push(table.keyAt(slot));
         bytes += table.bytesAt(slot);
       }
@@ -76,16 +72,20 @@ export class PrefixIndex {
   }
 
   /** `undefined`: the key does not belong into the index. */
-  #placeOf(key: string): Place | undefined {
+  #placeOf(key: string): number | undefined {
     const start = this.#table.prefix.length;
     let end = start;
     for (let found = 0; found < this.depth; found++) {
       end = key.indexOf(this.separator, end) + 1;
       if (end === 0) return undefined;
     }
-    const order = this.#hash(key, start);
-    if (order >= this.#builtCursor) return undefined;
-    return { score: this.#hash(key.slice(0, end), start), order };
+    const hash = this.#hash(key, start);
+    return hash < this.#builtCursor ? this.#firstPlaceOf(key.slice(0, end)) + hash : undefined;
+  }
+
+  /** A place has 21 bits of the prefix's hash above the 32 of the key's. */
+  #firstPlaceOf(prefix: string): number {
+    return (this.#hash(prefix, this.#table.prefix.length) >>> 11) * END_CURSOR;
   }
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { FAILURE } from "./failures.ts";
-import { spanOf } from "../../../kit/pure/ordered_set.ts";
+import { spanOf } from "./ordered_set.ts";
 import type { Job, Queue } from "./queue.ts";
 import { KIND } from "./records.ts";
 

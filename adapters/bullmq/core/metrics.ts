@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { spanOf } from "../../../kit/pure/ordered_set.ts";
+import { spanOf } from "./ordered_set.ts";
 import type { Queue } from "./queue.ts";
 import type { FinishedState } from "./records.ts";
 

@@ -1,6 +1,6 @@
 import { assert } from "../../../kit/pure/assert.ts";
 import { EventStream } from "./event_stream.ts";
-import type { OrderedSet } from "../../../kit/pure/ordered_set.ts";
+import type { OrderedSet } from "./ordered_set.ts";
 import type { QueueIndex } from "./queue_index.ts";
 import {
   decodeListed,

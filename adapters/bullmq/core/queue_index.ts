@@ -1,5 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
-import { OrderedSet, type Place } from "../../../kit/pure/ordered_set.ts";
+import { OrderedSet, type Place } from "./ordered_set.ts";
 import { type ChildState, KIND, type Kind } from "./records.ts";
 
 const EMPTY = new OrderedSet();

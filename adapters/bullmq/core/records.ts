@@ -8,7 +8,7 @@
  * @module
  */
 import { BULLMQ } from "../../../store/core/keys.ts";
-import type { Place } from "../../../kit/pure/ordered_set.ts";
+import type { Place } from "./ordered_set.ts";
 
 /** The kinds of entries. Those in upper case are listed. */
 export const KIND = {

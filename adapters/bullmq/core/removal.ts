@@ -7,7 +7,7 @@ import { childrenOf, countChildren, link, linkOf, parentOf } from "./children.ts
 import { freeId } from "./deduplication.ts";
 import { FAILURE } from "./failures.ts";
 import { trimLogs } from "./logs.ts";
-import type { Place } from "../../../kit/pure/ordered_set.ts";
+import type { Place } from "./ordered_set.ts";
 import type { Job, Queue } from "./queue.ts";
 import { childListOf } from "./queue_index.ts";
 import { CHILD_STATES, JOB_STATES, type JobState, KIND } from "./records.ts";

@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { assert } from "../../../kit/pure/assert.ts";
 
 const MAX_BLOCK_SIZE = 256;
 

@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { InvariantError } from "./assert.ts";
+import { InvariantError } from "../../../kit/pure/assert.ts";
 import { OrderedSet } from "./ordered_set.ts";
-import { sfc32 } from "./prng.ts";
+import { sfc32 } from "../../../kit/pure/prng.ts";
 
 const compare = (a, b) => a.score - b.score || a.order - b.order;
 

@@ -1,0 +1,72 @@
+import { assert } from "../../kit/pure/assert.ts";
+
+const BLOCK_SIZE = 128;
+/** With the block's objects. */
+const BLOCK_BYTES = 8 * BLOCK_SIZE + 256;
+
+/** A sorted multiset of numbers, outside the JavaScript heap. No change moves more than a block. */
+export class SortedNumbers {
+  readonly #blocks: Float64Array[] = [];
+  /** Of each block. None is empty. */
+  readonly #sizes: number[] = [];
+  readonly #lasts: number[] = [];
+
+  get bytes(): number {
+    return this.#blocks.length * BLOCK_BYTES;
+  }
+
+  add(value: number): void {
+    if (this.#blocks.length === 0) this.#insertBlock(0, new Float64Array(BLOCK_SIZE), 0);
+    const number = lowerBound(this.#lasts, this.#lasts.length - 1, value);
+    const block = this.#blocks[number]!, size = this.#sizes[number]!;
+    const at = lowerBound(block, size, value);
+    block.copyWithin(at + 1, at, size)[at] = value;
+    if (size + 1 < BLOCK_SIZE) return this.#setSize(number, size + 1);
+    const upper = new Float64Array(BLOCK_SIZE);
+    upper.set(block.subarray(BLOCK_SIZE / 2));
+    this.#setSize(number, BLOCK_SIZE / 2);
+    this.#insertBlock(number + 1, upper, BLOCK_SIZE / 2);
+  }
+
+  /** Deletes one occurrence. */
+  delete(value: number): void {
+    const number = lowerBound(this.#lasts, this.#lasts.length, value);
+    const block = this.#blocks[number], size = this.#sizes[number] ?? 0;
+    const at = block === undefined ? 0 : lowerBound(block, size, value);
+    assert(block?.[at] === value, "only a number of the set is deleted");
+    block.copyWithin(at, at + 1, size);
+    if (size > 1) return this.#setSize(number, size - 1);
+    for (const column of [this.#blocks, this.#sizes, this.#lasts]) column.splice(number, 1);
+  }
+
+  /** Yields the numbers from a value on. The set must not change meanwhile. */
+  *from(value: number): Generator<number> {
+    const { length } = this.#lasts;
+    for (let number = lowerBound(this.#lasts, length, value); number < length; number++) {
+      const block = this.#blocks[number]!, size = this.#sizes[number]!;
+      for (let at = lowerBound(block, size, value); at < size; at++) yield block[at]!;
+    }
+  }
+
+  #setSize(number: number, size: number): void {
+    this.#sizes[number] = size;
+    this.#lasts[number] = this.#blocks[number]![size - 1]!;
+  }
+
+  #insertBlock(number: number, block: Float64Array, size: number): void {
+    this.#blocks.splice(number, 0, block);
+    this.#sizes.splice(number, 0, size);
+    this.#lasts.splice(number, 0, block[size - 1] ?? 0);
+  }
+}
+
+/** The position of the first of `size` values that is not less, or `size`. */
+function lowerBound(values: ArrayLike<number>, size: number, value: number): number {
+  let low = 0, high = size;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (values[middle]! < value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
