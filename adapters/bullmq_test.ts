@@ -139,6 +139,20 @@ describe("bullmqBackend() in virtual time", needs("env", "read", "sys"), () => {
     assertEquals(results, range(400).flatMap((i) => [`${i + 1}`, i + 1]));
   });
 
+  it("continues the caller of an add before the worker that takes its job", async () => {
+    const { members } = await clusterOf("a");
+    await using bull = on(members[0]);
+    const queue = bull.queue("q"), worker = bull.manual("q"), order = [];
+    await worker.waitUntilReady();
+    worker.on("active", () => order.push("active"));
+    const added = queue.add("job", 1).then(async () => {
+      for (let hop = 0; hop < 20; hop++) await null;
+      order.push("added");
+    });
+    await Promise.all([added, take(worker)]);
+    assertEquals(order, ["added", "active"]);
+  });
+
   for (const victim of ["leader", "follower"]) {
     it(`adds no second job, and fails no finished one, when a ${victim} crashes`, async () => {
       const { world, members } = await clusterOf("abc");

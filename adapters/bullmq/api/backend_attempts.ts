@@ -31,7 +31,11 @@ interface Finished {
 export class BackendAttempts extends BackendReads {
   async moveToActive(token: string, name?: string): Promise<NextJob> {
     try {
-      return await this.#nextJobOf(await this.call("claim", this.#claim(token, name)));
+      const claimed = await this.call("claim", this.#claim(token, name));
+      // The job's add may have been in the same batch, and its caller must continue first.
+      const { defer, waiting } = this.connection.link();
+      if (claimed.id !== undefined) await waiting(new Promise<void>((resolve) => defer(resolve)));
+      return await this.#nextJobOf(claimed);
     } catch (error) {
       if (error instanceof TypeError) {
         await pause(this.connection.link().clock, FAILED_CLAIM_PAUSE_MS);
