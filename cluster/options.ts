@@ -72,7 +72,7 @@ export interface ClusterOptions extends MemberOptions {
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
-   * @default {4}
+   * @default {5}
    */
   readonly maxProtocol?: number;
   /** How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period. @default {25000} */

@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { MAX_PROTOCOL } from "../../coordination/core/levels.ts";
 import { MESSAGES } from "../../coordination/codec.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "../../raft/wal/_harness_files.ts";
@@ -103,7 +104,7 @@ describe("bad input", () => {
       await outsider(machines).ask({
         type: "join",
         member,
-        profile: profile(addrOf("z"), { protocols: [1, 4] }),
+        profile: profile(addrOf("z"), { protocols: [1, MAX_PROTOCOL] }),
       }),
       "wait",
     );
@@ -129,7 +130,7 @@ describe("bad input", () => {
       await ask({
         type: "join",
         member: "z~1",
-        profile: profile(addrOf("z"), { protocols: [1, 4] }),
+        profile: profile(addrOf("z"), { protocols: [1, MAX_PROTOCOL] }),
       }),
       "no answer",
     );

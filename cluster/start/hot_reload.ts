@@ -44,7 +44,8 @@ export type Joining = Occupant["cluster"] & {
 
 /** One member's entry among the process's members. */
 export class AddressClaim {
-  readonly #opened = (globalThis as { [OPENED]?: Map<string, Vacate> })[OPENED] ??= new Map();
+  readonly #opened: Map<string, Vacate> =
+    (globalThis as { [OPENED]?: Map<string, Vacate> })[OPENED] ??= new Map();
   readonly #at: string;
   readonly #options: ResolvedOptions;
   readonly #occupant = Promise.withResolvers<Occupant | undefined>();
