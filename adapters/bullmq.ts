@@ -3,12 +3,19 @@
  *
  * @module
  */
-import type { BackendFactory } from "bullmq";
+import type { BackendFactory as LibraryFactory } from "bullmq";
 import { Backend } from "./bullmq/api/backend.ts";
 import { Channels } from "./bullmq/api/connection.ts";
 import { type BullmqHost, linkTo } from "./bullmq/api/link.ts";
 
 export type { BullmqHost };
+
+/**
+ * The type of `bullmq`, which is documented there.
+ *
+ * @internal
+ */
+type BackendFactory = LibraryFactory;
 
 /**
  * Creates the factory for BullMQ's `setDefaultBackendFactory`, or for the last argument of its

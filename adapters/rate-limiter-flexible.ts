@@ -27,11 +27,25 @@ const LIBRARY_OPTIONS = [
   "insuranceLimiter",
 ];
 
+/**
+ * The options of `rate-limiter-flexible`, which are documented there.
+ *
+ * @internal
+ */
+type LibraryOptions = ConstructorParameters<typeof RateLimiterStoreAbstract>[0];
+
+/**
+ * The limiter of `rate-limiter-flexible`, which is documented there.
+ *
+ * @internal
+ */
+type LibraryLimiter = RateLimiterStoreAbstract;
+
 /** Options of {@link flexibleLimiter}: those of the adapters, and the library's own, whose durations are in seconds. */
 export type FlexibleLimiterOptions =
   & AdapterOptions
   & Omit<
-    ConstructorParameters<typeof RateLimiterStoreAbstract>[0],
+    LibraryOptions,
     "storeClient" | "storeType" | "dbName" | "tableName" | "tableCreated"
   >;
 
@@ -126,7 +140,7 @@ class ClusterLimiter extends Store {
 export function flexibleLimiter(
   cluster: Cluster | PromiseLike<Cluster>,
   options: FlexibleLimiterOptions,
-): RateLimiterStoreAbstract {
+): LibraryLimiter {
   const action = "create a limiter for rate-limiter-flexible";
   checkArguments(action, cluster, options, LIBRARY_OPTIONS);
   return new ClusterLimiter(cluster, action, options);
