@@ -38,7 +38,7 @@ describe("throttlerStorage", () => {
   });
 
   for (const [blockS, remainingS] of [[100, 100], [10, 10], [0, 40]]) {
-    it(`blocks for ${remainingS} s with a blockDuration of ${blockS} s, then counts anew`, async () => {
+    it(`blocks for ${remainingS} s with a blockDuration of ${blockS} s, then starts a new count`, async () => {
       const { world, members, storages } = await threeStorages();
       const request = requester(storages, 60_000, 2, blockS * 1_000);
       assertEquals(await request(), [1, 60, false, 0]);

@@ -3,7 +3,10 @@
  *
  * @module
  */
+import { BULLMQ_STATES, type BullmqQueueStatus } from "../../kit/pure/bullmq_status.ts";
 import type { JobStatus } from "../../kit/pure/job_status.ts";
+
+export { BULLMQ_STATES, type BullmqQueueStatus };
 
 /** A lock or a singleton. */
 export interface HolderStatus {
@@ -67,28 +70,6 @@ export interface QueueStatus {
   readonly isPaused?: boolean | undefined;
   /** Only with details: the wall time and the stack trace, with causes but without messages, of the latest failed task. */
   readonly lastFailure?: { readonly atMs: number; readonly trace: string } | undefined;
-}
-
-/** The states of BullMQ's jobs, by its names. */
-export const BULLMQ_STATES = [
-  "waiting",
-  "prioritized",
-  "delayed",
-  "waiting-children",
-  "active",
-  "completed",
-  "failed",
-] as const;
-
-/** One of BullMQ's queues. */
-export interface BullmqQueueStatus {
-  /** With BullMQ's prefix, as in `bull:mail`. */
-  readonly name: string;
-  /** Finished jobs count while they are kept. */
-  readonly counts: Readonly<Record<typeof BULLMQ_STATES[number], number>>;
-  readonly isPaused: boolean;
-  /** In members and clients. */
-  readonly workers: number;
 }
 
 /** The memory of one member's replicas. */

@@ -52,7 +52,7 @@ export function releaseIfDone(parent: Job, nowMs: number): void {
   if (countChildren(parent, "unprocessed") === 0) release(parent, nowMs);
 }
 
-/** Tells the parent of a job that has just completed, or failed for good. */
+/** Tells the parent of a job that has just completed, or failed permanently. */
 export function reportToParent(child: Job, hasFailed: boolean, text: string, nowMs: number): void {
   const parent = parentOf(child);
   if (parent === undefined || linkOf(parent, child) !== "unprocessed") return;

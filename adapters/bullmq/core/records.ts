@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { BULLMQ_STATES } from "../../../kit/pure/bullmq_status.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
 import type { Place } from "./ordered_set.ts";
 
@@ -31,15 +32,7 @@ export const KIND = {
 
 export type Kind = typeof KIND[keyof typeof KIND];
 
-export const JOB_STATES = [
-  "waiting",
-  "prioritized",
-  "delayed",
-  "waiting-children",
-  "active",
-  "completed",
-  "failed",
-] as const;
+export const JOB_STATES: typeof BULLMQ_STATES = BULLMQ_STATES;
 export type JobState = typeof JOB_STATES[number];
 export type FinishedState = "completed" | "failed";
 

@@ -15,7 +15,8 @@ import { BullmqPartition } from "../core/partition.ts";
 import type { Queue } from "../core/queue.ts";
 import { JOB_STATES } from "../core/records.ts";
 import { LockClock } from "./lock_clock.ts";
-import type { LedBullmqQueue, Wait, Wakeup } from "./method.ts";
+import type { BullmqQueueStatus } from "../../../kit/pure/bullmq_status.ts";
+import type { Wait, Wakeup } from "./method.ts";
 import { Waiters } from "./waiters.ts";
 
 const RETRY_MS = 50;
@@ -42,7 +43,7 @@ export class BullmqLeader {
     );
   }
 
-  get queues(): LedBullmqQueue[] {
+  get queues(): BullmqQueueStatus[] {
     if (this.#loaded === undefined || !this.#isCurrent()) return [];
     const workers = this.#core.listeners.countWorkers(this.#loaded.lockClock.nowMs);
     return [...this.#core.indexes.keys()].map((name) => {
@@ -50,7 +51,7 @@ export class BullmqLeader {
       const counts = Object.fromEntries(JOB_STATES.map((state) => [state, queue.list(state).size]));
       return {
         name,
-        counts: counts as LedBullmqQueue["counts"],
+        counts: counts as BullmqQueueStatus["counts"],
         isPaused: queue.meta.paused !== undefined,
         workers: workers.get(name) ?? 0,
       };

@@ -4,9 +4,9 @@
  * @module
  */
 import type { ServiceKey } from "../../../coordination/services.ts";
+import type { BullmqQueueStatus } from "../../../kit/pure/bullmq_status.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import type { QueueEvent } from "../core/event_stream.ts";
-import type { JobState } from "../core/records.ts";
 
 /** Commands that a leader executes in order, and once however often they are sent. */
 export interface Batch {
@@ -33,17 +33,9 @@ export type Wakeup = readonly QueueEvent[] | number | null;
 
 export type BullmqRequest = Batch | Wait;
 
-/** A queue of a partition that a member leads. Its name includes BullMQ's prefix. */
-export interface LedBullmqQueue {
-  readonly name: string;
-  readonly counts: Readonly<Record<JobState, number>>;
-  readonly isPaused: boolean;
-  readonly workers: number;
-}
-
 /** A member's side of BullMQ. */
 export interface BullmqService {
-  readonly queues: readonly LedBullmqQueue[];
+  readonly queues: readonly BullmqQueueStatus[];
   /** Sends a request to a partition's leader. @param isRelayed Whether it comes from a client. */
   send(partition: number, request: BullmqRequest, isRelayed: boolean): Promise<string>;
   /** Serves a wait as the leader. `false`: this member is none. */
