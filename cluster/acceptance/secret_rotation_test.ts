@@ -81,13 +81,15 @@ describe("secret rotation", () => {
         logger: false,
         secret: "s",
       } as const;
-      process.env.CK_ACCEPTED_SECRETS = `${OLD}\r\n\n${NEW}\n`;
+      // Deno's parallel tests share the real environment.
+      const { env } = process;
+      process.env = { ...env, CK_ACCEPTED_SECRETS: `${OLD}\r\n\n${NEW}\n` };
       let member, overridden;
       try {
         member = new Cluster(options);
         overridden = new Cluster({ ...options, coordination: memory(), acceptedSecrets: [] });
       } finally {
-        delete process.env.CK_ACCEPTED_SECRETS;
+        process.env = env;
       }
       await member.start();
       assertEquals([await admits(member, OLD), await admits(member, NEW)], [true, true]);
