@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { createClient } from "../client/mod.ts";
 import { Cluster, ClusterError, gossip, raft } from "../cluster/mod.ts";
-import { assertRefused, clusterOf, MIB, range } from "../store/_harness.ts";
+import { assertRefused, clusterOf, MIB, range, usageOf } from "../store/_harness.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
 import { eventually } from "../tests/support/program.ts";
@@ -173,6 +173,29 @@ describe("bullmqBackend() in virtual time", needs("env", "read", "sys"), () => {
       });
     });
   }
+
+  it("keeps a job's lock while its leader refuses batches as busy, and no longer", async () => {
+    const { world, members } = await clusterOf("abc");
+    const leader = leaderOf(members);
+    await using bull = on(members.find((member) => member !== leader));
+    const queue = bull.queue("q"), worker = bull.manual("q", { lockDuration: 1_000 });
+    await queue.add("job", 1);
+    const job = await take(worker);
+    // As if its other partitions could not commit. Only small changes pass.
+    usageOf(leader).uncommittedBytes += 1_024 * MIB;
+    let isCompleted = false;
+    const completed = job.moveToCompleted("x".repeat(10_000), "token", false)
+      .then(() => isCompleted = true);
+    await world.advance(40_000);
+    assert(!isCompleted);
+    usageOf(leader).uncommittedBytes -= 1_024 * MIB;
+    await completed;
+
+    await queue.add("job", 2);
+    const late = await take(worker);
+    await world.advance(1_100);
+    await assertRejects(() => late.moveToCompleted(1, "token", false), Error, "Missing lock");
+  });
 
   it("fails an add in a long outage, while a worker's result waits for its end", async () => {
     const { world, members } = await clusterOf("abc");

@@ -245,7 +245,10 @@ export class Executor<Caller> {
       ? REFUSED.diskFailed
       : (full && argument === NEEDS_BUDGET && procedure.grows(operation) ? full : undefined) ??
         limits.refuseChange(text?.length ?? 0, request);
-    if (refusal !== undefined) return this.#respond(caller, refusal, 0);
+    if (refusal !== undefined) {
+      procedure.refused?.(operation);
+      return this.#respond(caller, refusal, 0);
+    }
     const { writes, result = null } = procedure.call(operation, now, full !== undefined);
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
     this.#lastCallIndex = position;

@@ -14,6 +14,8 @@ export const NEEDS_BUDGET = 1;
 export interface Procedure {
   /** The outcome is always appended, so the procedure may update its own indexes. */
   call(operation: Operation, now: Now, isFull: boolean): Outcome;
+  /** Reports a call that a limit has refused. */
+  refused?(operation: Operation): void;
   /** Whether a call with {@link NEEDS_BUDGET} would take more memory. If not, a full member accepts it. */
   grows(operation: Operation): boolean;
   /** A key of the consumer that a call is charged to. Only a full member needs it. */

@@ -42,6 +42,8 @@ export interface Pending {
   readonly isRead: boolean;
   /** Whether no later write may share its batch. After a retry, a read is repeated behind those. */
   readonly precedesWrites: boolean;
+  /** Whether it overtakes the waiting commands. */
+  readonly isUrgent: boolean;
   readonly caller: Caller;
   readonly sinceMs: number;
   readonly resolve: (result: unknown) => void;
@@ -79,7 +81,8 @@ export class Channel {
         `Cannot use BullMQ as ${count} calls are waiting: await some before you start more`,
       );
     }
-    this.#waiting.push(pending);
+    if (pending.isUrgent) this.#waiting.insert(0, pending);
+    else this.#waiting.push(pending);
     this.#waitingLength += pending.text.length + COMMAND_OVERHEAD_LENGTH;
     if (this.#isRunning) return;
     this.#isRunning = true;

@@ -63,6 +63,14 @@ describe("a channel of BullMQ's backend", () => {
     assertEquals(requests.map(namesOf), [["addJobs", "announce", "meta"], ["addJobs"]]);
   });
 
+  it("renews locks ahead of a producer's backlog", async () => {
+    const { time, requests, worker, producer } = setUp(succeed);
+    for (let i = 0; i < 1_000; i++) producer.call("q", "addJobs", []);
+    worker.call("q", "renewLocks", [], 1_000);
+    await time.advance(1);
+    assertEquals(namesOf(requests[0])[0], "renewLocks");
+  });
+
   it("counts the time of failed polls towards a wait", async () => {
     const { time, worker } = setUp((_, clock) => timeOut(clock, 1_000));
     let hasEnded = false;

@@ -110,6 +110,8 @@ export class Connection implements Caller {
         isRead: name in READS,
         // Its result is where a listener's events begin.
         precedesWrites: name === "announce",
+        // A producer's backlog must not cost the workers of its process their locks.
+        isUrgent: name === "renewLocks",
         caller: this,
         sinceMs: this.link().clock.now(),
         resolve: (result) => (end(), resolve(result)),

@@ -98,12 +98,14 @@ export class BullmqLeader {
     let response: string | undefined;
     return {
       call: (operation, { wallMs }, isFull) => {
+        lockClock.admit(operation.request![0]);
         const done = step(operation, wallMs, isFull);
         response = done.response;
         lockClock.observe(() => this.store.settled());
         waiters.changed(done.queues);
         return { writes: done.writes, result: done.storedResponse };
       },
+      refused: ({ request }) => lockClock.refuse(request![0]),
       respond(_, storedResponse) {
         const first = response;
         response = undefined;

@@ -19,4 +19,22 @@ describe("LockClock", () => {
     await time.advance(2_000);
     assertAlmostEquals(locks.nowMs, 1_260, 1);
   });
+
+  it("stops until each refused sender is admitted or gone", async () => {
+    const time = new VirtualTime(), { clock } = new SimProcess(time);
+    const locks = new LockClock(clock);
+    const assertAfter = async (ms, lockMs) => {
+      await time.advance(ms);
+      assertAlmostEquals(locks.nowMs, lockMs, 1);
+    };
+    await time.advance(100);
+    for (const sender of "ab") locks.refuse(sender);
+    locks.admit("b");
+    await assertAfter(1_000, 100);
+    await time.advance(500);
+    locks.admit("a");
+    await assertAfter(100, 200);
+    locks.refuse("gone");
+    await assertAfter(3_000, 1_200);
+  });
 });
