@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
+import { Buckets } from "./buckets.ts";
 import { keyHash } from "./hash.ts";
 import { END_CURSOR, Table } from "./table.ts";
 
@@ -50,6 +51,50 @@ describe("a table", () => {
       assertEquals(table.bytes, 0);
     });
   }
+
+  it("rehashes a large table in small steps, and finds and scans each key meanwhile", () => {
+    const [table, size] = [new Table("", keyHash("a")), 240_000];
+    const { link } = Buckets.prototype;
+    let links = 0, steps = 0;
+    /** The table has the keys below its size. */
+    const check = (change) => {
+      links = 0;
+      change();
+      if (table.size <= 2 ** 16 + 1 || links <= 1) return;
+      assert(links < 64, `${links} entries were rehashed at once`);
+      const key = `${steps * 7_919 % table.size}`;
+      assertEquals(table.keyAt(table.find(key)), key);
+      if (steps++ % 5_000 > 0) return;
+      const seen = new Uint8Array(table.size);
+      for (let cursor = 0; cursor < END_CURSOR;) {
+        const page = table.scan(cursor, 1_000);
+        for (const slot of page.slots) seen[slot]++;
+        cursor = page.cursor;
+      }
+      assert(seen.every((count) => count === 1));
+    };
+    Buckets.prototype.link = function (slot) {
+      links++;
+      link.call(this, slot);
+    };
+    try {
+      for (let i = 0; i < size; i++) check(() => table.set(`${i}`, "", i, Infinity));
+      const growthSteps = steps;
+      // The order of slots then differs from that of keys, so deletions move slots between pages.
+      for (let i = 0; i < 1_000; i++) {
+        table.deleteAt(table.find(`${i}`));
+        table.set(`${i}`, "", i, Infinity);
+      }
+      for (let i = size - 1; i >= 0; i--) {
+        const slot = table.find(`${i}`);
+        assert(table.positionAt(slot) === i);
+        check(() => table.deleteAt(slot));
+      }
+      assert(growthSteps > 5_000 && steps > growthSteps + 5_000, `${growthSteps}, ${steps}`);
+    } finally {
+      Buckets.prototype.link = link;
+    }
+  });
 
   it("yields each key once when a scan alternates between replicas of different sizes", () => {
     const keys = Array.from({ length: 500 }, (_, i) => `${i}`);
