@@ -3,6 +3,13 @@ import { bytesOfChange, type Change, type Mark } from "./change.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Usage } from "./usage.ts";
 
+/** A retained change with this many small writes is kept as one string. */
+const MIN_PACKED_WRITES = 256;
+const MAX_PACKED_WRITE_BYTES = 512;
+
+/** `writes` is JSON. */
+type Packed = Omit<Change, "writes"> & { readonly writes: string };
+
 /**
  * The most recent changes of a partition. Its invariants are:
  *
@@ -13,7 +20,7 @@ import type { Usage } from "./usage.ts";
  */
 export class ChangeLog {
   readonly #usage: Usage;
-  readonly #changes = new Queue<Change>();
+  readonly #changes = new Queue<Change | Packed>();
   /** Kept apart: by the time a change is trimmed, its strings have left the processor's cache. */
   readonly #sizes = new Queue<number>();
   #trimmedIndex = 0;
@@ -21,6 +28,8 @@ export class ChangeLog {
   /** While it equals the trimmed epoch, all changes have it and none need be read. */
   #lastEpoch = 0;
   #bytes = 0;
+  /** The changes up to here were considered for packing. */
+  #packedIndex = 0;
   commitIndex: number = 0;
   uncommittedBytes: number = 0;
 
@@ -33,14 +42,16 @@ export class ChangeLog {
   }
 
   at(position: number): Change | undefined {
-    return this.#changes.at(position - this.#trimmedIndex - 1);
+    const change = this.#changes.at(position - this.#trimmedIndex - 1);
+    return change && unpack(change);
   }
 
   epochAt(position: number): number | undefined {
     if (position < this.#trimmedIndex || position > this.lastIndex) return undefined;
     const isTrimmedEpoch = position === this.#trimmedIndex ||
       this.#trimmedEpoch === this.#lastEpoch;
-    return isTrimmedEpoch ? this.#trimmedEpoch : this.at(position)!.epoch;
+    if (isTrimmedEpoch) return this.#trimmedEpoch;
+    return this.#changes.at(position - this.#trimmedIndex - 1)!.epoch;
   }
 
   markAt(position: number): Mark {
@@ -60,7 +71,8 @@ export class ChangeLog {
     for (let bytes = 0; end < this.#sizes.size && bytes < maxBytes;) {
       bytes += this.#sizes.at(end++)!;
     }
-    return this.#changes.slice(start, end);
+    const changes = this.#changes.slice(start, end);
+    return position < this.#packedIndex ? changes.map(unpack) : changes as Change[];
   }
 
   /** Appends a change, after truncating what an earlier leader left at its position and beyond. */
@@ -80,7 +92,7 @@ export class ChangeLog {
     assert(this.commitIndex < this.lastIndex, "the commit index stays within the log");
     const index = this.commitIndex++ - this.#trimmedIndex;
     this.#count(0, -this.#sizes.at(index)!);
-    return this.#changes.at(index)!;
+    return this.#changes.at(index) as Change;
   }
 
   /** Drops the oldest committed changes beyond either limit, but none after `keepAfter`. */
@@ -95,6 +107,7 @@ export class ChangeLog {
       this.#trimmedIndex++;
     }
     assert(!(this.#trimmedIndex > this.commitIndex), "only committed changes are trimmed");
+    if (this.#trimmedIndex < this.commitIndex) this.#pack();
   }
 
   /** Empties the log. It continues after `from`. */
@@ -102,8 +115,23 @@ export class ChangeLog {
     this.#truncate(this.commitIndex);
     this.trim(0, 0, Infinity);
     assert(this.#changes.size === 0, "a reset frees every change");
-    this.commitIndex = this.#trimmedIndex = from.position;
+    this.commitIndex = this.#packedIndex = this.#trimmedIndex = from.position;
     this.#trimmedEpoch = this.#lastEpoch = from.epoch;
+  }
+
+  /**
+   * A follower allocates little beside its changes. If it retained millions of writes as objects,
+   * each scavenge would copy its whole young generation, which takes 100 ms.
+   */
+  #pack(): void {
+    const start = Math.max(0, this.#packedIndex - this.#trimmedIndex);
+    this.#packedIndex = this.commitIndex;
+    for (let at = start; at < this.commitIndex - this.#trimmedIndex; at++) {
+      const change = this.#changes.at(at) as Change, { length } = change.writes;
+      if (length < MIN_PACKED_WRITES) continue;
+      if (this.#sizes.at(at)! > length * MAX_PACKED_WRITE_BYTES) continue;
+      this.#changes.set(at, { ...change, writes: JSON.stringify(change.writes) });
+    }
   }
 
   #truncate(lastIndex: number): void {
@@ -120,4 +148,9 @@ export class ChangeLog {
     this.uncommittedBytes += uncommittedBytes;
     this.#usage.uncommittedBytes += uncommittedBytes;
   }
+}
+
+function unpack(change: Change | Packed): Change {
+  const { writes } = change;
+  return typeof writes === "string" ? { ...change, writes: JSON.parse(writes) } : change as Change;
 }
