@@ -8,7 +8,7 @@ import { PrefixIndexes } from "./prefix_indexes.ts";
 import { QueueBytes } from "./queue_bytes.ts";
 import type { Usage } from "./usage.ts";
 
-export { END_CURSOR } from "../table/table.ts";
+export { END_CURSOR, type Table } from "../table/table.ts";
 
 /** The objects and the first buffers of a table. */
 export const TABLE_OVERHEAD_BYTES = 2_048;

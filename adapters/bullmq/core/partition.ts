@@ -5,7 +5,7 @@
  */
 import { wordOf } from "../../../kit/pure/words.ts";
 import type { Write } from "../../../store/core/change.ts";
-import { END_CURSOR, type Entries } from "../../../store/core/entries.ts";
+import type { Entries, Table } from "../../../store/core/entries.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
 import type { Claimed } from "./claims.ts";
 import { type Command, READS, WRITES } from "./commands.ts";
@@ -16,7 +16,10 @@ import { decodeListed, isListed, KIND, MAX_HEADER_BYTES, parseEntryKey } from ".
 import { MAX_NAME_LENGTH, name as isName } from "./shapes.ts";
 import { type LeaderState, type Moment, Transaction } from "./transaction.ts";
 
-const SLICE_BYTES = 128 * 1024;
+/** In units of reading one entry. */
+const SLICE_WORK = 1_024;
+/** Of an insertion, which in a long list misses the cache at each step of its search. */
+const INDEX_WORK = 6;
 /** From this length on, a response leaves out what its caller can ask for again. */
 const FULL_RESPONSE_LENGTH = 4 * 1024 * 1024;
 const MAX_RESULT_LENGTH = 32 * 1024 * 1024;
@@ -49,22 +52,18 @@ export class BullmqPartition implements LeaderState {
     this.read = read;
   }
 
-  /** Indexes the listed entries, which must not change meanwhile. It yields the number of entries in each slice. */
+  /**
+   * Indexes the listed entries, which must not change meanwhile. It yields the work of each slice.
+   *
+   * Slots are roughly in the order of the lists and of memory, which makes this several times faster
+   * than a scan. An expiry moves the last entry into a lower slot, so going down misses none.
+   */
   *load(entries: Entries): Generator<number> {
     const table = entries.tableOf(BULLMQ);
-    for (let cursor = 0; table !== undefined && cursor < END_CURSOR;) {
-      const page = table.scan(cursor, SLICE_BYTES);
-      cursor = page.cursor;
-      for (const slot of page.slots) {
-        const { queue, kind, name } = parseEntryKey(table.keyAt(slot));
-        if (!isListed(kind)) continue;
-        const entry = decodeListed(table.textAt(slot, MAX_HEADER_BYTES));
-        if (!this.indexes.has(queue)) this.indexes.set(queue, new QueueIndex());
-        this.indexes.get(queue)!.add(kind, name, entry);
-        this.lastOrder = Math.max(this.lastOrder, Math.abs(entry.order));
-        if (kind === KIND.events) this.lastEventMs = Math.max(this.lastEventMs, entry.score);
-      }
-      yield page.slots.length;
+    for (let end = table?.size ?? 0; end > 0; end = Math.min(end, table!.size)) {
+      let work = 0;
+      while (end > 0 && work < SLICE_WORK) work += this.#index(table!, --end) ? 1 + INDEX_WORK : 1;
+      yield work;
     }
   }
 
@@ -74,15 +73,17 @@ export class BullmqPartition implements LeaderState {
   }
 
   /**
-   * Executes the commands of a batch in order. The writes must be appended.
+   * Executes the commands of a batch in order, but its claims last. The writes must be appended.
    *
    * @param onError Gets what a command threw, which is a bug. The indexes still match the writes.
    */
   step(batch: string, now: Moment, mayWrite: boolean, onError: (error: unknown) => void): Step {
     const transaction = new Transaction(this, now);
-    const responses: string[] = [], stored: string[] = [];
+    const commands = commandsOf(batch);
+    const responses = commands.map(() => ""), stored = [...responses];
     let length = 0;
-    for (const sent of commandsOf(batch)) {
+    for (const position of executionOrderOf(commands)) {
+      const sent = commands[position];
       let full: string, brief: string;
       try {
         [full, brief] = execute(transaction, sent, mayWrite, length >= FULL_RESPONSE_LENGTH);
@@ -91,8 +92,8 @@ export class BullmqPartition implements LeaderState {
         full = brief = JSON.stringify(`it failed in its leader: ${wordOf(error)}`);
       }
       length += full.length;
-      responses.push(full);
-      stored.push(brief);
+      responses[position] = full;
+      stored[position] = brief;
     }
     return {
       writes: transaction.commit(),
@@ -100,6 +101,19 @@ export class BullmqPartition implements LeaderState {
       storedResponse: `[${stored}]`,
       queues: [...transaction.queues.keys()],
     };
+  }
+
+  /** @returns Whether the entry is listed. */
+  #index(table: Table, slot: number): boolean {
+    const { queue, kind, name } = parseEntryKey(table.keyAt(slot));
+    if (!isListed(kind)) return false;
+    const entry = decodeListed(table.textAt(slot, MAX_HEADER_BYTES));
+    let index = this.indexes.get(queue);
+    if (index === undefined) this.indexes.set(queue, index = new QueueIndex());
+    index.load(kind, name, entry);
+    this.lastOrder = Math.max(this.lastOrder, Math.abs(entry.order));
+    if (kind === KIND.events) this.lastEventMs = Math.max(this.lastEventMs, entry.score);
+    return true;
   }
 }
 
@@ -110,6 +124,16 @@ function commandsOf(batch: string): readonly unknown[] {
   } catch {
     return [];
   }
+}
+
+/**
+ * A worker whose claim just missed an add would need two more round trips for the job, and lose it
+ * to a worker that starts meanwhile.
+ */
+function executionOrderOf(commands: readonly unknown[]): number[] {
+  const others: number[] = [], claims: number[] = [];
+  commands.forEach((sent, i) => ((sent as unknown[])?.[0] === "claim" ? claims : others).push(i));
+  return others.concat(claims);
 }
 
 function execute(

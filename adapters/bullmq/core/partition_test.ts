@@ -5,6 +5,7 @@ import { describe, it } from "node:test";
 import { newJob, randomOf, TestPartition } from "./_harness.ts";
 import { READS, WRITES } from "./commands.ts";
 import { FAILURE } from "./failures.ts";
+import { BullmqPartition } from "./partition.ts";
 import {
   encodeBody,
   JOB_STATES,
@@ -114,6 +115,28 @@ describe("BullmqPartition", () => {
         throw new Error(`seed ${seed}: ${cause.message}`, { cause });
       }
     }
+  });
+
+  it("loads its indexes in small slices, and misses no job when other entries expire", () => {
+    const partition = new TestPartition(), { entries } = partition;
+    for (let i = 0; i < 1_000; i++) partition.add(1, { deduplication: { id: `${i}`, ttl: 1 } });
+    const ids = partition.ids("waiting");
+    const expiring = entries.keys().filter((key) => parseEntryKey(key).kind === KIND.deduplication);
+    const core = partition.core = new BullmqPartition((key) => entries.get(key).text);
+    let loaded = 0;
+    for (const work of core.load(entries)) {
+      const { size } = core.view("q", partition.now).list("waiting");
+      assert(work < 1_100 && size - loaded <= work / 7, `${size - loaded} jobs for ${work}`);
+      loaded = size;
+      for (const key of expiring.splice(0, 500)) entries.apply(key, null, 1);
+    }
+    assertEquals([partition.ids("waiting"), expiring], [ids, []]);
+  });
+
+  it("gives a claim the job that a later command of its batch adds", () => {
+    const claim = ["claim", "q", { token: "t", nowMs: 1_000, lockMs: 1 }];
+    const [[{ id }], added] = new TestPartition().batch([claim, ["addJobs", "q", [newJob()]]]);
+    assertEquals([id, added], ["1", [["1"]]]);
   });
 
   it("refuses malformed commands one by one, and never throws", () => {

@@ -29,10 +29,15 @@ export class QueueIndex {
   }
 
   add(kind: Kind, name: string, entry: Place & { readonly list: string }): void {
+    assert(this.load(kind, name, entry), "no two entries of a list share a place");
+  }
+
+  /** Adds an entry that may be there already. @returns Whether it is new. */
+  load(kind: Kind, name: string, entry: Place & { readonly list: string }): boolean {
     const listName = listNameOf(kind, name, entry.list);
     let list = this.#lists.get(listName);
     if (list === undefined) this.#lists.set(listName, list = new OrderedSet());
-    assert(list.add(entry, name), "no two entries of a list share a place");
+    return list.add(entry, name);
   }
 
   delete(kind: Kind, name: string, entry: Place & { readonly list: string }): void {
