@@ -5,7 +5,7 @@
  * @module
  */
 import type { KeepAlive } from "./keep_alive.ts";
-import { timeout } from "./scheduling/system_timeouts.ts";
+import { LONGEST_MS } from "./scheduling/system_timeouts.ts";
 
 /** Monotonic time. Readings of different clocks are not comparable. */
 export interface Clock {
@@ -38,28 +38,39 @@ export function systemClock(): Clock {
   return systemClockOf(undefined);
 }
 
+/** What the system clock uses of the runtime. */
+export interface Timers {
+  readonly performance: { now(): number };
+  setTimeout(act: () => void, afterMs: number): ReturnType<typeof setTimeout>;
+  clearTimeout(timer: ReturnType<typeof setTimeout> | undefined): void;
+}
+
 /** {@link systemClock} for a component that may stop keeping the process alive. */
-export function systemClockOf(keepAlive: KeepAlive | undefined): Clock {
+export function systemClockOf(
+  keepAlive: KeepAlive | undefined,
+  timers: Timers = globalThis,
+): Clock {
+  const now = () => timers.performance.now();
   return Object.freeze({
-    now: () => performance.now(),
+    now,
     setTimer(afterMs: number, fire: () => void): () => void {
-      const due = performance.now() + afterMs;
+      const due = now() + afterMs;
       let timer: ReturnType<typeof setTimeout> | undefined;
       let untrack: (() => void) | undefined;
       // Rounded up, and checked on firing: a timeout may fire a fraction of a millisecond before its time.
       const arm = () => {
-        timer = timeout(Math.max(0, Math.ceil(due - performance.now())), () => {
+        timer = timers.setTimeout(() => {
           untrack?.();
-          if (performance.now() < due) arm();
+          if (now() < due) arm();
           else fire();
-        });
+        }, Math.min(Math.max(0, Math.ceil(due - now())), LONGEST_MS));
         // Early versions of Deno 2 return a number.
         if (typeof timer === "object") untrack = keepAlive?.add(timer);
       };
       arm();
       return () => {
         untrack?.();
-        clearTimeout(timer);
+        timers.clearTimeout(timer);
       };
     },
   });

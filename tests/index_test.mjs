@@ -307,6 +307,7 @@ import "../store/call_order_test.ts";
 import "../store/client/failures_test.ts";
 import "../store/client/own_writes_test.ts";
 import "../store/client/unreplicated_writes_test.ts";
+import "../store/core/change_log_test.ts";
 import "../store/core/database/database_test.ts";
 import "../store/core/prefix_index_test.ts";
 import "../store/core/tests/catch_up_test.ts";

@@ -5,7 +5,8 @@ import {
   REQUEST,
 } from "../../cluster/clients/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { systemClock } from "../../kit/clock.ts";
+import { systemClockOf } from "../../kit/clock.ts";
+import { REAL_TIMERS } from "../../kit/real_timers.ts";
 import { Connection } from "../../transport/rpc/connection.ts";
 import type { Method } from "../../transport/rpc/method.ts";
 import type { Conn } from "../../transport/transport.ts";
@@ -22,7 +23,7 @@ export class Link {
   /** @param timeoutMs After twice this long, a call that was given up is forgotten. */
   constructor(conn: Conn, timeoutMs: number, onClose: () => void) {
     this.#connection = new Connection(Promise.resolve(conn), conn.remoteAddr, {
-      clock: systemClock(),
+      clock: systemClockOf(undefined, REAL_TIMERS),
       defer: (act) => queueMicrotask(act),
       timeoutMs: 2 * Math.max(timeoutMs, PING_INTERVAL_MS * MAX_SILENT_INTERVALS),
       services: new Map(),

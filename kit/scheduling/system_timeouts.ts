@@ -5,7 +5,7 @@
  */
 
 /** The longest delay that `setTimeout` honours, 25 days; longer ones, `Infinity` too, fire at once on every runtime. */
-const LONGEST_MS = 2 ** 31 - 1;
+export const LONGEST_MS: number = 2 ** 31 - 1;
 
 /** `setTimeout` for a limit that the caller chose. */
 export function timeout(limitMs: number, act: () => void): ReturnType<typeof setTimeout> {

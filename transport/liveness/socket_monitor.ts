@@ -1,7 +1,8 @@
 import type { Socket } from "node:net";
 import type { Clock } from "../../kit/clock.ts";
 import { detached } from "../../kit/context.ts";
-import { timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
+import { REAL_TIMERS } from "../../kit/real_timers.ts";
+import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
 import { isRefused } from "../http2/connect_failure.ts";
 import { PING_PATH } from "../http2/protocol.ts";
@@ -17,9 +18,9 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 const BACKGROUND_CLOCK: Clock = {
   now: () => performance.now(),
   setTimer(afterMs, fire) {
-    const timer = detached(() => timeout(afterMs, fire));
+    const timer = detached(() => REAL_TIMERS.setTimeout(fire, afterMs));
     unref(timer);
-    return () => clearTimeout(timer);
+    return () => REAL_TIMERS.clearTimeout(timer);
   },
 };
 

@@ -11,7 +11,8 @@ import type { Cluster } from "../../../cluster/cluster.ts";
 import { assertNotClosed, internalsOf } from "../../../cluster/internals.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { type Clock, systemClock } from "../../../kit/clock.ts";
+import { type Clock, systemClockOf } from "../../../kit/clock.ts";
+import { REAL_TIMERS } from "../../../kit/real_timers.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
 import { BULLMQ_CALLS, preloadService } from "../engine/endpoint.ts";
@@ -73,7 +74,7 @@ export function linkTo(host: BullmqHost): () => Link {
 }
 
 function systemLink(send: Link["send"]): Link {
-  const clock = systemClock();
+  const clock = systemClockOf(undefined, REAL_TIMERS);
   return {
     clock,
     wallMs: realWallMs,

@@ -5,7 +5,9 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { Cluster } from "../../../cluster/mod.ts";
 import { needs } from "../../../tests/_needs.ts";
+import { socketMonitor } from "../../../transport/liveness/socket_monitor.ts";
 import { bullmqBackend } from "../../bullmq.ts";
+import { linkTo } from "./link.ts";
 
 const OPTIONS = { timeout: 10_000 };
 const connection = {};
@@ -32,5 +34,22 @@ describe("BullMQ on a member that never starts", needs("net", "env", "read", "sy
     await cluster.close();
     assertEquals((await added).code, "ECONNREFUSED");
     await Promise.all([worker.close(), queue.close()]);
+  });
+});
+
+describe("BullMQ under the fake timers of an application's test", needs("env"), () => {
+  it("leaves them no periodic work, which a month's advance would repeat", OPTIONS, async () => {
+    const { clock } = linkTo(new Promise(() => {}))(), monitor = socketMonitor(undefined);
+    const { setTimeout } = globalThis, faked = [];
+    globalThis.setTimeout = (_, ms) => void faked.push(ms);
+    const fired = new Promise((resolve) => clock.setTimer(1, resolve));
+    try {
+      monitor.watch("127.0.0.1:9", {});
+    } finally {
+      globalThis.setTimeout = setTimeout;
+      monitor.close();
+    }
+    assertEquals(faked, []);
+    await fired;
   });
 });
