@@ -338,9 +338,9 @@ function clientTests(usesTlsClient: boolean): void {
           transport.send(path.addr, packet);
           await until(() => transport.stats.packetsFailed === 1);
           await until(() => path.open === 0);
-          transport.send(path.addr, packet);
-          await until(() => transport.stats.packetsFailed === 2);
-          assertEquals(path.connections, 2);
+          assertEquals(path.connections, 1);
+          // A packet that is sent during the backoff opens no connection.
+          await until(() => (transport.send(path.addr, packet), path.connections === 2));
         },
       ),
   );
