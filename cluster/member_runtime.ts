@@ -160,7 +160,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.rpc = new MemberRpc({
       transport: this.protocols.transport("rpc"),
       addr: options.addr,
-      clock,
+      clock: this.strategy.turns ?? clock,
       defer: options.defer,
       timeoutMs: 2 * this.strategy.leaseMs,
       onError: (error, peer) =>

@@ -119,7 +119,7 @@ export interface Strategy {
   /** Whether this member is in contact with a quorum. */
   readonly hasQuorum: boolean;
   /** The clock of its failure detection, which wants to know of late timers. */
-  readonly turns?: Pick<TurnClock, "observe" | "turnListeners">;
+  readonly turns?: Omit<TurnClock, "close">;
   /** Whether this member is a voter. */
   readonly hasVote: boolean;
   /** The controller, as far as this member knows. */

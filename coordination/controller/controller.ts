@@ -33,6 +33,8 @@ export interface CommandLog {
    * @throws {Error} When that is unknown.
    */
   verifyLeader(): Promise<boolean>;
+  /** Whether this member is the controller now, and forms a quorum with a member that has seen no later term. */
+  formsQuorumWith?(member: MemberId, term: number): boolean;
   /** The controller's address, if another member is known to be the controller. */
   leaderAddr(): string | undefined;
   /** Starts replicating the log to a new member. @returns Whether that succeeded. */
@@ -72,6 +74,8 @@ const MAX_VERIFICATIONS = 4;
 export class Controller {
   readonly #options: ControllerOptions;
   #term: ControllerTerm | undefined;
+  /** Pending from an election until its term begins or is lost. */
+  #beginning: PromiseWithResolvers<void> | undefined;
   #renewals: Renewal[] = [];
   #verifications = 0;
   #recovering = false;
@@ -113,14 +117,20 @@ export class Controller {
       }
       return { type: "refused", reason: "malformed", detail: "the request is malformed" };
     }
+    if (this.#beginning !== undefined && request.type === "renew") await this.#beginning.promise;
     if (this.#term === undefined) return this.#redirect();
     if (request.type === "join") return await this.#join(request);
     if (request.cluster !== this.#options.state().cluster) return { type: "gone" };
     switch (request.type) {
       case "renew": {
-        const { state, clock } = this.#options;
+        const { state, clock, log } = this.#options;
         const adjustment = this.#term.adjustLease(state(), request, clock.now());
         if (adjustment !== undefined) void this.#propose(adjustment);
+        // No successor was elected before this was sent, and the lease counts from then.
+        if (request.term !== undefined && log.formsQuorumWith?.(request.member, request.term)) {
+          const verdict = this.#term?.renewed(state(), request, clock.now());
+          if (verdict !== undefined) return verdict;
+        }
         return await new Promise((respond) => {
           this.#renewals.push({ request, respond });
           // Other renewals wait for the next tick: one leadership check each is quadratic in
@@ -151,11 +161,17 @@ export class Controller {
     return { type: "notController", addr: this.#options.log.leaderAddr() };
   }
 
+  /** Holds renewals until `begin()` or `end()`, which spares their senders a retry. */
+  elected(): void {
+    if (!this.#closed && this.#term === undefined) this.#beginning ??= Promise.withResolvers();
+  }
+
   /** Starts a term. The state must include all earlier commits. */
   begin(): void {
     if (this.#closed || this.#term !== undefined) return;
     const { clock, state } = this.#options;
     this.#term = new ControllerTerm(state(), this.#options, clock.now());
+    this.#releaseRenewals();
     this.#tick();
   }
 
@@ -163,7 +179,13 @@ export class Controller {
   end(): void {
     this.#term = undefined;
     this.#cancelTick();
+    this.#releaseRenewals();
     for (const { respond } of this.#renewals.splice(0)) respond(this.#redirect());
+  }
+
+  #releaseRenewals(): void {
+    this.#beginning?.resolve();
+    this.#beginning = undefined;
   }
 
   #tick(): void {

@@ -135,6 +135,7 @@ export const isControllerRequest: Check = byType({
     unreachable: members,
     staleVersion: optional(isCount),
     extendedLeaseMs: optional(within(1, 60_000)),
+    term: optional(isCount),
   }),
   command: shape({ cluster: isString, command: isCommand }),
   exited: shape({ cluster: isString, session: isCount }),

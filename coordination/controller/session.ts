@@ -19,7 +19,7 @@ import type { RaftNode } from "../../raft/mod.ts";
 import type { JoinRequest } from "./messages.ts";
 import { joinError, sendCommand } from "./send_command.ts";
 import type { TurnClock } from "../../kit/scheduling/turn_clock.ts";
-import { extendedLeaseMs, ExtensionDemand } from "../core/sessions/lease_extensions.ts";
+import { ExtensionDemand } from "../core/sessions/lease_extensions.ts";
 
 /** A member's identity and the cluster that it belongs to. */
 export interface Membership {
@@ -316,16 +316,18 @@ export class MemberSession {
   }
 
   /** Sends one renewal. */
-  async renewOnce(group: { readonly cluster: string }): Promise<void> {
+  async renewOnce(group: NonNullable<Membership["group"]>): Promise<void> {
     const { sessionChanged } = this.#options;
     const sentAt = this.#now();
     const leaseStartMs = this.#lease.timeOf(sentAt);
-    const { cluster } = group;
+    const { cluster, node } = group;
     const unreachable = this.#options.unreachable?.() ?? [];
     const { version } = this.#identity.state;
     if (this.#options.isOverloaded?.()) this.#demand.overloaded(sentAt.monotonicMs);
     const { isSlow } = this;
-    const isPressed = isSlow || sentAt.monotonicMs - this.#sentMs < this.#options.leaseMs / 5;
+    const { leaseMs } = this.#options;
+    const intervalMs = sentAt.monotonicMs - this.#sentMs;
+    const isPressed = isSlow || intervalMs < leaseMs / 5 || intervalMs > leaseMs * 0.3;
     this.#sentMs = sentAt.monotonicMs;
     const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs, isSlow);
     const response = await this.#controller.request({
@@ -334,7 +336,8 @@ export class MemberSession {
       ...this.#requester(),
       processId: this.processId,
       ...((!this.holdsLease || this.#lapsed || isPressed) && { urgent: true }),
-      ...(isSlow && { extendedLeaseMs: extendedLeaseMs(this.#options.leaseMs) }),
+      ...(isSlow && { extendedLeaseMs: this.#demand.extendedMs }),
+      ...(isPressed && node !== undefined && { term: node.status.term }),
       ...(unreachable.length > 0 && { unreachable }),
       ...(isStale && { staleVersion: version }),
     });
@@ -348,6 +351,8 @@ export class MemberSession {
       if (response.number === this.#forfeited) return void this.reportExit(response.number);
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
+      const hops = isPressed && (node?.status.config.voters.length ?? Infinity) <= 3 ? 2 : 4;
+      this.#demand.renewed(this.#options.clock.now() - sentAt.monotonicMs, hops);
       if (!isStale) this.refusal = undefined;
       this.#stateWatchdog.observe(response.readsFrom ?? 0);
       // The local state must show the extension too, as a re-bootstrap may continue from it.

@@ -3,16 +3,29 @@
  *
  * @module
  */
-import type { RaftNode } from "../../raft/mod.ts";
+import type { RaftNode, RaftNodeStatus } from "../../raft/mod.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Command, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import { hasFeature } from "../core/features.ts";
+import type { MemberId } from "../core/state.ts";
+import { memberOfRaftId } from "./raft_id.ts";
 import { VoterReconciler } from "./voter_changes.ts";
 import { CommandBatcher, isBatchable } from "./command_batcher.ts";
 
 /** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
 export type Moved = Map<string, { readonly from: string; readonly to: string }>;
+
+/** Whether a node leads in `term`, and forms a majority with another member. */
+export function formsQuorum(
+  { id, role, term: ownTerm, config }: Pick<RaftNodeStatus, "id" | "role" | "term" | "config">,
+  member: MemberId,
+  term: number,
+): boolean {
+  if (role !== "leader" || ownTerm !== term || config.votersOutgoing.length > 0) return false;
+  const votes = config.voters.filter((voter) => voter === id || memberOfRaftId(voter) === member);
+  return 2 * votes.length > config.voters.length;
+}
 
 /**
  * A controller that is active while its node is the Raft leader. `prepare` runs before each term.
@@ -41,6 +54,8 @@ export function raftController(
         await node.verifyLeader({ timeoutMs: leaseMs });
         return node.status.term === activeTerm;
       },
+      formsQuorumWith: (member, term) =>
+        term === activeTerm && formsQuorum(node.status, member, term),
       leaderAddr: () => {
         const { leader, id } = node.status;
         if (leader === undefined || leader.id === id) return undefined;
@@ -53,8 +68,9 @@ export function raftController(
   // A term starts once all earlier entries are applied locally.
   const roleChanged = () => {
     const { role, term } = node.status;
-    if (controller.active && (role !== "leader" || term !== activeTerm)) controller.end();
+    if (role !== "leader" || term !== activeTerm) controller.end();
     if (role !== "leader" || controller.active) return;
+    controller.elected();
     node.barrier().then(prepare).then(() => {
       if (node.status.role !== "leader" || node.status.term !== term || controller.active) return;
       activeTerm = term;

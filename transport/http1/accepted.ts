@@ -6,9 +6,11 @@ import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { ACK_DELAY_MS, DelayedAck } from "../liveness/delayed_ack.ts";
 import {
   BODY_CONSUMED,
+  COPY_HEADER,
   GONE,
   HEARTBEAT_MS,
   ID_HEADER,
+  MAX_COPIES,
   MAX_QUEUED_BYTES,
   MAX_UPLOAD_BYTES,
   OFFSET_HEADER,
@@ -18,6 +20,11 @@ import {
 import { RecordConn } from "./record_conn.ts";
 import { encodeRecord, PADDING, PROGRESS } from "../conn/records.ts";
 import { readBody, wasBodyRead } from "./request_body.ts";
+
+interface Upload {
+  readonly isCopy: boolean;
+  readonly respond: (status: number) => void;
+}
 
 /** The acceptor's end of one connection over HTTP/1.1. */
 export class Accepted {
@@ -30,8 +37,8 @@ export class Accepted {
   #receivedBytes = 0;
   #isAckDue = false;
   #ackTimer: ReturnType<typeof setTimeout> | undefined;
-  /** Responds to the current upload. */
-  #respond: ((status: number) => void) | undefined;
+  /** The uploads in progress, oldest first. */
+  readonly #uploads = new Set<Upload>();
 
   /** @param onRelease Called once, when the connection has ended. */
   constructor(c: Context, counters: Counters, onRelease: () => void) {
@@ -45,8 +52,8 @@ export class Accepted {
         clearInterval(heartbeat);
         clearTimeout(this.#ackTimer);
         this.#body?.close();
-        this.#respond?.(GONE);
-        this.#body = this.#respond = undefined;
+        for (const upload of this.#uploads) this.#end(upload, GONE);
+        this.#body = undefined;
         onRelease();
       },
     }, counters);
@@ -89,6 +96,7 @@ export class Accepted {
         ...headers,
         "content-type": CONTENT_TYPE,
         [ID_HEADER]: this.id,
+        [COPY_HEADER]: "1",
         [SEQUENCE_HEADER]: String(sequence),
       },
     });
@@ -96,7 +104,7 @@ export class Accepted {
 
   /**
    * Reads an upload and resolves to its status. It supersedes any earlier upload, which the dialler
-   * has abandoned.
+   * has abandoned. Copies run beside it.
    */
   upload(c: Context): Promise<number> {
     const length = Number(c.req.header("content-length"));
@@ -105,12 +113,14 @@ export class Accepted {
     const endOffset = offset + length;
     const isValid = Number.isInteger(offset) && offset >= 0 && offset <= this.#receivedBytes;
     if (!(isValid && length > 0 && length <= MAX_UPLOAD_BYTES)) return Promise.resolve(400);
-    const { promise, resolve } = Promise.withResolvers<number>();
-    this.#respond?.(409);
-    this.#respond = resolve;
+    const { promise, resolve: respond } = Promise.withResolvers<number>();
+    const upload: Upload = { isCopy: c.req.header(COPY_HEADER) !== undefined, respond };
+    const alike = [...this.#uploads].filter(({ isCopy }) => isCopy === upload.isCopy);
+    if (alike.length >= (upload.isCopy ? MAX_COPIES : 1)) this.#end(alike[0]!, 409);
+    this.#uploads.add(upload);
     const ack = new DelayedAck();
     const consume = (chunk: Uint8Array) => {
-      if (this.#respond !== resolve) return false;
+      if (!this.#uploads.has(upload)) return false;
       this.#scheduleAck();
       if (ack.received() || probe > 0) this.#send(encodeRecord(PROGRESS, probe));
       probe = 0;
@@ -121,9 +131,14 @@ export class Accepted {
       return true;
     };
     const failure = wasBodyRead(c) ? BODY_CONSUMED : 400;
-    const end = () => resolve(offset === endOffset ? 200 : failure);
+    const end = () => this.#end(upload, offset === endOffset ? 200 : failure);
     readBody(c, length, consume).then(end, end);
     return promise;
+  }
+
+  #end(upload: Upload, status: number): void {
+    this.#uploads.delete(upload);
+    upload.respond(status);
   }
 
   /** An upload's status travels on another socket, so it does not show that the response works. */

@@ -1,5 +1,6 @@
 import { timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
 import { connectorFor } from "../conn/connector.ts";
+import { nativeSocket } from "../conn/light_socket.ts";
 import type { Counters } from "../_counters.ts";
 import type { DialScope } from "../conn/outbound_conns.ts";
 import { statusFailure, timeoutError } from "../http2/connect_failure.ts";
@@ -9,6 +10,7 @@ import { type Conn, UnreachableError } from "../transport.ts";
 import {
   BODY_CONSUMED,
   BODY_TYPE,
+  COPY_HEADER,
   HEARTBEAT_MS,
   ID_HEADER,
   OPEN_PATH,
@@ -20,7 +22,7 @@ import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { Downloader } from "./downloader.ts";
 import { RecordConn } from "./record_conn.ts";
 import { SocketPool } from "./socket_pool.ts";
-import { Uploader } from "./uploader.ts";
+import { Uploader, type UploaderOptions } from "./uploader.ts";
 
 const MAX_PEERS = 4_096;
 /** After a peer has consumed a body, dials fail for this long, so that logs and health name the cause. */
@@ -40,7 +42,13 @@ export class Http1Client {
     counters: Counters,
     liveness: LivenessMonitor,
   ): Promise<Http1Client> {
-    const pool = new SocketPool(options, await connectorFor(options.tls), liveness);
+    const connect = await connectorFor(options.tls);
+    // On Deno, a read by `node:net` also costs the next poll of all sockets.
+    const pool = new SocketPool(
+      options,
+      (to, tls) => (options.tls === undefined && nativeSocket(to)) || connect(to, tls),
+      liveness,
+    );
     return new Http1Client(options, counters, pool);
   }
 
@@ -65,7 +73,6 @@ export class Http1Client {
       this.#pool.post(to, {
         path: PACKETS_PATH,
         contentType,
-        isBrief: true,
         chunks: [body],
         length: body.length,
         timeoutMs: this.#options.packetTimeoutMs,
@@ -109,7 +116,11 @@ export class Http1Client {
         head: ({ headers }) => {
           const id = headers.get(ID_HEADER);
           if (id === undefined) return fail(statusFailure(to, 200));
-          conn = this.#conn(to, id, () => downloader!.expectAck(), () => (stop(), release()));
+          conn = this.#conn(to, () => (stop(), release()), {
+            id,
+            mayCopy: headers.has(COPY_HEADER),
+            expectAck: () => downloader!.expectAck(),
+          });
           resolve(conn);
           downloader = new Downloader(response, {
             id,
@@ -142,9 +153,14 @@ export class Http1Client {
     this.#pool.close();
   }
 
-  #conn(to: string, id: string, expectAck: () => void, onRelease: () => void): RecordConn {
+  #conn(
+    to: string,
+    onRelease: () => void,
+    options: Pick<UploaderOptions, "id" | "mayCopy" | "expectAck">,
+  ): RecordConn {
     const uploader = new Uploader({
-      id,
+      ...options,
+      clock: performance,
       timeoutMs: this.#options.pingAfterMs + this.#options.pingTimeoutMs,
       post: (request) =>
         this.#pool.post(to, {
@@ -156,7 +172,6 @@ export class Http1Client {
             conn.disconnect(statusFailure(to, outcome));
           },
         }),
-      expectAck,
       onFailure: (cause) => conn.disconnect(cause),
     });
     const conn: RecordConn = new RecordConn(to, {

@@ -30,6 +30,10 @@ export const ID_HEADER = "x-ck-connection";
 export const OFFSET_HEADER = "x-ck-offset";
 /** Asks for a `PROGRESS` record as soon as the upload's first bytes are read. */
 export const PROBE_HEADER = "x-ck-probe";
+/** Marks an upload that runs beside the current one. An acceptor that sends it permits such copies. */
+export const COPY_HEADER = "x-ck-copy";
+/** The copies that a connection may have in progress. */
+export const MAX_COPIES = 4;
 
 /** The status of an upload whose connection has ended. */
 export const GONE = 410;

@@ -6,8 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { handshakeTimeout, timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
-import type { Connector } from "../conn/connector.ts";
-import { type LightSocket, nativeSocket } from "../conn/light_socket.ts";
+import type { LightSocket } from "../conn/light_socket.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
 import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "../http2/options.ts";
@@ -18,7 +17,7 @@ import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
 
 /** Below Node's 5 s keep-alive timeout, so that a request cannot race with the server's close. */
 const MAX_IDLE_MS = 3_500;
-const MAX_IDLE_SOCKETS = 8;
+const MAX_IDLE_SOCKETS = 16;
 /** A body beyond TCP's initial window takes several round trips on a socket that has sent little. */
 export const BULK_BYTES: number = 16 * 1024;
 
@@ -33,8 +32,6 @@ export interface PostOptions extends Partial<ResponseHandlers> {
   readonly owner?: string;
   /** Whether the series has lasted, which reserves its socket too. */
   readonly isSteady?: boolean;
-  /** Whether a new socket would probably carry only this request, and so must be cheap. */
-  readonly isBrief?: boolean;
   /** The beginning of the body. */
   readonly chunks: readonly Uint8Array[];
   readonly length: number;
@@ -54,6 +51,8 @@ export interface Post {
   expectData(): void;
   cancel(): void;
 }
+
+type Connector = (to: string, credentials: TlsCredentials | undefined) => LightSocket;
 
 interface Pooled {
   readonly socket: LightSocket;
@@ -84,7 +83,7 @@ export class SocketPool {
   post(to: string, request: PostOptions): Post {
     const { path, contentType = CONTENT_TYPE, headers = "", chunks, length, timeoutMs, owner } =
       request;
-    const pooled = this.#take(to, request);
+    const pooled = this.#take(to, owner);
     if (length > BULK_BYTES || request.isSteady) pooled.owner = owner;
     const { socket } = pooled;
     let unsentBytes = chunks.reduce((rest, chunk) => rest - chunk.length, length);
@@ -150,7 +149,7 @@ export class SocketPool {
     for (const socket of this.#open) socket.destroy();
   }
 
-  #take(to: string, { owner, isBrief = false }: PostOptions): Pooled {
+  #take(to: string, owner: string | undefined): Pooled {
     if (this.#isClosed) throw new UnreachableError(to, "The transport is closed");
     const credentials = this.#options.tls?.certificates?.() ?? this.#options.tls;
     const idle = this.#idle.get(to) ?? [];
@@ -158,13 +157,12 @@ export class SocketPool {
       if (isFresh(pooled) && sameCredentials(pooled.credentials, credentials)) return pooled;
       pooled.socket.destroy();
     }
-    return this.#dial(to, credentials, isBrief);
+    return this.#dial(to, credentials);
   }
 
-  #dial(to: string, credentials: TlsCredentials | undefined, isBrief: boolean): Pooled {
+  #dial(to: string, credentials: TlsCredentials | undefined): Pooled {
     const { connectTimeoutMs, tls } = this.#options;
-    const native = isBrief && tls === undefined ? nativeSocket(to) : undefined;
-    const socket: LightSocket = native ?? this.#connect(to, credentials);
+    const socket = this.#connect(to, credentials);
     const pooled: Pooled = { socket, credentials, idleSinceMs: 0, onData() {}, onClose() {} };
     const cancelTimer = handshakeTimeout(
       connectTimeoutMs,

@@ -54,7 +54,11 @@ export class UploadPlan {
     this.#period.bytes += bytes;
   }
 
-  /** The time from the end of a body to its response. */
+  /** The latest time from the end of a body to its response. */
+  get roundTripMs(): number {
+    return this.#roundTripMs;
+  }
+
   recordRoundTrip(durationMs: number): void {
     this.#roundTripMs = durationMs;
   }

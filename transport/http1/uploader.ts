@@ -1,6 +1,16 @@
+import type { Clock } from "../../kit/clock.ts";
+import { microtask } from "../../kit/scheduling/microtask.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import { UnreachableError } from "../transport.ts";
-import { GONE, ID_HEADER, OFFSET_HEADER, PROBE_HEADER, UPLOAD_PATH } from "./protocol.ts";
+import {
+  COPY_HEADER,
+  GONE,
+  ID_HEADER,
+  MAX_COPIES,
+  OFFSET_HEADER,
+  PROBE_HEADER,
+  UPLOAD_PATH,
+} from "./protocol.ts";
 import { BULK_BYTES, type Post, type PostOptions } from "./socket_pool.ts";
 import { type PlannedUpload, UploadPlan } from "./upload_plan.ts";
 
@@ -11,11 +21,16 @@ const MAX_FAILURES = 14;
  * overloaded server has yet to accept, for longer than a lease.
  */
 const STEADY_UPLOADS = 6;
+/** Records do not wait for the response to an upload once that takes this long. */
+const SLOW_RESPONSE_MS = 100;
 
 /** Options of {@link Uploader}. */
 export interface UploaderOptions {
   readonly id: string;
+  /** Whether the acceptor permits copies. */
+  readonly mayCopy: boolean;
   readonly timeoutMs: number;
+  readonly clock: Pick<Clock, "now">;
   readonly post: (request: PostOptions) => Post;
   /** Called for a record that should arrive within a round trip or two. */
   readonly expectAck: () => void;
@@ -32,7 +47,11 @@ interface Upload {
   timer?: ReturnType<typeof setTimeout>;
 }
 
-/** Sends the dialler's records, in one POST at a time. */
+/**
+ * Sends the dialler's records, in one POST at a time. Between slow event loops that would double each
+ * hop, so waiting records are also sent ahead, in a copy of all unacknowledged bytes whose outcome
+ * does not matter.
+ */
 export class Uploader {
   readonly #options: UploaderOptions;
   readonly #plan = new UploadPlan();
@@ -43,6 +62,8 @@ export class Uploader {
   #failures = 0;
   #uploads = 0;
   #upload: Upload | undefined;
+  readonly #copies = new Set<Post>();
+  #isCopyDue = false;
   #flushed: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
 
@@ -52,10 +73,13 @@ export class Uploader {
 
   send(record: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#plan.recordWrite(record.length, performance.now());
+    this.#plan.recordWrite(record.length, this.#options.clock.now());
     this.#append(record);
     // A server that buffers bodies stays silent until all of a large one has arrived.
     if (this.#unacknowledgedBytes <= BULK_BYTES) this.#options.expectAck();
+    if (this.#isCopyDue || !this.#wantsCopy()) return;
+    this.#isCopyDue = true;
+    microtask(() => this.#sendCopy());
   }
 
   /** Resolves once the peer has all records, or this is closed. */
@@ -75,7 +99,38 @@ export class Uploader {
     this.#isClosed = true;
     clearTimeout(this.#upload?.timer);
     this.#upload?.post?.cancel();
+    for (const copy of this.#copies) copy.cancel();
     this.#flushed?.resolve();
+  }
+
+  #wantsCopy(): boolean {
+    if (this.#queue.size === 0 || this.#unacknowledgedBytes > BULK_BYTES) return false;
+    if (!this.#options.mayCopy || this.#isClosed || this.#copies.size >= MAX_COPIES) return false;
+    const waitedMs = this.#options.clock.now() - this.#upload!.completedMs;
+    return Math.max(waitedMs, this.#plan.roundTripMs) >= SLOW_RESPONSE_MS;
+  }
+
+  #sendCopy(): void {
+    this.#isCopyDue = false;
+    if (!this.#wantsCopy()) return;
+    const { timeoutMs, post, onFailure } = this.#options;
+    try {
+      const copy: Post = post({
+        path: UPLOAD_PATH,
+        headers: this.#headers(`${COPY_HEADER}: 1\r\n`),
+        chunks: [...this.#upload!.chunks, ...this.#queue.slice(0, this.#queue.size)],
+        length: this.#unacknowledgedBytes,
+        timeoutMs,
+        end: () => this.#copies.delete(copy),
+      });
+      this.#copies.add(copy);
+    } catch (error) {
+      onFailure(error);
+    }
+  }
+
+  #headers(more: string): string {
+    return `${ID_HEADER}: ${this.#options.id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n${more}`;
   }
 
   #append(bytes: Uint8Array): void {
@@ -100,18 +155,19 @@ export class Uploader {
       } else queue.shift();
       upload.chunks.push(bytes);
       upload.post?.write(bytes);
-      if ((upload.remainingBytes -= bytes.length) === 0) upload.completedMs = performance.now();
+      if ((upload.remainingBytes -= bytes.length) === 0) {
+        upload.completedMs = this.#options.clock.now();
+      }
     }
   }
 
   #start(): void {
     const { id, timeoutMs, post, onFailure } = this.#options;
-    const planned = this.#plan.next(this.#unacknowledgedBytes, performance.now());
+    const planned = this.#plan.next(this.#unacknowledgedBytes, this.#options.clock.now());
     const { length, holdMs, probe } = planned;
     const upload: Upload = { planned, chunks: [], remainingBytes: length, completedMs: 0 };
     this.#fill(this.#upload = upload);
-    const headers = `${ID_HEADER}: ${id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n` +
-      (probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
+    const headers = this.#headers(probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
     const end = (outcome: number | Error) => this.#end(upload, outcome);
     try {
       const { chunks } = upload;
@@ -143,7 +199,7 @@ export class Uploader {
     this.#failures = 0;
     this.#offset += upload.planned.length;
     this.#unacknowledgedBytes -= upload.planned.length;
-    this.#plan.recordRoundTrip(performance.now() - upload.completedMs);
+    this.#plan.recordRoundTrip(this.#options.clock.now() - upload.completedMs);
     if (this.#queue.size > 0) return this.#start();
     this.#flushed?.resolve();
     this.#flushed = undefined;
@@ -158,7 +214,7 @@ export class Uploader {
     const later = this.#queue.slice(0, this.#queue.size);
     this.#queue = new Queue();
     for (const bytes of [...chunks, ...later]) this.#queue.push(bytes);
-    this.#plan.recordFailure(planned, performance.now());
+    this.#plan.recordFailure(planned, this.#options.clock.now());
     this.#start();
   }
 }

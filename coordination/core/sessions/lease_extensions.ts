@@ -1,5 +1,5 @@
 /**
- * Longer leases for members whose event loops are slow. A renewal takes four hops and an election ten
+ * Longer leases for members whose event loops are slow. A renewal takes up to four hops and an election ten
  * more, which such a member cannot fit into its configured lease.
  *
  * The length is in the member's record, by which every controller expires its session. So a longer
@@ -12,21 +12,21 @@ import { assert } from "../../../kit/pure/assert.ts";
 import type { Command } from "../commands.ts";
 import type { MemberRecord, State } from "../state.ts";
 
-const EXTENSION_FACTOR = 3;
+const MIN_EXTENSION_FACTOR = 3;
+/** A lease must outlast its own renewal, an election and the next renewal. */
+const HOPS_PER_LEASE = 24;
+/** The mean duration follows about this many renewals. */
+const RENEWAL_SAMPLES = 8;
 const MAX_LEASE_MS = 60_000;
 /** In configured leases: a turn of the first length is slow, and an extension outlasts the last sign by the second. */
 const SLOW_TURN = 1 / 25, HOLD = 4;
-
-/** The lease that a slow member asks for. */
-export function extendedLeaseMs(leaseMs: number): number {
-  return Math.max(leaseMs, Math.min(MAX_LEASE_MS, EXTENSION_FACTOR * leaseMs));
-}
 
 /** A member's side: it decides when to ask for an extension. Times are monotonic. */
 export class ExtensionDemand {
   readonly #leaseMs: number;
   #slowTurnMs = -Infinity;
   #untilMs = -Infinity;
+  #meanHopMs = 0;
 
   constructor(leaseMs: number) {
     this.#leaseMs = leaseMs;
@@ -47,6 +47,19 @@ export class ExtensionDemand {
   wantsExtension(nowMs: number): boolean {
     return nowMs < this.#untilMs;
   }
+
+  /** Records the time that a granted renewal took. A pause counts for no more than a lease. */
+  renewed(durationMs: number, hops: number): void {
+    const hopMs = Math.min(durationMs, this.#leaseMs) / hops;
+    this.#meanHopMs += (hopMs - this.#meanHopMs) / RENEWAL_SAMPLES;
+  }
+
+  /** The lease that a slow member asks for. It is a multiple of the configured one, since each new length costs a commit. */
+  get extendedMs(): number {
+    const needed = Math.ceil(HOPS_PER_LEASE * this.#meanHopMs / this.#leaseMs);
+    const lengthMs = Math.max(MIN_EXTENSION_FACTOR, needed) * this.#leaseMs;
+    return Math.max(this.#leaseMs, Math.min(MAX_LEASE_MS, lengthMs));
+  }
 }
 
 /** The lease that a renewal asks for, beside the member's configured one. */
@@ -60,6 +73,8 @@ interface Extension {
   validUntilMs: number;
   /** Whether a command that shortens the record may still commit. */
   isShortening: boolean;
+  /** The length in the latest command, which a command that lengthens the record must not undercut. */
+  proposedMs: number;
   nextCommandMs: number;
 }
 
@@ -83,19 +98,22 @@ export class LeaseExtensions {
     if (!extension.isShortening && wantedMs <= recordedMs) return undefined;
     if (nowMs < extension.nextCommandMs) return undefined;
     extension.nextCommandMs = nowMs + configuredMs / 2;
-    const leaseMs = extension.isShortening ? configuredMs : wantedMs;
+    const leaseMs = extension.isShortening
+      ? configuredMs
+      : Math.max(wantedMs, extension.proposedMs);
+    extension.proposedMs = leaseMs;
     assert(leaseMs >= recordedMs || nowMs >= extension.validUntilMs, "a record covers its leases");
     return { type: "update", name, profile: { leaseMs } };
   }
 
   /** The length of the lease that a confirmed renewal gets, if that is longer than the configured one. */
   grant(record: MemberRecord, request: LeaseRequest, nowMs: number): number | undefined {
-    const { configuredMs, wantedMs } = request;
-    if (wantedMs === configuredMs || wantedMs > (record.leaseMs ?? 0)) return undefined;
+    const grantedMs = Math.min(request.wantedMs, record.leaseMs ?? 0);
+    if (grantedMs <= request.configuredMs) return undefined;
     const extension = this.#of(record, request);
     if (extension.isShortening) return undefined;
-    extension.validUntilMs = Math.max(extension.validUntilMs, nowMs + wantedMs);
-    return wantedMs;
+    extension.validUntilMs = Math.max(extension.validUntilMs, nowMs + grantedMs);
+    return grantedMs;
   }
 
   /** Forgets the sessions that have ended. */
@@ -110,7 +128,7 @@ export class LeaseExtensions {
     if (extension === undefined) {
       // An earlier controller may have granted the recorded length just before this term.
       const validUntilMs = this.#startMs + leaseMs;
-      extension = { validUntilMs, isShortening: false, nextCommandMs: -Infinity };
+      extension = { validUntilMs, isShortening: false, proposedMs: 0, nextCommandMs: -Infinity };
       this.#sessions.set(session!.number, extension);
     }
     if (leaseMs <= configuredMs) extension.isShortening = false;

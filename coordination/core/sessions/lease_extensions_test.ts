@@ -2,16 +2,31 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { extendedLeaseMs, ExtensionDemand, LeaseExtensions } from "./lease_extensions.ts";
+import { ExtensionDemand, LeaseExtensions } from "./lease_extensions.ts";
 
 const SHORT = { configuredMs: 1_000, wantedMs: 1_000 };
 const LONG = { configuredMs: 1_000, wantedMs: 3_000 };
+const LONGER = { configuredMs: 1_000, wantedMs: 5_000 };
 const recordOf = (leaseMs) => ({ name: "a", leaseMs, session: { number: 7 } });
 const update = (leaseMs) => ({ type: "update", name: "a", profile: { leaseMs } });
 
 describe("a slow member", () => {
   it("asks for three leases, up to a minute", () => {
-    assertEquals([2_500, 30_000, 60_000].map(extendedLeaseMs), [7_500, 60_000, 60_000]);
+    assertEquals(
+      [2_500, 30_000, 60_000].map((leaseMs) => new ExtensionDemand(leaseMs).extendedMs),
+      [7_500, 60_000, 60_000],
+    );
+  });
+
+  it("asks for the whole leases that 24 hops take, and for no more after one pause", () => {
+    const after = (renewals, durationMs, hops) => {
+      const demand = new ExtensionDemand(2_500);
+      for (let i = 0; i < renewals; i++) demand.renewed(durationMs, hops);
+      return demand.extendedMs;
+    };
+    assertEquals([after(99, 620, 2), after(99, 630, 2)], [7_500, 10_000]);
+    assertEquals([after(99, 1_200, 4), after(99, 2_000, 4)], [7_500, 12_500]);
+    assertEquals(after(1, 60_000, 2), 7_500);
   });
 
   it("asks after two slow turns in a row, until four leases after the last", () => {
@@ -38,6 +53,13 @@ describe("LeaseExtensions", () => {
     assertEquals(extensions.adjust(recordOf(3_000), LONG, 9_000), undefined);
   });
 
+  it("grants the recorded length while a longer one commits, and never undercuts that", () => {
+    const extensions = new LeaseExtensions(0);
+    assertEquals(extensions.adjust(recordOf(1_000), LONGER, 0), update(5_000));
+    assertEquals(extensions.adjust(recordOf(1_000), LONG, 500), update(5_000));
+    assertEquals(extensions.grant(recordOf(3_000), LONGER, 600), 3_000);
+  });
+
   it("shortens a record when its last extension has run out, also that of an earlier controller", () => {
     const extensions = new LeaseExtensions(100);
     assertEquals(extensions.adjust(recordOf(3_000), SHORT, 3_099), undefined);
@@ -52,13 +74,14 @@ describe("LeaseExtensions", () => {
 
   it("never has a record that is shorter than a valid lease, however late commands commit", () => {
     const step = fc.tuple(
-      fc.constantFrom("short", "long", "commit", "commit", "lose", "elect"),
+      fc.constantFrom("short", "long", "longer", "commit", "commit", "lose", "elect"),
       fc.constantFrom(0, 300, 3_000),
     );
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
         let extensions = new LeaseExtensions(0);
-        let [nowMs, recordedMs, validUntilMs] = [0, 1_000, 0];
+        let [nowMs, recordedMs] = [0, 1_000];
+        const leases = [];
         const log = [];
         for (const [action, afterMs] of steps) {
           nowMs += afterMs;
@@ -66,14 +89,15 @@ describe("LeaseExtensions", () => {
           else if (action === "lose") log.shift();
           else if (action === "elect") extensions = new LeaseExtensions(nowMs), log.length = 0;
           else {
-            const request = action === "long" ? LONG : SHORT;
+            const request = { short: SHORT, long: LONG, longer: LONGER }[action];
             const command = extensions.adjust(recordOf(recordedMs), request, nowMs);
             if (command !== undefined) log.push(command);
-            if (extensions.grant(recordOf(recordedMs), request, nowMs)) {
-              validUntilMs = nowMs + 3_000;
-            }
+            const lengthMs = extensions.grant(recordOf(recordedMs), request, nowMs);
+            if (lengthMs) leases.push({ lengthMs, untilMs: nowMs + lengthMs });
           }
-          assert(nowMs >= validUntilMs || recordedMs === 3_000);
+          assert(
+            leases.every(({ lengthMs, untilMs }) => nowMs >= untilMs || recordedMs >= lengthMs),
+          );
         }
       }),
       { numRuns: 2_000 },

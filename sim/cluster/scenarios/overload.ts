@@ -25,8 +25,8 @@ const bugs: readonly ClusterBug[] = [
   {
     ...bug("lease-not-extended", "A slow member keeps its configured lease.", [
       EXTENSIONS,
-      "const EXTENSION_FACTOR = 3;",
-      "const EXTENSION_FACTOR = 1;",
+      "const MAX_LEASE_MS = 60_000;",
+      "const MAX_LEASE_MS = 0;",
     ]),
     trips: "has lost its",
   },

@@ -1,0 +1,61 @@
+// @ts-nocheck: test code
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { Log, profile } from "../core/_harness.ts";
+import { Controller } from "./controller.ts";
+
+/** A controller in term 5 whose leadership checks fail. */
+function deposed() {
+  const log = new Log().bootstrap();
+  const number = log.join("a~1", {}, "process");
+  const controller = new Controller({
+    log: {
+      propose: () => new Promise(() => {}),
+      verifyLeader: () => Promise.resolve(false),
+      formsQuorumWith: (member, term) => member === "a~1" && term === 5,
+      leaderAddr: () => undefined,
+      idle() {},
+    },
+    state: () => log.state,
+    clock: { now: () => 0, setTimer: () => () => {} },
+    wallMs: () => 0,
+    logger: { warn() {} },
+    leaseMs: 1_000,
+    evictAfterMs: 60_000,
+    queryReplicas: () => new Promise(() => {}),
+  });
+  const renew = (more) =>
+    controller.handle({
+      type: "renew",
+      cluster: log.state.cluster,
+      member: "a~1",
+      processId: "process",
+      profile: profile("a:1"),
+      urgent: true,
+      ...more,
+    }).then((response) => response.number === number ? "renewed" : response.type);
+  return { controller, renew };
+}
+
+describe("Controller", () => {
+  it("renews without a leadership check only for a member with which it forms a quorum", async () => {
+    const { controller, renew } = deposed();
+    controller.begin();
+    assertEquals(
+      await Promise.all([renew({ term: 5 }), renew({ term: 6 }), renew({}), renew({ term: "5" })]),
+      ["renewed", "notController", "notController", "refused"],
+    );
+  });
+
+  it("holds renewals from an election until the term begins or is lost", async () => {
+    const expected = { begin: "renewed", end: "notController", close: "notController" };
+    for (const [event, response] of Object.entries(expected)) {
+      const { controller, renew } = deposed();
+      assertEquals(await renew({ term: 5 }), "notController");
+      controller.elected();
+      const held = renew({ term: 5 });
+      controller[event]();
+      assertEquals(await held, response);
+    }
+  });
+});
