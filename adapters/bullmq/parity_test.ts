@@ -63,6 +63,8 @@ function randomOperation(int, step, known) {
     queueName: pick(...NAMES),
     opts: {
       ...options(),
+      // Redis orders a released parent by its id among the jobs due in its ms, so no other is.
+      delay: sometimes(pick(12, 53, 504)),
       jobId: `f${step}-${nodes++}`,
       ...depth < 2 && sometimes({ [pick(...ON_FAILURE)]: true }),
     },
@@ -207,9 +209,6 @@ describe("BullMQ on a member and on Redis", { skip }, () => {
             events: await Promise.all(side.queues.map(eventsOf)),
             jobs: await Promise.all(side.queues.map(jobsOf)),
           })));
-          if (description[1] === "clean") {
-            for (const one of [expected, actual]) one.result.sort();
-          }
           assertEquals(
             actual,
             expected,

@@ -338,6 +338,33 @@ describe("BullmqPartition", () => {
     assertEquals(partition.entries.size, 0);
   });
 
+  it("lets the parents of cleaned or drained jobs run in the order of those", () => {
+    for (const remove of [["clean", "waiting", 1_000, 0, null], ["drain", false, null]]) {
+      const partition = new TestPartition();
+      for (const id of "abc") {
+        partition.run("addFlow", [
+          { queue: "r", job: newJob({ id, hasChildren: true }) },
+          { queue: "q", job: newJob({ parent: { id, queueKey: "r" } }) },
+        ]);
+      }
+      partition.run(...remove);
+      const [[waiting]] = partition.batch([["range", "r", "waiting", 0, -1, true]]);
+      assertEquals(waiting.map(([id]) => id), [..."abc"]);
+    }
+  });
+
+  it("continues a scheduler at its next slot after missed ones, also with a new interval", () => {
+    const partition = new TestPartition();
+    const upsert = (every, nowMs) =>
+      partition.run("upsertScheduler", "s", { every }, iteration(nowMs))[0];
+    const start = (nowMs) =>
+      partition.run("continueScheduler", "s", partition.claim("t", { nowMs }).id, iteration(nowMs));
+    assertEquals([upsert(100, 1_070), start(1_520)], ["repeat:s:1070", "repeat:s:1570"]);
+    assertEquals(start(1_870), "repeat:s:1970");
+    partition.claim("t", { nowMs: 1_970 });
+    assertEquals([upsert(50, 2_010), start(2_205)], ["repeat:s:2010", "repeat:s:2210"]);
+  });
+
   it("keeps the ids of events rising when the clock falls, and trims old events", () => {
     const partition = new TestPartition();
     partition.run("setMeta", [["opts.maxLenEvents", "4"]]);

@@ -107,23 +107,22 @@ export function clean(
   cursor: CleanCursor | null,
 ): { ids: string[]; cursor?: CleanCursor } {
   const isFinished = state === "completed" || state === "failed";
-  const ids: string[] = [];
+  const jobs: Job[] = [];
   let last = cursor ?? { score: -Number.MAX_VALUE, order: 0 };
-  let removed = cursor?.removed ?? 0;
+  let removed = cursor?.removed ?? 0, hasMore = false;
   for (const member of queue.list(state).from(last)) {
-    if ((limit > 0 && removed >= limit) || (isFinished && member.score > beforeMs)) break;
-    if (!queue.transaction.mayVisit()) {
-      return { ids, cursor: { score: last.score, order: last.order, removed } };
-    }
+    if (limit > 0 && removed + jobs.length >= limit) break;
+    if (isFinished && member.score > beforeMs) break;
+    if ((hasMore = !queue.transaction.mayVisit())) break;
     last = member;
     const job = queue.job(member.id)!;
     const { finishedOn, processedOn, timestamp } = job.fields;
     if ((finishedOn ?? processedOn ?? timestamp) > beforeMs) continue;
-    if (holderOf(job) !== undefined || (!isFinished && isNextIteration(job))) continue;
-    purge(job);
-    ids.push(job.id);
-    removed++;
+    if (holderOf(job) === undefined && (isFinished || !isNextIteration(job))) jobs.push(job);
   }
+  const ids = purgePage(state, jobs);
+  removed += ids.length;
+  if (hasMore) return { ids, cursor: { score: last.score, order: last.order, removed } };
   queue.events.emit("cleaned", "count", String(removed));
   return { ids };
 }
@@ -140,18 +139,20 @@ export function drain(
   includesDelayed: boolean,
   cursor: DrainCursor | null,
 ): DrainCursor | null {
-  const states = ["waiting", "prioritized", ...includesDelayed ? ["delayed"] : []];
+  const states = ["waiting", ...includesDelayed ? ["delayed"] : [], "prioritized"];
   const lastOrder = cursor?.lastOrder ?? queue.transaction.leader.lastOrder;
   for (let list = cursor?.list ?? 0; list < states.length; list++) {
+    const jobs: Job[] = [];
     let last = cursor?.list === list ? cursor : { score: -Number.MAX_VALUE, order: 0 };
+    let hasMore = false;
     for (const member of queue.list(states[list]!).from(last)) {
-      if (!queue.transaction.mayVisit()) {
-        return { score: last.score, order: last.order, list, lastOrder };
-      }
+      if ((hasMore = !queue.transaction.mayVisit())) break;
       last = member;
       const job = queue.job(member.id)!;
-      if (Math.abs(member.order) <= lastOrder && !isNextIteration(job)) purge(job);
+      if (Math.abs(member.order) <= lastOrder && !isNextIteration(job)) jobs.push(job);
     }
+    purgePage(states[list]!, jobs);
+    if (hasMore) return { score: last.score, order: last.order, list, lastOrder };
   }
   return null;
 }
@@ -177,6 +178,15 @@ export function obliterate(
   if (queue.events.trim(0).hasMore) return "more";
   for (const name of [...SETTINGS, "meta"]) queue.setSetting(name, undefined);
   return "done";
+}
+
+/**
+ * Waiting and active jobs go from the back, as on Redis, so that the parents which this releases run
+ * in the order of their children. @returns The ids of those that no earlier one took along.
+ */
+function purgePage(state: string, jobs: Job[]): string[] {
+  if (state === "waiting" || state === "active") jobs.reverse();
+  return jobs.flatMap((job) => job.place === undefined ? [] : (purge(job), [job.id]));
 }
 
 /** Deletes a job in bulk. A parent that waited only for it goes too, unless it is in another queue. */

@@ -60,7 +60,8 @@ export function upsertScheduler(
   if (every) {
     const keepsDue = replaced && previousMs !== undefined;
     dueMs = keepsDue ? previousMs : intervalDueMs(schedule, previousMs, iteration.nowMs);
-    schedule = { ...schedule, offset: schedule.offset || old?.schedule.offset || dueMs % every };
+    const offset = schedule.offset || (replaced ? old!.schedule.offset : dueMs % every);
+    schedule = { ...schedule, offset };
   }
   const isTaken = (ms: number) => ![undefined, replaced].includes(queue.job(jobIdOf(id, ms)));
   if (every && isTaken(dueMs) && isTaken(dueMs += every)) return FAILURE.iterationsExist;
@@ -125,11 +126,12 @@ export function readScheduler(
 function intervalDueMs(schedule: Schedule, previousMs: number | undefined, nowMs: number): number {
   const { every = 1, offset = 0, startDate } = schedule;
   const slotMs = Math.floor(nowMs / every) * every + offset;
+  const nextSlotMs = slotMs > nowMs ? slotMs : slotMs + every;
   if (previousMs !== undefined) {
-    return previousMs + every >= nowMs ? previousMs + every : slotMs + every;
+    return previousMs + every >= nowMs ? previousMs + every : nextSlotMs;
   }
   if (startDate !== undefined) return Math.max(startDate, nowMs);
-  return offset <= 0 ? nowMs : slotMs > nowMs ? slotMs : slotMs + every;
+  return offset <= 0 ? nowMs : nextSlotMs;
 }
 
 function addIteration(
