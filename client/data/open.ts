@@ -45,14 +45,17 @@ export async function openData(context: ClientContext): Promise<ClientData> {
   }
   const policies = new DeclaredPolicies(session);
   const environment = environmentOf(context.settings);
-  const workers = new ClientWorkers(context, environment, policies);
+  // Workers and locks have their own, so that no renewal waits behind the program's calls.
+  let forLeases: Session | undefined;
+  const leaseSession = () => forLeases ??= new Session(context, true);
+  const workers = new ClientWorkers(leaseSession, environment, policies);
   const publisher = new Publisher(session);
   const subscriptions = new Subscriptions(context, environment);
   const locks = new ClientLocks({
     ...environment,
     async request(request, timeoutMs) {
       const options = { timeoutMs, repeat: "read" } as const;
-      const { value } = await workers.session.request(
+      const { value } = await leaseSession().request(
         { type: "lock", request, timeoutMs },
         options,
       );
@@ -70,9 +73,9 @@ export async function openData(context: ClientContext): Promise<ClientData> {
       return pending.some(Boolean) ? Promise.all(pending).then(() => {}) : undefined;
     },
     send: async (request, destination) =>
-      (await workers.session.request(request, { repeat: "deduplicated", destination })).value,
+      (await leaseSession().request(request, { repeat: "deduplicated", destination })).value,
     close: async () =>
-      void await Promise.all([session.close(), workers.close(), subscriptions.close()]),
+      void await Promise.all([session.close(), forLeases?.close(), subscriptions.close()]),
   };
 }
 

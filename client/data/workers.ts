@@ -5,27 +5,27 @@ import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/api/
 import type { QueueWorker } from "../../messaging/queue/api/types.ts";
 import type { WorkerSettings } from "../../messaging/queue/engine/worker.ts";
 import type { DeclaredPolicies } from "./queue_calls.ts";
-import type { ClientContext } from "../scope.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { Session } from "./session.ts";
+import type { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
 
 /** The workers of one client. */
 export class ClientWorkers {
-  readonly #context: ClientContext;
   readonly #environment: WorkerEnvironment;
   readonly #workers = new Set<ClientWorker>();
   readonly #stopped = new AbortController();
-  #session: Session | undefined;
   #isStopping = false;
 
-  constructor(context: ClientContext, environment: ClientEnvironment, policies: DeclaredPolicies) {
-    this.#context = context;
+  constructor(
+    leaseSession: () => Session,
+    environment: ClientEnvironment,
+    policies: DeclaredPolicies,
+  ) {
     this.#environment = {
       ...environment,
       isolation: new Isolation(),
       request: async (request, { timeoutMs, isIdempotent }) => {
-        const { session } = this;
+        const session = leaseSession();
         const repeat = isIdempotent ? "deduplicated" : undefined;
         const send = () => session.request({ type: "worker", request }, { timeoutMs, repeat });
         // A worker claims nothing before its first heartbeat.
@@ -35,11 +35,6 @@ export class ClientWorkers {
         return (await sent).value;
       },
     };
-  }
-
-  /** Their own, so that no renewal waits behind the program's calls. */
-  get session(): Session {
-    return this.#session ??= new Session(this.#context, true);
   }
 
   start(settings: WorkerSettings): QueueWorker {
@@ -52,10 +47,6 @@ export class ClientWorkers {
     const close: QueueWorker["close"] = ({ signal } = {}) =>
       awaitClosed(worker, worker.close().then(() => void this.#workers.delete(worker)), signal);
     return Object.freeze({ close, [Symbol.asyncDispose]: () => close() });
-  }
-
-  async close(): Promise<void> {
-    await this.#session?.close();
   }
 
   /** Returns the running tasks to their queues. `undefined`: there is nothing to wait for. */

@@ -5,12 +5,12 @@
  */
 import { assertFunction } from "../../kit/pure/arguments.ts";
 import { misuse } from "../../kit/pure/options.ts";
-import { MAX_NAME_LENGTH } from "./engine/limits.ts";
+import { isChannelName, MAX_NAME_LENGTH } from "./engine/limits.ts";
 import type { Callbacks } from "./subscriber.ts";
 import type { SubscribeOptions } from "./types.ts";
 
 export function assertChannelName(name: string): void {
-  if (typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH) return;
+  if (isChannelName(name)) return;
   const rule = `its name must have 1 to ${MAX_NAME_LENGTH} characters`;
   throw new TypeError(misuse("use a channel", rule, String(name).slice(0, 80)));
 }

@@ -32,3 +32,7 @@ export const MAX_TOTAL_BACKLOG_BYTES: number = 128 * MIB;
 export const TIMEOUT_TICKS = 4;
 /** Replaces the lease of `gossip()`, which never expires. */
 export const DEFAULT_LEASE_MS = 2_500;
+
+export function isChannelName(name: unknown): boolean {
+  return typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH;
+}

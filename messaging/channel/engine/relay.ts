@@ -14,9 +14,9 @@ import type { Connection } from "../../../transport/rpc/connection.ts";
 import { type Broker, CHANNELS } from "./broker.ts";
 import type { Delivery, Inbox } from "./inboxes.ts";
 import {
+  isChannelName,
   MAX_CLIENT_SUBSCRIPTIONS,
   MAX_MESSAGE_LENGTH,
-  MAX_NAME_LENGTH,
   MAX_SUBSCRIPTIONS,
 } from "./limits.ts";
 import type { Counts, Message } from "./wire.ts";
@@ -58,7 +58,7 @@ export class ChannelRelay {
           request.messages.map(({ channel, text }) => ({ channel, text })),
         );
       case "count":
-        if (!isName(request.channel)) break;
+        if (!isChannelName(request.channel)) break;
         return await this.#broker.subscriberCount(request.channel, {});
       case "subscribe":
         if (!Array.isArray(request.counts) || !request.counts.every(isCount)) break;
@@ -116,12 +116,9 @@ export class ChannelRelay {
   }
 }
 
-function isName(channel: unknown): boolean {
-  return typeof channel === "string" && channel !== "" && channel.length <= MAX_NAME_LENGTH;
-}
-
 function isCount(entry: Counts[number]): boolean {
-  return Array.isArray(entry) && isName(entry[0]) && Number.isInteger(entry[1]) && entry[1] >= 0 &&
+  return Array.isArray(entry) && isChannelName(entry[0]) && Number.isInteger(entry[1]) &&
+    entry[1] >= 0 &&
     entry[1] <= MAX_SUBSCRIPTIONS;
 }
 
@@ -129,7 +126,7 @@ function isCount(entry: Counts[number]): boolean {
 function isMessage(message: Message): boolean {
   try {
     const { channel, text } = message;
-    if (!isName(channel) || typeof text !== "string") return false;
+    if (!isChannelName(channel) || typeof text !== "string") return false;
     return text.length <= MAX_MESSAGE_LENGTH && (decodeValue(text), true);
   } catch {
     return false;
