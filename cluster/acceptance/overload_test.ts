@@ -14,6 +14,10 @@ const BURSTS = {
   "writes": (cluster, work) => each((i) => cluster.store("s").set(`${i}`, i).then(work)),
   "local reads": (cluster, work) =>
     each(() => cluster.store("s").set("k", 1).then(() => cluster.store("s").get("k")).then(work)),
+  "a loop of local reads": async (cluster, work) => {
+    await cluster.store("s").set("k", 1);
+    for (let i = 0; i < CALLS; i++) work(await cluster.store("s").get("k"));
+  },
   "callers of one getOrSet": (cluster, work) =>
     each(() => cluster.store("s").getOrSet("k", () => 1).then(work)),
   "loaders": (cluster, work) => each((i) => cluster.store("s").getOrSet(`${i}`, () => (work(), 1))),

@@ -82,7 +82,12 @@ export class Pacer {
 
   /** Whether a callback may run now. If not, {@link resume} tells when. */
   get hasTime(): boolean {
-    return this.#elapsedMs(this.#options.clock.now()) < this.#sliceMs;
+    return this.hasTimeAt(this.#now());
+  }
+
+  /** {@link hasTime}, for a caller that has read the clock. */
+  hasTimeAt(nowMs: number): boolean {
+    return this.#elapsedMs(nowMs) < this.#sliceMs;
   }
 
   /** Whether new work would wait for more than a quarter of a second, in the lines or behind this turn. */
