@@ -38,6 +38,7 @@ export class StoreCalls<V> {
   readonly #waiting = new Queue<{ readonly signal: AbortSignal; start(): void }>();
   readonly #throttle = new LogThrottle(10_000);
   #name = "";
+  #member: Cluster | undefined;
   #store: Store<V> | undefined;
   #failure: Error | undefined;
   #context: Engine | undefined;
@@ -56,6 +57,7 @@ export class StoreCalls<V> {
     this.#timeoutMs = timeoutMs;
     this.#deadlines = this.#longDeadlines = joinDeadlines(timeoutMs ?? DEFAULT_JOIN_TIMEOUT_MS);
     whenJoined(cluster, action, (member) => {
+      this.#member = member;
       this.#name = name === undefined ? defaultName(member) : name;
       this.#store = member.store<V>(this.#name, { evict, maxBytes, persist } as StoreOptions);
       internalsOf(member, action).onStart((context) => this.#attach(context));
@@ -69,6 +71,11 @@ export class StoreCalls<V> {
   /** The store's name; empty until the member has joined. */
   get name(): string {
     return this.#name;
+  }
+
+  /** `undefined` until the member has joined. */
+  get member(): Cluster | undefined {
+    return this.#member;
   }
 
   /** The cluster's protocol level; 0 until the member has started. */

@@ -33,7 +33,7 @@ export interface RateLimitStoreOptions extends AdapterOptions {
    * The fraction of the limit by which a client may exceed it, from 0 to 1. Each member then counts
    * its share of that excess locally and sends it in batches, so that requests do not wait for the
    * leader. A client within its limit is never refused. At most `limit × (1 + tolerance)` requests
-   * pass in a window, and each crash can add one share.
+   * pass in a window, also while members join, close or crash.
    *
    * Counting stays exact if the limit is a function, or if `limit × tolerance` is less than the
    * number of members.

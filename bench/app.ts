@@ -39,8 +39,7 @@ const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
 const TOLERANT = "cluster, limits with a tolerance";
 const EXACT = "cluster, exact limits";
 const PROMISES = {
-  [TOLERANT]:
-    "from the limit to 1.1 times the limit; a crash can add one copy's share of that tenth",
+  [TOLERANT]: "from the limit to 1.1 times the limit, also if a copy crashes",
   [EXACT]: "exactly the limit, also if a copy crashes",
   Redis: "exactly the limit while Redis runs; its crash loses all counts",
 };

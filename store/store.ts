@@ -7,10 +7,9 @@
  *
  * @module
  */
-import { IF_EXISTS, IN_WINDOW, invalid, warnOfUnknown } from "./client/arguments.ts";
+import { IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
 import type { StoreHost } from "./client/member.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./client/store_calls.ts";
-import type { WindowName } from "./core/window_count.ts";
 import type { Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
 import { STORES } from "./client/endpoint.ts";
 
@@ -72,21 +71,9 @@ export function storeOf<V>(
     take: (key, options = NO_OPTIONS) =>
       calls.write("take", key, undefined, options).then(decode<V>),
     touch: (key, options = NO_OPTIONS) => calls.write("touch", key, undefined, options),
-    async increment(
-      key,
-      amount = 1,
-      options: WriteOptions & { readonly [IN_WINDOW]?: WindowName } = NO_OPTIONS,
-    ) {
+    async increment(key, amount = 1, options = NO_OPTIONS) {
       if (!Number.isFinite(amount)) invalid("'amount' must be a finite number", amount);
-      const window = options?.[IN_WINDOW];
-      const result = await calls.write(
-        window ? "count" : "increment",
-        key,
-        window,
-        options,
-        amount,
-      );
-      if (typeof result === "string" && window) return JSON.parse(result);
+      const result = await calls.write("increment", key, undefined, options, amount);
       if (typeof result === "string") return entryOf(...JSON.parse(result) as [number, number?]);
       throw new TypeError(
         `Cannot increment ${

@@ -3,21 +3,24 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import { LeaseTime } from "../../coordination/core/sessions/lease.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 import { detached } from "../../kit/context.ts";
-import { IN_WINDOW } from "../../store/client/arguments.ts";
+import { AWAIT_PENDING_WRITES } from "../../store/client/arguments.ts";
+import { countInWindow } from "../../store/client/window_counts.ts";
 import type { CountedWindow } from "../../store/core/window_count.ts";
-import type { StoreCalls } from "../_store_calls.ts";
+import { StoreCalls } from "../_store_calls.ts";
 import { type Batch, LocalCounts, type LocalHit } from "./core/local_counts.ts";
+import { GRANTS_STORE, ShareHolder } from "./share_holder.ts";
 
 const LOCAL_LIMITERS: ServiceKey<Map<string, LocalLimiter>> = { name: "local limiters" };
 
-const SWEEP_INTERVAL_MS = 500;
+const SWEEP_INTERVAL_MS = 1_000;
 /** An upper bound on a window, in windows of a member whose clock drifts. */
 const DRIFTED_WINDOWS = 1.2;
+/** A shutdown waits this long for the next response. The grant then stays reserved, as after a crash. */
+const STOP_TIMEOUT_MS = 2_000;
 
 /** The settings of a limiter with a tolerance. */
 export interface LocalLimiterOptions {
@@ -28,65 +31,90 @@ export interface LocalLimiterOptions {
   readonly confirm: "all" | "leader";
 }
 
+/** Equal for limiters that divide one tolerance. It names their entry in {@link GRANTS_STORE}. */
+export function limiterKey(name: string, options: LocalLimiterOptions): string {
+  const { windowMs, limit, excess, confirm } = options;
+  return `${name}:${windowMs}:${limit}:${excess}:${confirm}`;
+}
+
 /** See the module. */
 export class LocalLimiter {
   readonly #engine: Engine;
   readonly #calls: StoreCalls<number>;
   readonly #options: LocalLimiterOptions;
   readonly #counts: LocalCounts;
+  readonly #holder: ShareHolder;
   readonly #time = new LeaseTime();
-  /** Until then, a window may be older than this process. */
-  readonly #inheritsUntilMs: number;
-  /** Members that have left still count, until the windows in which they had a share have ended. */
-  #memberCount = 0;
-  #memberCountUntilMs = Infinity;
-  #lastMemberCount = 0;
+  /** The session that the share was granted to. */
+  #session: number | undefined;
   #share = 0;
+  #granted = 0;
+  /** Until then, another member may have used a part of the grant in a window that is still open. */
+  #inheritsUntilMs = Infinity;
+  /** Whether the share grew while there were no clients, so that each new one's count can be read instead. */
+  #readsNewClients = false;
   #batchesInFlight = 0;
+  #stopsByMs = Infinity;
   #cancelSweep: (() => void) | undefined;
-  #isStopping = false;
 
   /** Equal limiters of one member have one share. */
   static of(engine: Engine, calls: StoreCalls<number>, options: LocalLimiterOptions): LocalLimiter {
     const limiters = engine.services.get(LOCAL_LIMITERS, () => new Map<string, LocalLimiter>());
-    const id = JSON.stringify([calls.name, options]);
-    if (!limiters.has(id)) limiters.set(id, new LocalLimiter(engine, calls, options));
+    const id = limiterKey(calls.name, options);
+    if (!limiters.has(id)) limiters.set(id, new LocalLimiter(engine, calls, options, id));
     return limiters.get(id)!;
   }
 
-  private constructor(engine: Engine, calls: StoreCalls<number>, options: LocalLimiterOptions) {
+  private constructor(
+    engine: Engine,
+    calls: StoreCalls<number>,
+    options: LocalLimiterOptions,
+    id: string,
+  ) {
     this.#engine = engine;
     this.#calls = calls;
     this.#options = options;
     this.#counts = new LocalCounts({ ...options, send: (batch) => this.#send(batch) });
-    this.#inheritsUntilMs = this.#nowMs() + DRIFTED_WINDOWS * options.windowMs;
-    const stop = (): void => {
-      this.#isStopping = true;
-      this.#updateShare();
-    };
-    engine.watchers.subscribe(() => this.#updateShare(), () => {});
-    engine.shutdown.add("handlers", { stop, isRunning: () => this.#batchesInFlight > 0 });
+    const holder = this.#holder = new ShareHolder({
+      engine,
+      calls: new StoreCalls(calls.member!, "limit requests", () => GRANTS_STORE, {
+        persist: false,
+      }),
+      key: id,
+      excess: options.excess,
+      retentionMs: DRIFTED_WINDOWS * options.windowMs,
+      used: () => this.#counts.used(this.#nowMs()),
+      onShare: (share, session) => this.#setGranted(share, session),
+    });
+    engine.watchers.subscribe(() => this.#update(), () => {});
+    engine.shutdown.add("handlers", {
+      stop: () => {
+        this.#stopsByMs = engine.clock.now() + STOP_TIMEOUT_MS;
+        holder.release();
+      },
+      isRunning: () =>
+        (this.#batchesInFlight > 0 || holder.isChecking) && engine.clock.now() < this.#stopsByMs,
+    });
     engine.calls.onStop(() => {
+      holder.close();
       this.#cancelSweep?.();
       this.#counts.clear();
-      stop();
+      this.#share = 0;
     });
-    this.#updateShare();
+    this.#update();
   }
 
   /** Counts a request. The result is `undefined` if the leader must count it. */
   hit(key: string): LocalHit | undefined | Promise<LocalHit | undefined> {
-    if (!this.#hasShare()) return undefined;
     const wallMs = this.#engine.wallMs();
     const nowMs = this.#nowMs(wallMs);
-    if (nowMs >= this.#inheritsUntilMs || this.#counts.has(key)) {
+    this.#holder.checkIfDue(nowMs);
+    if (this.#readsNewClients && nowMs >= this.#inheritsUntilMs) this.#updateShare(nowMs);
+    if (!this.#hasShare()) return undefined;
+    if (!this.#readsNewClients || this.#counts.has(key)) {
       return this.#count(key, nowMs, wallMs, false);
     }
-    // Otherwise each restart would give a client that is over its limit a new share.
-    return this.#calls.run((store, signal) => store.get(key, { signal })).then((count = 0) => {
-      if (!this.#hasShare()) return undefined;
-      return this.#count(key, this.#nowMs(), this.#engine.wallMs(), count >= this.#options.limit);
-    });
+    return this.#countAfterRead(key);
   }
 
   /** See {@link LocalCounts.takeBack}. */
@@ -107,14 +135,25 @@ export class LocalLimiter {
     this.#counts.clear();
   }
 
-  /** A member without a lease may have been evicted, and the others then divide its share. */
+  /** A member without a lease may have been evicted, and its grant then expires. */
   #hasShare(): boolean {
-    if (this.#engine.shutdown.hasBegun) this.#updateShare();
-    return this.#share > 0 && this.#engine.local.holdsLease;
+    const { shutdown, local } = this.#engine;
+    if (shutdown.hasBegun) this.#holder.release();
+    return this.#share > 0 && local.holdsLease && local.session === this.#session;
+  }
+
+  /** Otherwise each restart would give a client that is over its limit a new share. */
+  async #countAfterRead(key: string): Promise<LocalHit | undefined> {
+    const { limit, confirm } = this.#options;
+    const inheritsUntilMs = this.#inheritsUntilMs;
+    // Only the leader knows the counts that it has not replicated yet.
+    const exact = confirm === "leader" && { from: confirm, [AWAIT_PENDING_WRITES]: true };
+    const count = await this.#calls.run((store, signal) => store.get(key, { signal, ...exact }));
+    if (!this.#hasShare() || inheritsUntilMs !== this.#inheritsUntilMs) return undefined;
+    return this.#count(key, this.#nowMs(), this.#engine.wallMs(), (count ?? 0) >= limit);
   }
 
   #count(key: string, nowMs: number, wallMs: number, isAtLimit: boolean): LocalHit | undefined {
-    if (nowMs >= this.#memberCountUntilMs) this.#updateShare();
     this.#cancelSweep ??= this.#scheduleSweep();
     return this.#counts.hit(key, nowMs, wallMs, isAtLimit);
   }
@@ -123,45 +162,69 @@ export class LocalLimiter {
     return this.#time.at({ monotonicMs: this.#engine.clock.now(), wallMs });
   }
 
-  #updateShare(): void {
-    const { state, data, shutdown } = this.#engine;
-    const { excess, windowMs } = this.#options;
+  #update(): void {
+    if (this.#engine.shutdown.hasBegun) this.#holder.release();
+    else this.#holder.update();
+  }
+
+  #setGranted(granted: number, session: number): void {
     const nowMs = this.#nowMs();
-    if (state.members.length >= this.#memberCount || nowMs >= this.#memberCountUntilMs) {
-      this.#memberCount = state.members.length;
-      this.#memberCountUntilMs = Infinity;
-    } else if (state.members.length !== this.#lastMemberCount) {
-      this.#memberCountUntilMs = nowMs + DRIFTED_WINDOWS * windowMs;
+    if (session !== this.#session) {
+      // The grant of the earlier session still covers these hits.
+      this.#counts.setShare(this.#share = this.#granted = 0, nowMs);
+      this.#counts.clear();
+      this.#session = session;
     }
-    this.#lastMemberCount = state.members.length;
-    const isAllowed = hasFeature(data, "windowCounts") && !shutdown.hasBegun && !this.#isStopping;
-    this.#share = isAllowed && this.#memberCount > 0 ? Math.floor(excess / this.#memberCount) : 0;
+    if (granted > this.#granted) {
+      this.#inheritsUntilMs = nowMs + DRIFTED_WINDOWS * this.#options.windowMs;
+      if (this.#counts.size === 0) [this.#share, this.#readsNewClients] = [granted, true];
+    }
+    this.#granted = granted;
+    this.#updateShare(nowMs);
+  }
+
+  #updateShare(nowMs: number): void {
+    const isInheriting = nowMs < this.#inheritsUntilMs;
+    this.#readsNewClients &&= isInheriting;
+    this.#share = isInheriting ? Math.min(this.#share, this.#granted) : this.#granted;
     this.#counts.setShare(this.#share, nowMs);
   }
 
   #scheduleSweep(): () => void {
     return detached(() =>
       this.#engine.clock.setTimer(SWEEP_INTERVAL_MS, () => {
-        this.#updateShare();
-        this.#counts.sweep(this.#nowMs());
+        const nowMs = this.#nowMs();
+        this.#updateShare(nowMs);
+        this.#counts.sweep(nowMs);
         this.#cancelSweep = this.#counts.size > 0 ? this.#scheduleSweep() : undefined;
       })
     );
   }
 
   #send(batch: Batch): void {
-    const { windowMs: ttlMs, confirm } = this.#options;
+    const { windowMs, confirm } = this.#options;
+    const { key, hits, name } = batch;
+    const calls = this.#calls;
     const settle = (window: CountedWindow | null | undefined): void => {
-      this.#batchesInFlight--;
       this.#counts.settle(batch, window, this.#nowMs());
+      if (this.#stopsByMs < Infinity) this.#stopsByMs = this.#engine.clock.now() + STOP_TIMEOUT_MS;
+      if (--this.#batchesInFlight === 0 && this.#engine.shutdown.hasBegun) this.#holder.check();
     };
     this.#batchesInFlight++;
-    this.#calls.run((store, signal) => {
-      const options = { ttlMs, confirm, signal, [IN_WINDOW]: batch.name };
-      return store.increment(batch.key, batch.hits, options) as Promise<unknown>;
-    }).then((window) => settle(window as CountedWindow | null), (error) => {
+    calls.run(async (_, signal) =>
+      await countInWindow(this.#engine, {
+        store: calls.name,
+        partition: calls.member!.partition(key),
+        key,
+        hits,
+        name,
+        windowMs,
+        leaderOnly: confirm === "leader",
+        signal,
+      })
+    ).then(settle, (error) => {
       settle(undefined);
-      this.#calls.warn("a rate limiter could not send its counts", error);
+      calls.warn("a rate limiter could not send its counts", error);
     });
   }
 }

@@ -11,23 +11,24 @@ import { runtimeOf } from "../../store/wal/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { ODD_KEYS, serve } from "../_harness.ts";
 import { rateLimitStore } from "../rate-limit.ts";
+import { GRANTS_STORE } from "./share_holder.ts";
 
 const windowMs = 10_000;
 const LIMIT = 300;
 const SHARE = 10;
 
-function limiterOn(member, limit = LIMIT) {
+function limiterOn(member, limit = LIMIT, ms = windowMs) {
   const store = rateLimitStore(member, { name: "api", tolerance: 0.1 });
-  store.init({ windowMs, limit });
+  store.init({ windowMs: ms, limit });
   return store;
 }
 
-/** Three members whose limiters have run for more than a window. */
-async function limiters(options, limit) {
+/** Three members whose limiters have their shares. */
+async function limiters(options, limit, ms = windowMs) {
   const cluster = await clusterOf("abc", options);
-  const stores = cluster.members.map((member) => limiterOn(member, limit));
+  const stores = cluster.members.map((member) => limiterOn(member, limit, ms));
   await cluster.members[0].store("api").set("data", 0);
-  await cluster.world.advance(2 * windowMs);
+  await cluster.world.advance(Math.min(2 * ms, 20_000));
   return { ...cluster, stores };
 }
 
@@ -44,6 +45,23 @@ async function passed(count, storeOf) {
 async function burst(count, stores) {
   const results = await Promise.all(range(count).map((i) => passes(stores[i % stores.length])));
   return results.filter(Boolean).length;
+}
+
+async function sharesOf(member) {
+  const [[, grants]] = await Array.fromAsync(member.store(GRANTS_STORE).list());
+  return grants.map(({ share }) => share).sort((a, b) => a - b);
+}
+
+/** Uses the share of each store. Batches of five and three fail, since the entry is no counter. */
+async function whileCountsFail(member, world, stores) {
+  const { value, expiresAt } = await member.store("api").entry("ada");
+  await member.store("api").update("ada", () => "no counter");
+  for (const _ of range(2)) {
+    await burst(stores.length * SHARE / 2, stores);
+    await world.advance(250);
+  }
+  await member.store("api").update("ada", () => value);
+  assertEquals((await member.store("api").entry("ada")).expiresAt, expiresAt);
 }
 
 function assertWithinBounds(count) {
@@ -80,7 +98,7 @@ describe("rateLimitStore with a tolerance", () => {
     assertEquals(Math.max(...waitedMs), 0);
   });
 
-  it("sends batches, and what remains within a few seconds", async () => {
+  it("sends a batch for each half of its share", async () => {
     const { world, members: [a, b], stores: [store] } = await limiters();
     const before = writesOf(a);
     for (const hits of range(103)) {
@@ -89,8 +107,19 @@ describe("rateLimitStore with a tolerance", () => {
     }
     assert(writesOf(a) - before <= 22, `${writesOf(a) - before} writes`);
     assertEquals([await stored(b), (await store.get("ada")).totalHits], [101, 103]);
-    await world.advance(2_000);
-    assertEquals(await stored(b), 103);
+  });
+
+  it("writes once a window for a client whose requests are seconds apart, and never waits", async () => {
+    const { world, members: [member], stores: [store] } = await limiters({}, 3_000);
+    const { clock } = runtimeOf(member);
+    const before = writesOf(member);
+    for (const i of range(35)) {
+      const beforeMs = clock.now();
+      assertEquals((await store.increment("ada")).totalHits, i % 7 + 1);
+      assertEquals(clock.now(), beforeMs);
+      await world.advance(1_520);
+    }
+    assertEquals(writesOf(member) - before, 5);
   });
 
   it("carries no count into the next window", async () => {
@@ -124,6 +153,81 @@ describe("rateLimitStore with a tolerance", () => {
     await assertRejects(() => stores[0].increment("ada"), Error, "stopped");
     await burst(LIMIT, [stores[1]]);
     assertEquals(await burst(50, [limiterOn(await join("a"))]), 0);
+  });
+
+  it("hands its share to a successor at close()", async () => {
+    const { world, members: [a], stores, join } = await limiters();
+    await passed(3, () => stores[0]);
+    await a.close();
+    const successor = await join("a");
+    limiterOn(successor);
+    await world.advance(1_000);
+    assertEquals(await sharesOf(successor), [SHARE, SHARE, SHARE]);
+  });
+
+  it("gives a member that joins no share while the others use theirs", async () => {
+    const { world, members, stores, join } = await limiters({}, LIMIT, 100 * windowMs);
+    for (const store of stores) await store.increment("ada");
+    await world.advance(100);
+    await whileCountsFail(members[0], world, stores);
+    const joined = limiterOn(await join("d"), LIMIT, 100 * windowMs);
+    await world.advance(2_000);
+    assertEquals(await sharesOf(members[0]), [8, 8, 8]);
+    await joined.increment("ada");
+    await world.advance(100);
+    const count = 4 + 3 * SHARE + await burst(LIMIT, [stores[0]]);
+    assertWithinBounds(count + await burst(100, [joined, ...stores]));
+  });
+
+  it("divides the tolerance again when a member joins or leaves", async () => {
+    const { world, members: [a], stores, join } = await limiters();
+    await burst(9, stores);
+    const joined = await join("d");
+    limiterOn(joined);
+    await world.advance(1_000);
+    assertEquals(await sharesOf(a), [7, 7, 7, 7]);
+    await joined.close();
+    await world.advance(1_000);
+    assertEquals(await sharesOf(a), [SHARE, SHARE, SHARE]);
+  });
+
+  it("uses a larger share only after the windows in which another member had it", async () => {
+    const { world, members: [a], stores } = await limiters({}, LIMIT, 10 * windowMs);
+    for (const store of stores) await store.increment("ada");
+    await world.advance(100);
+    const count = 3 + await burst(2 * LIMIT, [stores[0]]);
+    await a.close();
+    await world.advance(2_000);
+    assert(count <= LIMIT + SHARE);
+    assertEquals(await burst(100, stores.slice(1)), 2 * SHARE);
+  });
+
+  for (const how of ["closes with counts that it could not send", "crashes"]) {
+    it(`reserves the share of a member that ${how} for a window`, async () => {
+      const { world, members: [a, b], stores, join } = await limiters({}, LIMIT, 5 * windowMs);
+      await stores[0].increment("ada");
+      await world.advance(100);
+      await whileCountsFail(b, world, [stores[0]]);
+      if (how === "crashes") world.crash("a");
+      else await a.close();
+      await world.advance(5_000);
+      const successor = limiterOn(await join("d"), LIMIT, 5 * windowMs);
+      await world.advance(2_000);
+      assertEquals(await sharesOf(b), how === "crashes" ? [6, 6, 6, SHARE] : [7, 7, 7, 8]);
+      await world.advance(6 * windowMs);
+      await burst(3, [successor, ...stores.slice(1)]);
+      await world.advance(1_000);
+      assertEquals(await sharesOf(b), [SHARE, SHARE, SHARE]);
+    });
+  }
+
+  it("takes its share again if the entry of the grants was overwritten", async () => {
+    const { world, members: [a], stores } = await limiters();
+    const [[key]] = await Array.fromAsync(a.store(GRANTS_STORE).list());
+    await a.store(GRANTS_STORE).set(key, [null, "x", { session: 1, share: -5 }]);
+    await burst(3, stores);
+    await world.advance(1_000);
+    assertEquals(await sharesOf(a), [SHARE, SHARE, SHARE]);
   });
 
   it("has one share for equal limiters of a member", async () => {

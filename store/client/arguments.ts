@@ -42,8 +42,6 @@ export function checkedTtlMs(ttlMs: unknown): number {
 export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
 /** An internal option of `set`, from protocol level 3 on: an absent key stays absent. */
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
-/** An internal option of `increment`, from protocol level 5 on: a `WindowName`. The result is then a `CountedWindow` or `null`. */
-export const IN_WINDOW: unique symbol = Symbol.for("@ck/cluster inWindow");
 
 /** Logs a message once for each member. */
 export function warnOnce(context: Pick<Engine, "services" | "logger">, message: string): void {

@@ -9,6 +9,9 @@
  * limit, each member therefore passes at most one share. For that, a client is never evicted while its
  * window may be open, and hits that may not have been counted keep using the share.
  *
+ * Neither rule needs hits to be sent after some time. A timer would cost most clients, whose requests
+ * are seconds apart on each member, a replicated write for each request.
+ *
  * @module
  */
 import { assert } from "../../../kit/pure/assert.ts";
@@ -22,9 +25,6 @@ const ROUNDING_MS = 1;
 const REFRESH_MS = 1_000;
 /** An older count refuses no request, since another member may have lowered it. */
 const MAX_COUNT_AGE_MS = 2 * REFRESH_MS;
-/** Hits are sent after a tenth of the window, but no sooner than `REFRESH_MS` and no later than this. */
-const MAX_DELAY_MS = 10_000;
-const MAX_BATCHES_PER_SWEEP = 2_000;
 const MAX_TABLE_BYTES = 16 * 1024 * 1024;
 /** An estimate, without the key. */
 const CLIENT_BYTES = 256;
@@ -60,7 +60,7 @@ class Client {
   endMs: number = 0;
   /** Whether no leader has named the window. */
   isProposed = true;
-  /** The window ends between these times. In between, only the leader can count. */
+  /** The window ends between these times. In between, only the leader knows which window is open. */
   earliestEndMs = Infinity;
   latestEndMs = Infinity;
   /** From the last response, whose batch was sent at `countedMs`. */
@@ -72,6 +72,8 @@ class Client {
   lastHitMs = -Infinity;
   /** Hits that the leader may lack. They use the share until every window that can hold them has ended. */
   lost = 0;
+  /** The time of the last such hit. */
+  lostMs = -Infinity;
   lostUntilMs = -Infinity;
 
   get pending(): number {
@@ -132,6 +134,11 @@ export class LocalCounts {
     if (client === undefined) return undefined;
     if (nowMs >= client.latestEndMs) client.forgetWindow();
     if (nowMs >= client.lostUntilMs) client.lost = 0;
+    if (nowMs >= client.earliestEndMs && this.#passesInEitherWindow(client)) {
+      if (wallMs < client.endMs) return this.#passUncounted(client, nowMs);
+      this.#lose(client, client.unsent);
+      client.forgetWindow();
+    }
     if (client.isProposed && client.batch === undefined) {
       const { windowMs } = this.#options;
       client.endMs = Math.floor(wallMs) + windowMs;
@@ -195,6 +202,9 @@ export class LocalCounts {
       this.#lose(client, client.unsent);
       client.unsent = 0;
     }
+    const maxAgeMs = (Math.max(0, this.#options.windowMs - remainingMs) + ROUNDING_MS) /
+      (1 - MAX_DRIFT);
+    if (client.lostMs < sentMs - maxAgeMs) client.lost = 0; // they precede the only open window
     client.isProposed = false;
     client.endMs = response.endMs;
     client.count = Math.max(0, response.count - batch.laterDecrements);
@@ -213,17 +223,39 @@ export class LocalCounts {
     this.#bytes = 0;
   }
 
-  /** Sends the hits that have waited long enough, and drops the clients whose window has ended. */
+  /** Drops the clients whose window has ended. */
   sweep(nowMs: number): void {
-    const delayMs = Math.min(MAX_DELAY_MS, Math.max(REFRESH_MS, this.#options.windowMs / 10));
-    let batches = 0;
     for (const [key, client] of this.#clients) {
-      if (nowMs >= client.latestEndMs) {
-        if (nowMs >= client.lostUntilMs) this.delete(key);
-      } else if (client.unsent > 0 && nowMs - client.sentMs >= delayMs) {
-        if (batches++ < MAX_BATCHES_PER_SWEEP) this.#send(key, client, nowMs);
-      }
+      if (nowMs >= client.latestEndMs && nowMs >= client.lostUntilMs) this.delete(key);
     }
+  }
+
+  /** The largest part of the share that a client uses. Hits after a count at the limit were refused. */
+  used(nowMs: number): number {
+    let used = 0;
+    for (const client of this.#clients.values()) {
+      const isOpen = nowMs < client.latestEndMs && client.count < this.#options.limit;
+      const lost = nowMs < client.lostUntilMs ? client.lost : 0;
+      used = Math.max(used, lost + (isOpen ? client.pending : 0));
+    }
+    return used;
+  }
+
+  /**
+   * Near a window's end, the wall clock then guesses the window, and the hits in doubt keep using the
+   * share. A client that already has such hits is left to the leader, or they could pile up.
+   */
+  #passesInEitherWindow(client: Client): boolean {
+    const used = client.unsent + client.lost;
+    return !client.isProposed && client.batch === undefined &&
+      (client.lost === 0 || client.lostMs >= client.earliestEndMs) &&
+      used < this.#share && client.count + used < this.#options.limit;
+  }
+
+  #passUncounted(client: Client, nowMs: number): LocalHit {
+    client.lastHitMs = nowMs;
+    this.#lose(client, 1);
+    return { totalHits: client.count + client.unsent + client.lost, endMs: client.endMs };
   }
 
   #add(key: string): Client | undefined {
@@ -255,6 +287,7 @@ export class LocalCounts {
   #lose(client: Client, hits: number): void {
     if (hits === 0) return;
     client.lost += hits;
+    client.lostMs = client.lastHitMs;
     client.lostUntilMs = client.lastHitMs + this.#options.windowMs / (1 - MAX_DRIFT);
   }
 }

@@ -42,11 +42,43 @@ describe("LocalCounts", () => {
     assertEquals(hits(5, 1.2 * windowMs), [1, 2, 3, 4, 0]);
   });
 
-  it("leaves the count to the leader while the window may or may not have ended", () => {
+  it("goes by the wall clock near a window's end, and charges the hits in doubt to the share", () => {
     const { counts, sent, hits } = table();
     hits(1, 0);
     counts.settle(sent.pop(), opened, 0);
-    assertEquals([8_900, 9_100, 11_000, 11_200].flatMap((ms) => hits(1, ms)), [2, 0, 0, 1]);
+    assertEquals([8_900, 9_100, 9_999].flatMap((ms) => hits(1, ms)), [2, 3, 4]);
+    assertEquals([sent.length, counts.used(9_999)], [0, 3]);
+    assertEquals(hits(2, 10_000), [1, 0]);
+    assertEquals(sent.map(({ hits, name }) => [hits, name]), [[1, [20_000, true]]]);
+  });
+
+  it("frees the share of hits that precede the open window", () => {
+    for (const [remainingMs, used] of [[windowMs, 0], [9_200, 0], [9_100, 1], [100, 1]]) {
+      const { counts, sent, hits } = table();
+      hits(1, 0);
+      counts.settle(sent.pop(), opened, 0);
+      hits(1, 9_500);
+      hits(1, 10_500);
+      counts.settle(sent.pop(), { ...opened, endMs: 10_500 + remainingMs, remainingMs }, 10_500);
+      assertEquals(counts.used(10_500), used, `${remainingMs} ms`);
+    }
+  });
+
+  it("leaves the end of a window to the leader at the limit, the share, or with older lost hits", () => {
+    const atLimit = table();
+    atLimit.hits(1, 0);
+    atLimit.counts.settle(atLimit.sent.pop(), { ...opened, count: 99 }, 0);
+    assertEquals([9_100, 9_200, 11_000].flatMap((ms) => atLimit.hits(1, ms)), [100, 0, 0]);
+    const { counts, sent, hits } = table();
+    hits(1, 0);
+    counts.settle(sent.pop(), opened, 0);
+    assertEquals(hits(5, 9_100), [2, 3, 4, 5, 0]);
+    const failed = table();
+    failed.hits(1, 0);
+    failed.counts.settle(failed.sent.pop(), opened, 0);
+    failed.hits(2, 0);
+    failed.counts.settle(failed.sent.pop(), undefined, 1);
+    assertEquals(failed.hits(1, 9_100), [0]);
   });
 
   it("gives no new share for hits that a late response cannot place in a window", () => {

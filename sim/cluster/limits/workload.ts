@@ -1,10 +1,12 @@
 /**
  * Clients of a rate limiter with a tolerance. Some stay within the limit, and must never be counted
- * higher than they asked. Others flood, and must not pass more than the limit and its tolerance.
+ * higher than they asked. Others flood, and must not pass more than the limit and its tolerance,
+ * whichever members crash, close or join.
  *
  * @module
  */
 import { type RateLimitStore, rateLimitStore } from "../../../adapters/rate-limit.ts";
+import { limiterKey } from "../../../adapters/rate-limit/local_limiter.ts";
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
@@ -19,8 +21,12 @@ const EPOCH_MS = Date.UTC(2030, 0, 1);
 /** Wall clocks differ by up to this. A step of a clock is outside the limiter's guarantees. */
 const SKEW_MS = 20;
 const MARGIN_MS = 2 * SKEW_MS + 2;
-/** A member that joins divides the shares again, which the others learn within this time. */
-const JOIN_MS = 2_000;
+const GRANTS_KEY = limiterKey(NAME, {
+  windowMs: WINDOW_MS,
+  limit: LIMIT,
+  excess: EXCESS,
+  confirm: "all",
+});
 
 /** A client that floods. Times are the world's. */
 interface Flood {
@@ -39,10 +45,9 @@ export class Limits implements Workload {
   readonly #timeoutMs: number | undefined;
   readonly #stores = new Map<Process, RateLimitStore>();
   readonly #floods: Flood[] = [];
-  /** The events that may each add a share to the windows that they overlap. */
-  readonly #extras: { readonly fromMs: number; readonly toMs: number; readonly share: number }[] =
-    [];
   readonly #onKill = new Map<Process, Set<() => void>>();
+  /** From then on, members may have been granted the tolerance twice. */
+  #grantsLostMs = Infinity;
   #keys = 0;
   #isRunning = true;
   #stopped: Promise<void> | undefined;
@@ -71,19 +76,17 @@ export class Limits implements Workload {
     });
     store.init({ windowMs: WINDOW_MS, limit: LIMIT });
     this.#stores.set(process, store);
-    const isUnknown = this.#world.living.values().some(({ state }) =>
-      state?.members.some(({ name }) => name === process.name) === false
-    );
-    if (isUnknown) this.#allowShare(process, JOIN_MS);
   }
 
   killed(process: Process): void {
-    this.#allowShare(process, 0);
     for (const listener of this.#onKill.get(process)!) listener();
   }
 
   committed(state: State): void {
     const lost = this.#losses.committed(state);
+    if (lost.includes(partitionOf(GRANTS_KEY))) {
+      this.#grantsLostMs = Math.min(this.#grantsLostMs, this.#world.time.nowMs);
+    }
     for (const flood of this.#floods) {
       if (!lost.includes(partitionOf(flood.key))) continue;
       flood.lostMs = Math.min(flood.lostMs, this.#world.time.nowMs);
@@ -103,12 +106,6 @@ export class Limits implements Workload {
       request: (process, key) => this.#request(process, key),
       sleep: (ms) => this.#sleep(ms),
     });
-  }
-
-  #allowShare({ state }: Process, forMs: number): void {
-    const { nowMs } = this.#world.time;
-    const share = Math.floor(EXCESS / (state?.members.length || Infinity));
-    this.#extras.push({ fromMs: nowMs, toMs: nowMs + forMs, share });
   }
 
   #sleep(ms: number): Promise<void> {
@@ -206,13 +203,12 @@ export class Limits implements Workload {
       const fromMs = windowEndMs - WINDOW_MS + MARGIN_MS;
       const toMs = Math.min(windowEndMs - MARGIN_MS, lostMs - 1);
       const { length } = passes.filter(({ startMs, endMs }) => startMs >= fromMs && endMs <= toMs);
-      const extra = this.#extras.filter((one) => one.toMs >= fromMs && one.fromMs <= toMs)
-        .reduce((sum, { share }) => sum + share, 0);
+      const extra = toMs >= this.#grantsLostMs ? EXCESS : 0;
       this.#world.count("checked", length);
       if (length > LIMIT) this.#world.count("tolerated");
       if (length <= LIMIT + EXCESS + extra) continue;
       this.#violation ??= `too many passed: ${length} requests of ${key} from ${fromMs} to ` +
-        `${toMs}, where crashes and joins allow ${extra} more`;
+        `${toMs}, where lost grants allow ${extra} more`;
     }
   }
 }

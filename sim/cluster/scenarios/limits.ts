@@ -4,7 +4,7 @@ import type { Scenario } from "../scenario.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
 
 const CORE = "adapters/rate-limit/core/local_counts.ts";
-const DRIVER = "adapters/rate-limit/local_limiter.ts";
+const HOLDER = "adapters/rate-limit/share_holder.ts";
 const LEADER = "store/core/window_count.ts";
 
 const tripping = (trips: string, bugs: readonly ClusterBug[]): ClusterBug[] =>
@@ -35,9 +35,9 @@ const bugs: readonly ClusterBug[] = [
   ]),
   ...tripping("too many passed", [
     bug("share-not-divided", "Each member takes the whole tolerance.", [
-      DRIVER,
-      "excess / this.#memberCount",
-      "excess",
+      HOLDER,
+      "Math.min(granted, wanted), view.session",
+      "wanted && view.excess, view.session",
     ]),
     bug("batch-frees-share", "Hits in flight do not use the share.", [
       CORE,
@@ -51,9 +51,8 @@ const bugs: readonly ClusterBug[] = [
     ]),
     bug("open-window-evicted", "An idle client is dropped before its window ends.", [
       CORE,
-      "let batches = 0;",
-      "let batches = 0;\n" +
-      "    for (const [key, { batch }] of this.#clients) if (!batch) this.delete(key);",
+      "if (nowMs >= client.latestEndMs && nowMs >= client.lostUntilMs)",
+      "if (!client.batch)",
     ]),
   ]),
   ...tripping("reset was not noticed", [
