@@ -63,6 +63,15 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
       replace: "await Promise.resolve([node, leaseMs]);",
     }],
   },
+  {
+    name: "renewal-without-majority",
+    what: "A controller takes any renewal that names its term as proof of its leadership.",
+    patches: [{
+      file: "coordination/raft/raft_controller.ts",
+      search: "return 2 * votes.length > config.voters.length;",
+      replace: "return votes.length > 0;",
+    }],
+  },
   // Sessions
   {
     name: "session-expired-early",
