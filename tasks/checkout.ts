@@ -27,6 +27,16 @@ export function sourceDigest(root: string = rootFolder): string {
   return hash.digest("hex").slice(0, 12);
 }
 
+/** The commit, with a hash of the files if they differ from it or there is none. */
+export function revision(): string {
+  const git = (...args: string[]) =>
+    String(spawnSync("git", args, { cwd: rootFolder }).stdout ?? "").trim();
+  const commit = existsSync(`${rootFolder}.git`) ? git("rev-parse", "--short=8", "HEAD") : "";
+  return commit !== "" && git("status", "--porcelain") === ""
+    ? commit
+    : `${commit}+${sourceDigest()}`;
+}
+
 /** A seed below 2³⁰ from a hexadecimal hash, which leaves room for ranges below 2³². */
 export function seedOf(hash: string): number {
   return parseInt(hash.slice(0, 8), 16) >>> 2;

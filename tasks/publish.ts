@@ -4,7 +4,8 @@
  * the repository's stand-ins, so that only an npm registry is needed. A plain `deno publish` would
  * include the stand-ins.
  *
- * It publishes only sources that have passed `deno task release:check`, unless given `--unchecked`.
+ * Unless given `--unchecked`, it publishes only after `deno task release:check` has passed for this
+ * version number, and `deno task ci` on these sources.
  *
  * @module
  */
@@ -49,11 +50,9 @@ if (import.meta.main) {
   help(import.meta.url);
   const dryRun = Deno.args.includes("--dry-run");
   if (!dryRun && !Deno.args.includes("--unchecked")) {
-    const { length } = await (await import("./checks/release.ts")).outstandingJobs();
-    if (length > 0) {
-      usage(
-        `Cannot publish as ${length} checks have not passed on these sources: run deno task release:check`,
-      );
+    const command = await (await import("./checks/release.ts")).outstandingCheck();
+    if (command !== undefined) {
+      usage(`Cannot publish as some checks have not passed: run ${command}`);
     }
   }
   if (!await publish({ dryRun })) Deno.exit(1);

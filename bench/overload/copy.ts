@@ -85,7 +85,7 @@ export const functions = {
   ): Promise<void> {
     const shared = connectionString === null
       ? {}
-      : { coordination: postgres({ connectionString }) };
+      : { clusterName: "overload", coordination: postgres({ connectionString }) };
     const others = connectionString === null ? seeds : [];
     cluster = options.isMounted
       ? new Cluster({ ...shared, advertiseAddr: listen, secret: "a secret of the benchmark" })

@@ -11,9 +11,12 @@
  *
  * @module
  */
+import { sourceDigest } from "../checkout.ts";
 import { help } from "../usage.ts";
+import { Journal } from "./journal.ts";
 import { ciPlan } from "./plans.ts";
 import { runPlan } from "./run.ts";
 
 help(import.meta.url);
-Deno.exit(await runPlan("ci", ciPlan({ each: Deno.args.includes("--each") }), { resumes: false }));
+const plan = ciPlan({ each: Deno.args.includes("--each") });
+Deno.exit(await runPlan("ci", plan, { journal: Journal.of("ci", sourceDigest()), resumes: false }));

@@ -33,4 +33,6 @@ export interface JobResult extends Counts {
   readonly cpuMs: number;
   /** The lines of its output that begin with `SKIPPED`. */
   readonly notices: readonly string[];
+  /** The sources on which it ran. */
+  readonly revision?: string;
 }

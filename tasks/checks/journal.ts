@@ -2,8 +2,9 @@ import { createHash } from "node:crypto";
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { rootFolder } from "../runtimes.ts";
 import type { JobResult } from "./job.ts";
+import type { Plan } from "./plans.ts";
 
-/** The results and logs of the runs of one plan on one version of the sources. */
+/** The results and logs of the runs of one plan on one version of the sources, or for one release. */
 export class Journal {
   readonly folder: string;
   readonly #file: string;
@@ -35,6 +36,10 @@ export class Journal {
 
   hasPassed(name: string): boolean {
     return this.resultOf(name)?.failed === 0;
+  }
+
+  hasPassedAll(plan: Plan): boolean {
+    return Object.values(plan).flat().every(({ name }) => this.hasPassed(name));
   }
 
   append(result: JobResult): void {

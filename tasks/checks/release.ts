@@ -1,8 +1,9 @@
 /**
  * `deno task release:check [PART]…` runs everything that must pass before a release. It leaves out
- * the jobs that have passed on these sources, so it can be interrupted. The parts are `released`,
- * `static`, `install`, `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`,
- * `security`, `simulation` and `planted`.
+ * the jobs that have passed for this version number, so it resumes after an interruption or a fix.
+ * Repeat what a fix can affect with `--again`. The parts are `released`, `static`, `install`,
+ * `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`, `threaded`, `security`,
+ * `simulation` and `planted`.
  *
  *     --list         prints the jobs that would run
  *     --only REGEX   selects jobs by their command
@@ -12,26 +13,30 @@
  *
  * @module
  */
+import { createHash } from "node:crypto";
+import { RELEASE } from "../../kit/release.ts";
 import { seedOf, sourceDigest } from "../checkout.ts";
 import { help } from "../usage.ts";
-import type { Job } from "./job.ts";
 import { Journal } from "./journal.ts";
-import { releasePlan } from "./plans.ts";
+import { ciPlan, type Plan, releasePlan } from "./plans.ts";
 import { runPlan } from "./run.ts";
 
 const NAME = "release";
 
-/** The jobs of the release check that have not passed on these sources. */
-export async function outstandingJobs(): Promise<readonly Job[]> {
-  const version = sourceDigest();
-  const journal = Journal.of(NAME, version);
-  return Object.values(await releasePlan(seedOf(version))).flat().filter(({ name }) =>
-    !journal.hasPassed(name)
-  );
+/** Each release has new seeds, and keeps them across its fixes. */
+function plan(): Promise<Plan> {
+  return releasePlan(seedOf(createHash("sha256").update(RELEASE).digest("hex")));
+}
+
+/** The next command that must pass before these sources are published, if any. */
+export async function outstandingCheck(): Promise<string | undefined> {
+  if (!Journal.of(NAME, RELEASE).hasPassedAll(await plan())) return "deno task release:check";
+  if (!Journal.of("ci", sourceDigest()).hasPassedAll(ciPlan())) return "deno task ci --resume";
 }
 
 if (import.meta.main) {
   help(import.meta.url);
   Deno.env.set("CI", "true"); // tests then fail, and are not skipped, if a program is missing
-  Deno.exit(await runPlan(NAME, await releasePlan(seedOf(sourceDigest())), { resumes: true }));
+  const journal = Journal.of(NAME, RELEASE);
+  Deno.exit(await runPlan(NAME, await plan(), { journal, resumes: true }));
 }

@@ -26,6 +26,12 @@ export function excerptOf(logFile: string): string {
     .map((line) => `  | ${line.slice(0, EXCERPT_COLUMNS)}`).join("\n");
 }
 
+/** How many jobs ran on which sources, such as `3 on 1a2b3c4d, 1 on 5e6f7a8b`. */
+export function revisionsOf(results: readonly JobResult[]): string {
+  const groups = Map.groupBy(results, ({ revision }) => revision);
+  return [...groups].map(([revision, { length }]) => `${length} on ${revision}`).join(", ");
+}
+
 export function sumOf(
   results: readonly JobResult[],
   field: "passed" | "failed" | "skipped" | "cpuMs",

@@ -8,15 +8,15 @@ import { availableParallelism } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { sourceDigest } from "../checkout.ts";
+import { revision } from "../checkout.ts";
 import { packages, run, runtime, RUNTIMES } from "../runtimes.ts";
 import { choice, integerFlag, parseOrExit, usage } from "../usage.ts";
 import { execute, probeMachine } from "./execute.ts";
 import type { Job } from "./job.ts";
-import { Journal } from "./journal.ts";
+import type { Journal } from "./journal.ts";
 import type { Plan } from "./plans.ts";
 import { runAll } from "./pool.ts";
-import { excerptOf, lineOf, seconds, sumOf } from "./report.ts";
+import { excerptOf, lineOf, revisionsOf, seconds, sumOf } from "./report.ts";
 
 const ACTION = "run the checks";
 const SLOTS_PER_CORE = 3;
@@ -25,7 +25,7 @@ const SLOTS_PER_CORE = 3;
 export async function runPlan(
   name: string,
   plan: Plan,
-  { resumes }: { readonly resumes: boolean },
+  { journal, resumes }: { readonly journal: Journal; readonly resumes: boolean },
 ): Promise<number> {
   const { values: flags, positionals } = parseOrExit(ACTION, () =>
     parseArgs({
@@ -52,7 +52,6 @@ export async function runPlan(
   const jobs = Object.values(plan).flat()
     .filter((job) => selected.some((one) => one === job || one.after === job.name));
 
-  const journal = Journal.of(name, sourceDigest());
   const pending = jobs.filter((job) =>
     flags.again || !flags.resume || !journal.hasPassed(job.name)
   );
@@ -71,9 +70,8 @@ export async function runPlan(
   for (const [part, all] of Object.entries(plan)) {
     const results = resultsOf(all.filter((job) => jobs.includes(job)));
     if (results.length === 0) continue;
-    console.log(
-      `${part.padEnd(12)}${seconds(sumOf(results, "cpuMs"))} CPU in ${results.length} jobs`,
-    );
+    const cpu = seconds(sumOf(results, "cpuMs"));
+    console.log(`${part.padEnd(12)}${cpu} CPU in ${results.length} jobs: ${revisionsOf(results)}`);
   }
   const results = resultsOf(jobs);
   for (const notice of results.flatMap(({ notices }) => notices)) console.log(notice);
@@ -102,6 +100,7 @@ async function runJobs(jobs: readonly Job[], slots: number, journal: Journal): P
   if (!isIsolated) {
     console.log("Network namespaces are unavailable, so jobs that do I/O run one at a time.");
   }
+  const sources = revision();
   const interruption = new AbortController();
   const { signal } = interruption;
   setMaxListeners(0, signal);
@@ -111,7 +110,7 @@ async function runJobs(jobs: readonly Job[], slots: number, journal: Journal): P
     const logFile = journal.logFileOf(job.name);
     const result = await execute(job, { machine, logFile, signal });
     if (signal.aborted) return console.log(`interrupted: ${job.name}`);
-    journal.append(result);
+    journal.append({ ...result, revision: sources });
     console.log(`[${seconds(performance.now())}] ${lineOf(result)}`);
     if (result.failed > 0) console.log(excerptOf(logFile));
   });
