@@ -33,6 +33,8 @@ export interface CommandLog {
    * @throws {Error} When that is unknown.
    */
   verifyLeader(): Promise<boolean>;
+  /** The calls of `verifyLeader` that make progress side by side. */
+  readonly maxVerifications: number;
   /** Whether this member is the controller now, and forms a quorum with a member that has seen no later term. */
   formsQuorumWith?(member: MemberId, term: number): boolean;
   /** The controller's address, if another member is known to be the controller. */
@@ -66,9 +68,6 @@ interface Renewal {
 
 /** Caps the tick interval, so that a long lease does not delay other work. */
 const MAX_TICK_INTERVAL_MS = 250;
-
-/** Leadership checks overlap, since between slow event loops each takes several turns. */
-const MAX_VERIFICATIONS = 4;
 
 /** Acts as the controller from `begin()` to `end()`. */
 export class Controller {
@@ -214,7 +213,7 @@ export class Controller {
 
   /** Verifies leadership, then answers the renewals that arrived before the check started. */
   async #flushRenewals(): Promise<void> {
-    if (this.#verifications >= MAX_VERIFICATIONS) return;
+    if (this.#verifications >= this.#options.log.maxVerifications) return;
     this.#verifications++;
     const { state, clock } = this.#options;
     const renewals = this.#renewals.splice(0);

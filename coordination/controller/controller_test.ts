@@ -12,6 +12,7 @@ function deposed() {
     log: {
       propose: () => new Promise(() => {}),
       verifyLeader: () => Promise.resolve(false),
+      maxVerifications: 1,
       formsQuorumWith: (member, term) => member === "a~1" && term === 5,
       leaderAddr: () => undefined,
       idle() {},

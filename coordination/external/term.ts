@@ -63,6 +63,7 @@ export class Term {
       log: {
         propose: (command) => this.#writer.propose(command),
         verifyLeader: () => this.#verify(),
+        maxVerifications: 1, // a connection to PostgreSQL runs one statement at a time
         leaderAddr: () => undefined,
         admit: () => Promise.resolve(true),
         idle: () => {},

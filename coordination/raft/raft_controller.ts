@@ -54,6 +54,7 @@ export function raftController(
         await node.verifyLeader({ timeoutMs: leaseMs });
         return node.status.term === activeTerm;
       },
+      maxVerifications: 4, // between slow event loops each takes several turns
       formsQuorumWith: (member, term) =>
         term === activeTerm && formsQuorum(node.status, member, term),
       leaderAddr: () => {

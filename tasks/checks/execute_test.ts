@@ -67,5 +67,7 @@ describe("Journal", needs("read", "write", "env"), () => {
     append("broke", 1);
     const journal = new Journal(dir.path);
     assert(journal.hasPassed("fixed") && !journal.hasPassed("broke") && !journal.hasPassed("torn"));
+    assert(journal.hasPassedAll({ a: [{ name: "fixed" }] }));
+    assert(!journal.hasPassedAll({ a: [{ name: "fixed" }], b: [{ name: "new" }] }));
   });
 });
