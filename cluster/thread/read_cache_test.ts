@@ -15,6 +15,7 @@ function create(result = ["1", Infinity]) {
       clock: { now: () => now.ms },
       wallMs: () => now.wallMs,
       defer: queueMicrotask,
+      pacer: { hasTimeAt: () => true },
       state: { stores: [{ name: "lru", evict: true }, { name: "s" }] },
       connect: () => ({ read, count: (...args) => counts.push(args) }),
     },
