@@ -5,7 +5,8 @@
  */
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
-import { type Check, date, flag, list, number, optional, record, text } from "./checks.ts";
+import { flag, number, optional, record, type Shape, text } from "../../kit/pure/shapes.ts";
+import { date, list } from "./checks.ts";
 import {
   BULLMQ_STATES,
   type BullmqQueueStatus,
@@ -42,7 +43,7 @@ const QUEUE_COUNTERS = [
 const COUNTS = ["locks", "lockWaiters", "singletons"] as const;
 const RATES = ["readsPerSecond", "writesPerSecond", "failuresPerSecond"] as const;
 
-function numbers(names: readonly string[]): Record<string, Check> {
+function numbers(names: readonly string[]): Record<string, Shape> {
   return Object.fromEntries(names.map((name) => [name, number]));
 }
 

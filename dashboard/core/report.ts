@@ -4,7 +4,8 @@
  * @module
  */
 import { type EventStatus, MAX_EVENTS, type MoveStatus, type SelfReport } from "../status.ts";
-import { date, flag, list, number, optional, record, text } from "./checks.ts";
+import { flag, number, optional, record, text } from "../../kit/pure/shapes.ts";
+import { date, list } from "./checks.ts";
 
 /** Enough of a view to say how it differs from another. */
 export interface Outline {

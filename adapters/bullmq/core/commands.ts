@@ -3,6 +3,20 @@
  *
  * @module
  */
+import {
+  count,
+  flag,
+  integer,
+  listOf,
+  nullable,
+  number,
+  oneOf,
+  optional,
+  record,
+  type Shape,
+  text,
+  tuple,
+} from "../../../kit/pure/shapes.ts";
 import { addFlow, addJobs } from "./add.ts";
 import { awaitChildren, finish, giveBack, postpone, retryNow } from "./attempts.ts";
 import * as claims from "./claims.ts";
@@ -12,24 +26,9 @@ import { addLog, clearLogs, readLogs } from "./logs.ts";
 import { readMetrics } from "./metrics.ts";
 import type { Queue } from "./queue.ts";
 import { countJobs, countPriorities, readChildren, readJob, readRange } from "./reads.ts";
-import { CHILD_STATES, JOB_STATES } from "./records.ts";
+import { CHILD_STATES, isName as name, JOB_STATES } from "./records.ts";
 import * as removal from "./removal.ts";
 import * as schedulers from "./schedulers.ts";
-import {
-  count,
-  flag,
-  integer,
-  listOf,
-  name,
-  nullable,
-  number,
-  oneOf,
-  optional,
-  record,
-  type Shape,
-  text,
-  tuple,
-} from "./shapes.ts";
 
 /** A command's function, and the check of its arguments. */
 export interface Command<Args extends readonly unknown[] = never, Result = unknown> {

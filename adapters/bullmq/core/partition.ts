@@ -12,8 +12,15 @@ import { type Command, READS, WRITES } from "./commands.ts";
 import { Listeners } from "./listeners.ts";
 import type { Queue } from "./queue.ts";
 import { QueueIndex } from "./queue_index.ts";
-import { decodeListed, isListed, KIND, MAX_HEADER_BYTES, parseEntryKey } from "./records.ts";
-import { MAX_NAME_LENGTH, name as isName } from "./shapes.ts";
+import {
+  decodeListed,
+  isListed,
+  isName,
+  KIND,
+  MAX_HEADER_BYTES,
+  MAX_NAME_LENGTH,
+  parseEntryKey,
+} from "./records.ts";
 import { type LeaderState, type Moment, Transaction } from "./transaction.ts";
 
 /** In units of reading one entry. */

@@ -92,6 +92,13 @@ export interface Listed extends Place {
 /** The longest start of a listed entry, before its `text`. */
 export const MAX_HEADER_BYTES = 80;
 
+/** Of names and ids. They are parts of keys, which NUL separates. */
+export const MAX_NAME_LENGTH = 4_096;
+
+export function isName(value: unknown): boolean {
+  return typeof value === "string" && value.length <= MAX_NAME_LENGTH && !value.includes("\0");
+}
+
 export function entryKey(queue: string, kind: Kind, name: string): string {
   return `${BULLMQ}${queue}\0${kind}${name}`;
 }

@@ -6,13 +6,14 @@
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { upgradePending } from "../../../coordination/protocol.ts";
+import { count, flag, record, text } from "../../../kit/pure/shapes.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { restoring } from "../../../store/client/failures.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
 import { type Done, operation } from "../../../store/core/operation.ts";
-import { count, flag, name, record, text } from "../core/shapes.ts";
+import { isName } from "../core/records.ts";
 import { type Batch, type BullmqRequest, WAIT, type Wait } from "./method.ts";
 
 const ACTION = "use BullMQ";
@@ -24,11 +25,11 @@ const RESPONSE_TIMEOUT_MS = 1_000;
 const IS_BATCH = record({
   text,
   isRead: flag,
-  sender: (value) => name(value) && /\w$/.test(value as string),
+  sender: (value) => isName(value) && /\w$/.test(value as string),
   sequence: count,
 });
 const IS_WAIT = record({
-  queue: name,
+  queue: isName,
   timeoutMs: count,
   after: (value) => text(value) || Number.isFinite(value),
 });

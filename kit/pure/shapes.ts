@@ -1,14 +1,11 @@
 /**
- * Checks of the arguments of commands, which come from other processes.
+ * Checks of the shape of JSON that another process has sent.
  *
  * @module
  */
 
 /** Whether a value has a shape. */
 export type Shape = (value: unknown) => boolean;
-
-/** Of names and ids. They are parts of keys, which NUL separates. */
-export const MAX_NAME_LENGTH = 4_096;
 
 export function text(value: unknown): boolean {
   return typeof value === "string";
@@ -29,10 +26,6 @@ export function count(value: unknown): boolean {
   return integer(value) && (value as number) >= 0;
 }
 
-export function name(value: unknown): boolean {
-  return typeof value === "string" && value.length <= MAX_NAME_LENGTH && !value.includes("\0");
-}
-
 export function oneOf(...values: readonly string[]): Shape {
   return (value) => values.includes(value as string);
 }
@@ -46,8 +39,8 @@ export function nullable(shape: Shape): Shape {
   return (value) => value === null || shape(value);
 }
 
-export function listOf(shape: Shape): Shape {
-  return (value) => Array.isArray(value) && value.every(shape);
+export function listOf(shape: Shape, maxLength: number = Infinity): Shape {
+  return (value) => Array.isArray(value) && value.length <= maxLength && value.every(shape);
 }
 
 export function tuple(...shapes: readonly Shape[]): Shape {
