@@ -118,7 +118,9 @@ export async function bullBoard(project: Project): Promise<void> {
   const add = (jobId: string, data: object, options = {}) =>
     api("POST", "/queues/mail/add", { name: jobId, data, options: { jobId, ...options } });
 
-  assertStringIncludes((await copies[0].request("GET", "/board")).text, "Bull Dashboard");
+  const { text: page } = await copies[0].request("GET", "/board");
+  assertStringIncludes(page, "Bull Dashboard");
+  assertStringIncludes(page, '"hideRedisDetails":true');
   await copies[0].request("POST", "/fill");
   await add("bounce", { fails: true });
   await add("later", {}, { delay: 3_600_000 });

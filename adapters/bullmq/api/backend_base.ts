@@ -128,7 +128,9 @@ export class BackendBase extends EventEmitter {
     const listeners = await this.call("listeners");
     const field = (text: string) => text.replace(/\s/g, "_");
     return [
-      listeners.map(({ name, host }) => `addr=${field(host)} name=${field(name)}`).join("\n"),
+      listeners.map(({ name, host, ageMs }) =>
+        `addr=${field(host)} name=${field(name)} age=${Math.floor(ageMs / 1_000)}`
+      ).join("\n"),
     ];
   }
 

@@ -13,22 +13,28 @@ export interface Listener {
 /** The listeners of a partition's queues. They announce themselves to each leader. */
 export class Listeners {
   /** In the order of their heartbeats. */
-  readonly #byId = new Map<string, Listener & { readonly untilMs: number }>();
+  readonly #byId = new Map<
+    string,
+    Listener & { readonly sinceMs: number; readonly untilMs: number }
+  >();
 
   announce(id: string, listener: Listener, nowMs: number): void {
+    const sinceMs = this.#byId.get(id)?.sinceMs ?? nowMs;
     this.#byId.delete(id);
     this.#expire(nowMs);
     if (this.#byId.size >= MAX_LISTENERS) return;
-    this.#byId.set(id, { ...listener, untilMs: nowMs + LISTENER_TTL_MS });
+    this.#byId.set(id, { ...listener, sinceMs, untilMs: nowMs + LISTENER_TTL_MS });
   }
 
   delete(id: string): void {
     this.#byId.delete(id);
   }
 
-  of(queue: string, nowMs: number): Listener[] {
+  /** `ageMs` is the time since its first announcement to this leader. */
+  of(queue: string, nowMs: number): { name: string; host: string; ageMs: number }[] {
     this.#expire(nowMs);
-    return [...this.#byId.values()].filter((listener) => listener.queue === queue);
+    return [...this.#byId.values()].filter((listener) => listener.queue === queue)
+      .map(({ name, host, sinceMs }) => ({ name, host, ageMs: nowMs - sinceMs }));
   }
 
   /** By queue. BullMQ ends the name of a `QueueEvents` with `:qe`. */

@@ -451,7 +451,7 @@ describe("BullmqPartition", () => {
     const names = () => partition.run("listeners").map(({ name }) => name);
     assertEquals([names(), partition.batch([["listeners", "r"]])], [["c:qe", "a"], [[[]]]]);
     partition.advance(1);
-    assertEquals(names(), ["a"]);
+    assertEquals(partition.run("listeners"), [{ name: "a", host: "host", ageMs: 15_000 }]);
   });
 });
 
