@@ -14,9 +14,9 @@ function runInlinedModule(body) {
 }
 
 async function setUp(mode) {
-  const [{ NODE_ENV = "" }, { now }] = [process.env, Date];
+  const [{ env }, { now }] = [process, Date];
   let nowMs = now();
-  process.env.NODE_ENV = mode;
+  process.env = { ...env, NODE_ENV: mode }; // Deno's parallel tests share the real environment
   Date.now = () => nowMs;
   const coordination = memory();
   const cluster = await Cluster.join({ coordination, partitions: 2 });
@@ -25,7 +25,7 @@ async function setUp(mode) {
     coordination,
     save: () => nowMs += 1_000,
     async [Symbol.asyncDispose]() {
-      [process.env.NODE_ENV, Date.now] = [NODE_ENV, now];
+      [process.env, Date.now] = [env, now];
       await cluster.close();
     },
   };
