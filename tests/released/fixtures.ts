@@ -8,9 +8,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { startPostgres } from "../../coordination/postgres/_harness.ts";
 import { type Build, outputOf } from "./builds.ts";
-import { type FixtureName, recordedFile, type Release } from "./releases.ts";
+import type { FixtureName } from "./releases.ts";
 
-const WITH_DATABASE: readonly FixtureName[] = ["coordination", "persisted"];
+const WITH_DATABASE: readonly FixtureName[] = ["coordination", "persisted", "bullmq"];
 const FIXTURE_TIMEOUT_MS = 240_000;
 
 /** A directory that disposal deletes. */
@@ -19,19 +19,19 @@ export function temporaryDirectory(): Disposable & { readonly path: string } {
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, maxRetries: 5 }) };
 }
 
-/** Lets a release's build write a fixture, and archives it. */
-export async function recordFixture(release: Release, name: FixtureName, by: Build): Promise<void> {
+/** Lets a build write a fixture, and archives it. */
+export async function recordFixture(archive: string, name: FixtureName, by: Build): Promise<void> {
   using dir = temporaryDirectory();
   await using database = WITH_DATABASE.includes(name) ? await startPostgres() : undefined;
   await runFixture(by, [name, "write", dir.path, database?.url ?? ""]);
   if (database) await postgresTool("pg_dump", "-f", `${dir.path}/dump.sql`, database.url);
-  await outputOf(["tar", "-czf", recordedFile(release, `${name}.tar.gz`), "-C", dir.path, "."]);
+  await outputOf(["tar", "-czf", archive, "-C", dir.path, "."]);
 }
 
 /** @throws {Error} Unless a build finds everything in a copy of the fixture. */
-export async function checkFixture(release: Release, name: FixtureName, by: Build): Promise<void> {
+export async function checkFixture(archive: string, name: FixtureName, by: Build): Promise<void> {
   using dir = temporaryDirectory();
-  await outputOf(["tar", "-xzf", recordedFile(release, `${name}.tar.gz`), "-C", dir.path]);
+  await outputOf(["tar", "-xzf", archive, "-C", dir.path]);
   await using database = WITH_DATABASE.includes(name) ? await startPostgres() : undefined;
   if (database) {
     await database.sql("CREATE ROLE postgres"); // it owns the tables in some dumps

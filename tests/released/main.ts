@@ -4,6 +4,7 @@
  *
  * - `surface`: no export, member, option, CLI flag or task was removed or needs more arguments.
  * - `stored`: their directories, backups and PostgreSQL dumps open whole, on Deno or `--runtime`.
+ *   The working tree itself writes the fixtures that no release has yet.
  * - `upgrade`: rolling upgrades under load from their real builds, with their clients and CLI.
  * - `build`: only builds them, which needs the git history and an npm registry.
  * - `record`: writes the surfaces and fixtures that are missing in `testdata/`.
@@ -22,9 +23,17 @@ import { packages, rootFolder, RUNTIMES } from "../../tasks/runtimes.ts";
 import { choice, help, parseOrExit, usage } from "../../tasks/usage.ts";
 import { endProgramsAtExit } from "../support/program.ts";
 import { currentBuild, MissingHistoryError, releasedBuild } from "./builds.ts";
-import { checkFixture, recordFixture } from "./fixtures.ts";
+import { checkFixture, recordFixture, temporaryDirectory } from "./fixtures.ts";
 import { readSurface } from "./read_surface.ts";
-import { fixturesOf, recordedFile, type Release, RELEASES, upgradesOf } from "./releases.ts";
+import {
+  type FixtureName,
+  fixturesOf,
+  recordedFile,
+  type Release,
+  RELEASES,
+  unreleasedFixtures,
+  upgradesOf,
+} from "./releases.ts";
 import { breakingChanges, type Surface } from "./surface.ts";
 import { upgradeCluster } from "./upgrade/cluster.ts";
 import { upgradeModules } from "./upgrade/modules.ts";
@@ -53,10 +62,13 @@ let currentSurface: Surface | undefined;
 
 const PARTS: Readonly<Record<string, (release: Release) => readonly Check[]>> = {
   surface: (release) => [["api", () => checkSurface(release)]],
-  stored: (release) =>
-    fixturesOf(release).map((name) => [name, async () => {
-      await checkFixture(release, name, await currentBuild(reader));
+  stored: (release) => [
+    ...fixturesOf(release).map((name): Check => [name, async () => {
+      await checkFixture(archiveOf(release, name), name, await currentBuild(reader));
     }]),
+    ...(release === RELEASES.at(-1) ? unreleasedFixtures() : [])
+      .map((name): Check => [name, () => checkUnreleased(name)]),
+  ],
   upgrade: (release) =>
     upgradesOf(release).map((name) => [name, async () => {
       const current = [];
@@ -75,6 +87,18 @@ async function checkSurface(release: Release): Promise<string> {
   return `${Object.keys(released).length} names`;
 }
 
+function archiveOf(release: Release, name: FixtureName): string {
+  return recordedFile(release, `${name}.tar.gz`);
+}
+
+async function checkUnreleased(name: FixtureName): Promise<string> {
+  using dir = temporaryDirectory();
+  const [archive, build] = [`${dir.path}/${name}.tar.gz`, await currentBuild(reader)];
+  await recordFixture(archive, name, build);
+  await checkFixture(archive, name, build);
+  return "written by the working tree";
+}
+
 async function record(release: Release): Promise<void> {
   const build = await releasedBuild(release);
   const file = recordedFile(release, SURFACE_FILE);
@@ -83,9 +107,8 @@ async function record(release: Release): Promise<void> {
     writeFileSync(file, gzipSync(JSON.stringify(await readSurface(build.folder))));
   }
   for (const name of fixturesOf(release)) {
-    if (!existsSync(recordedFile(release, `${name}.tar.gz`))) {
-      await recordFixture(release, name, build);
-    }
+    const archive = archiveOf(release, name);
+    if (!existsSync(archive)) await recordFixture(archive, name, build);
   }
 }
 

@@ -18,7 +18,7 @@ export const RELEASES: readonly Release[] = [
 ];
 
 /** The fixtures in `stored/`, each with the lowest protocol that can write it. */
-const FIXTURES = { raft: 0, cluster: 1, messaging: 2, coordination: 2, persisted: 3 };
+const FIXTURES = { raft: 0, cluster: 1, messaging: 2, coordination: 2, persisted: 3, bullmq: 5 };
 /** The kinds of rolling upgrade, each with the lowest protocol that it can start from. */
 const UPGRADES = { modules: 0, memory: 1, directories: 1, rollback: 1, postgres: 2 };
 
@@ -27,6 +27,12 @@ export type UpgradeName = keyof typeof UPGRADES;
 
 export function fixturesOf(release: Release): readonly FixtureName[] {
   return supported(FIXTURES, release);
+}
+
+/** The fixtures that no release can write yet. */
+export function unreleasedFixtures(): readonly FixtureName[] {
+  const released = fixturesOf(RELEASES.at(-1)!);
+  return (Object.keys(FIXTURES) as FixtureName[]).filter((name) => !released.includes(name));
 }
 
 export function upgradesOf(release: Release): readonly UpgradeName[] {
