@@ -4,7 +4,6 @@
  * @module
  */
 import type { Job } from "./queue.ts";
-import { childListOf } from "./queue_index.ts";
 import { type ChildState, KIND } from "./records.ts";
 import { delayUntil, enqueue } from "./transitions.ts";
 
@@ -18,7 +17,7 @@ export function parentOf({ queue, fields: { parent } }: Job): Job | undefined {
 }
 
 export function countChildren(parent: Job, state: ChildState): number {
-  return parent.queue.list(childListOf(parent.id, state)).size;
+  return parent.queue.index.children(parent.id, state).size;
 }
 
 /** The child that an entry of the kind `child` names. */
@@ -29,7 +28,7 @@ export function childOf(name: string): JobAddress {
 
 /** Those children that still exist, and have not found another parent. */
 export function childrenOf(parent: Job, state: ChildState): Job[] {
-  return parent.queue.list(childListOf(parent.id, state)).range(0, -1, true).flatMap((member) => {
+  return parent.queue.index.children(parent.id, state).range(0, -1, true).flatMap((member) => {
     const { queue, id } = childOf(member.id);
     const child = parent.queue.transaction.queue(queue).job(id);
     return child !== undefined && parentOf(child) === parent ? [child] : [];

@@ -42,9 +42,9 @@ export class OrderedSet {
     const at = countBefore(block, place);
     if (isAt(block, at, place)) return false;
     this.size++;
-    block.scores.splice(at, 0, place.score);
-    block.orders.splice(at, 0, place.order);
-    block.ids.splice(at, 0, id);
+    insertAt(block.scores, at, place.score);
+    insertAt(block.orders, at, place.order);
+    insertAt(block.ids, at, id);
     if (block.ids.length <= MAX_BLOCK_SIZE) return true;
     const half = MAX_BLOCK_SIZE / 2;
     this.#blocks.splice(number + 1, 0, {
@@ -65,9 +65,9 @@ export class OrderedSet {
     );
     this.size--;
     if (block.ids.length === 1) return void this.#blocks.splice(number, 1);
-    block.scores.splice(at, 1);
-    block.orders.splice(at, 1);
-    block.ids.splice(at, 1);
+    removeAt(block.scores, at);
+    removeAt(block.orders, at);
+    removeAt(block.ids, at);
   }
 
   /** The number of members with a lower score. */
@@ -129,6 +129,17 @@ export function spanOf(start: number, end: number, size: number): [from: number,
   const from = start < 0 ? Math.max(0, size + start) : start;
   const to = end < 0 ? size + end : Math.min(end, size - 1);
   return [from, Math.max(0, to - from + 1)];
+}
+
+/** Most changes are at the ends, where they need not allocate the result of `splice`. */
+function insertAt<T>(values: T[], at: number, value: T): void {
+  if (at === values.length) values.push(value);
+  else values.splice(at, 0, value);
+}
+
+function removeAt(values: unknown[], at: number): void {
+  if (at === 0) values.shift();
+  else values.splice(at, 1);
 }
 
 function memberAt({ scores, orders, ids }: Block, at: number): Member {

@@ -1,7 +1,7 @@
 import { assert } from "../../../kit/pure/assert.ts";
+import { type Write, writeOf } from "../../../store/core/change.ts";
 import { EventStream } from "./event_stream.ts";
-import type { OrderedSet } from "./ordered_set.ts";
-import type { QueueIndex } from "./queue_index.ts";
+import type { List, QueueIndex } from "./queue_index.ts";
 import {
   decodeListed,
   encodeListed,
@@ -32,6 +32,8 @@ export class Queue {
   readonly #jobs = new Map<string, Job | undefined>();
   readonly #changed = new Set<Job>();
   readonly #settings = new Map<string, unknown>();
+  /** By kind and name, as a lookup by the whole key would flatten and hash that each time. */
+  readonly #writes = new Map<Kind, Map<string, Write>>();
 
   constructor(name: string, index: QueueIndex, transaction: Transaction) {
     this.name = name;
@@ -44,16 +46,21 @@ export class Queue {
     return this.setting("meta") ?? {};
   }
 
-  list(name: string): Omit<OrderedSet, "add" | "delete"> {
+  list(name: string): List {
     return this.index.list(name);
   }
 
   read(kind: Kind, name: string): string | null {
-    return this.transaction.read(entryKey(this.name, kind, name));
+    const write = this.#writes.get(kind)?.get(name);
+    if (write !== undefined) return write[1] as string | null;
+    return this.transaction.leader.read(entryKey(this.name, kind, name));
   }
 
-  write(kind: Kind, name: string, text: string | null, expiresAtMs?: number): void {
-    this.transaction.write(entryKey(this.name, kind, name), text, expiresAtMs);
+  write(kind: Kind, name: string, text: string | null, expiresAtMs: number = Infinity): void {
+    let writes = this.#writes.get(kind);
+    if (writes === undefined) this.#writes.set(kind, writes = new Map());
+    const key = entryKey(this.name, kind, name);
+    writes.set(name, writeOf(key, text && text.toWellFormed(), expiresAtMs));
   }
 
   readListed(kind: Kind, name: string): Listed | undefined {
@@ -132,8 +139,8 @@ export class Queue {
     this.write(KIND.body, job.id, null);
   }
 
-  /** Writes the changed jobs, each once, and the events. */
-  flush(): void {
+  /** Writes the changed jobs, each once, and the events, and adds all writes to a change. */
+  flush(change: Write[]): void {
     for (const { id, place, fields } of this.#changed) {
       assert(place !== undefined, "a stored job is in one state");
       assert(!(fields.lock && place.list !== "active"), "only an active job has a lock");
@@ -141,6 +148,9 @@ export class Queue {
       this.write(KIND.job, id, encodeListed({ list, score, order, text: JSON.stringify(fields) }));
     }
     this.events.flush();
+    for (const writes of this.#writes.values()) {
+      for (const write of writes.values()) change.push(write);
+    }
   }
 
   #unlist(job: Job): void {

@@ -4,10 +4,8 @@ import { type ChildState, KIND, type Kind } from "./records.ts";
 
 const EMPTY = new OrderedSet();
 
-/** The name of the list of one parent's children. */
-export function childListOf(parentId: string, state: ChildState): string {
-  return `${parentId}\0${state}`;
-}
+/** The lists of an index, which only it changes. */
+export type List = Omit<OrderedSet, "add" | "delete">;
 
 /** What a leader knows of one queue beside its entries. None of it is replicated. */
 export class QueueIndex {
@@ -18,14 +16,21 @@ export class QueueIndex {
   /** The jobs up to this order were active at the last check. */
   stallCheckOrder: number = -Infinity;
   readonly #lists = new Map<string, OrderedSet>();
+  /** By state and parent. Each finish looks here, and a joined name would have to be hashed each time. */
+  readonly #children = new Map<string, Map<string, OrderedSet>>();
 
   get isEmpty(): boolean {
-    return this.#lists.size === 0;
+    return this.#lists.size + this.#children.size === 0;
   }
 
   /** Read it at once: an empty list is not kept. */
-  list(name: string): Omit<OrderedSet, "add" | "delete"> {
+  list(name: string): List {
     return this.#lists.get(name) ?? EMPTY;
+  }
+
+  /** As {@link list}. */
+  children(parentId: string, state: ChildState): List {
+    return this.#children.get(state)?.get(parentId) ?? EMPTY;
   }
 
   add(kind: Kind, name: string, entry: Place & { readonly list: string }): void {
@@ -34,21 +39,32 @@ export class QueueIndex {
 
   /** Adds an entry that may be there already. @returns Whether it is new. */
   load(kind: Kind, name: string, entry: Place & { readonly list: string }): boolean {
-    const listName = listNameOf(kind, name, entry.list);
-    let list = this.#lists.get(listName);
-    if (list === undefined) this.#lists.set(listName, list = new OrderedSet());
-    return list.add(entry, name);
+    if (kind !== KIND.child) return addTo(this.#lists, entry.list, entry, name);
+    let byParent = this.#children.get(entry.list);
+    if (byParent === undefined) this.#children.set(entry.list, byParent = new Map());
+    return addTo(byParent, parentIdOf(name), entry, name);
   }
 
   delete(kind: Kind, name: string, entry: Place & { readonly list: string }): void {
-    const listName = listNameOf(kind, name, entry.list);
-    const list = this.#lists.get(listName) ?? EMPTY;
-    list.delete(entry);
-    if (list.size === 0) this.#lists.delete(listName);
+    if (kind !== KIND.child) return deleteFrom(this.#lists, entry.list, entry);
+    const byParent = this.#children.get(entry.list)!;
+    deleteFrom(byParent, parentIdOf(name), entry);
+    if (byParent.size === 0) this.#children.delete(entry.list);
   }
 }
 
-function listNameOf(kind: Kind, name: string, list: string): string {
-  if (kind !== KIND.child) return list;
-  return childListOf(name.slice(0, name.indexOf("\0")), list as ChildState);
+function addTo(lists: Map<string, OrderedSet>, key: string, place: Place, id: string): boolean {
+  let list = lists.get(key);
+  if (list === undefined) lists.set(key, list = new OrderedSet());
+  return list.add(place, id);
+}
+
+function deleteFrom(lists: Map<string, OrderedSet>, key: string, place: Place): void {
+  const list = lists.get(key) ?? EMPTY;
+  list.delete(place);
+  if (list.size === 0) lists.delete(key);
+}
+
+function parentIdOf(childName: string): string {
+  return childName.slice(0, childName.indexOf("\0"));
 }

@@ -5,7 +5,6 @@
  */
 import { childOf, type JobAddress } from "./children.ts";
 import type { Queue } from "./queue.ts";
-import { childListOf } from "./queue_index.ts";
 import { type ChildState, type JobFields, type JobState, KIND } from "./records.ts";
 
 /** A job as its caller gets it. */
@@ -67,7 +66,7 @@ export function readChildren(
   start: number,
   end: number,
 ): Children {
-  const list = queue.list(childListOf(id, state));
+  const list = queue.index.children(id, state);
   const children = list.range(start, end, true).map(({ id: name }) => ({
     ...childOf(name),
     text: queue.readListed(KIND.child, name)!.text,

@@ -9,7 +9,6 @@ import { FAILURE } from "./failures.ts";
 import { trimLogs } from "./logs.ts";
 import type { Place } from "./ordered_set.ts";
 import type { Job, Queue } from "./queue.ts";
-import { childListOf } from "./queue_index.ts";
 import { CHILD_STATES, JOB_STATES, type JobState, KIND } from "./records.ts";
 import { enqueueFirst, holderOf } from "./transitions.ts";
 
@@ -212,7 +211,7 @@ function unlink(job: Job): Job | undefined {
 function erase(job: Job): void {
   const { queue } = job;
   for (const state of CHILD_STATES) {
-    for (const { id } of queue.list(childListOf(job.id, state)).from()) {
+    for (const { id } of queue.index.children(job.id, state).range(0, -1, true)) {
       queue.writeListed(KIND.child, id, undefined);
     }
   }

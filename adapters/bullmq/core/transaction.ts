@@ -1,4 +1,4 @@
-import { type Write, writeOf } from "../../../store/core/change.ts";
+import type { Write } from "../../../store/core/change.ts";
 import type { Listeners } from "./listeners.ts";
 import { Queue } from "./queue.ts";
 import { QueueIndex } from "./queue_index.ts";
@@ -33,7 +33,6 @@ export class Transaction {
   readonly leader: LeaderState;
   readonly now: Moment;
   readonly queues: Map<string, Queue> = new Map();
-  readonly #writes = new Map<string, Write>();
   #visits = 0;
 
   constructor(leader: LeaderState, now: Moment) {
@@ -50,26 +49,18 @@ export class Transaction {
     return queue;
   }
 
-  read(key: string): string | null {
-    const write = this.#writes.get(key);
-    return write === undefined ? this.leader.read(key) : write[1] as string | null;
-  }
-
-  write(key: string, text: string | null, expiresAtMs: number = Infinity): void {
-    this.#writes.set(key, writeOf(key, text && text.toWellFormed(), expiresAtMs));
-  }
-
   /** Whether a bulk command may visit another job. If not, its caller continues in a later batch. */
   mayVisit(): boolean {
     return this.#visits++ < MAX_VISITS;
   }
 
   commit(): Write[] {
+    const writes: Write[] = [];
     for (const [name, queue] of this.queues) {
-      queue.flush();
+      queue.flush(writes);
       if (queue.index.isEmpty) this.leader.indexes.delete(name);
       else this.leader.indexes.set(name, queue.index);
     }
-    return [...this.#writes.values()];
+    return writes;
   }
 }
