@@ -5,7 +5,8 @@
  *   them and in a client, beside one Redis without replicas. The sides take turns, after a warm-up.
  * - `postgres`: the same with persistence in PostgreSQL, beside BullMQ's own backend for it.
  * - `million`: the time of operations with a thousand and a million waiting jobs, and the members'
- *   longest turns of the event loop during a failover, `clean` and `obliterate`.
+ *   longest turns of the event loop during the adds, a failover, `clean` and `obliterate`.
+ *   A turn's processor time leaves out the time for which other processes had the cores.
  *
  * @module
  */
@@ -107,7 +108,24 @@ async function measureSpeed(
 async function measureMillion(start: Start, report: (figures: object) => void): Promise<void> {
   const { client, leader, followers } = await startCluster(start, null);
   await client.call("add", "few", 1_000, true);
-  for (let i = 0; i < 10; i++) await client.call("add", "many", MILLION / 10, true);
+  await Promise.all(followers.map((member) => member.call("watchTurns")));
+  const phase = async (name: string, act: () => Promise<unknown>) => {
+    const startMs = performance.now();
+    await act();
+    const ms = Math.round(performance.now() - startMs);
+    const turns = await Promise.all(followers.map((member) => member.call("longestTurn")));
+    const longest = (key: "wallMs" | "cpuMs") =>
+      Math.round(Math.max(...turns.map((one) => one[key])));
+    report({
+      phase: name,
+      ms,
+      longestTurnMs: longest("wallMs"),
+      longestTurnCpuMs: longest("cpuMs"),
+    });
+  };
+  await phase("add", async () => {
+    for (let i = 0; i < 10; i++) await client.call("add", "many", MILLION / 10, true);
+  });
   const operate = () =>
     alternate({ few: "few", many: "many" }, 6, async (name) => ({
       ms: await client.call("operate", name, 200),
@@ -116,14 +134,6 @@ async function measureMillion(start: Start, report: (figures: object) => void): 
   const { few, many } = await operate();
   report({ thousandMs: few.ms.toFixed(2), millionMs: many.ms.toFixed(2) });
 
-  await Promise.all(followers.map((member) => member.call("watchTurns")));
-  const phase = async (name: string, act: () => Promise<unknown>) => {
-    const startMs = performance.now();
-    await act();
-    const ms = Math.round(performance.now() - startMs);
-    const turns = await Promise.all(followers.map((member) => member.call("longestTurnMs")));
-    report({ phase: name, ms, longestTurnMs: Math.max(...turns) });
-  };
   await phase("failover", async () => {
     leader.signal("SIGKILL");
     if (await client.call("count", "many") !== MILLION) throw new Error("Jobs were lost");

@@ -10,6 +10,7 @@ import {
   setDefaultBackendFactory,
   Worker,
 } from "bullmq";
+import process from "node:process";
 import { bullmqBackend } from "../../adapters/bullmq.ts";
 import { placementOf } from "../../adapters/bullmq/core/records.ts";
 import { createClient } from "../../client/mod.ts";
@@ -22,7 +23,7 @@ const PROBE_MS = 2;
 
 let cluster: Cluster;
 let connection: object = {};
-let longestTurnMs = 0;
+let longestTurn = { wallMs: 0, cpuMs: 0 };
 const queues = new Map<string, Queue>();
 
 function queueOf(name: string): Queue {
@@ -34,6 +35,12 @@ async function timed(act: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
   await act();
   return performance.now() - startMs;
+}
+
+/** Of the whole process, if the runtime does not tell threads apart. */
+function threadCpuMs(): number {
+  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
+  return (user + system) / 1_000;
 }
 
 /** The functions that the parent calls. */
@@ -103,17 +110,19 @@ export const functions = {
     timed(() => queueOf(name).clean(0, limit, "wait")),
   obliterate: (name: string): Promise<number> => timed(() => queueOf(name).obliterate()),
   watchTurns(): void {
-    let lastMs = performance.now();
+    let lastMs = performance.now(), lastCpuMs = threadCpuMs();
     setInterval(() => {
-      longestTurnMs = Math.max(longestTurnMs, performance.now() - lastMs - PROBE_MS);
-      lastMs = performance.now();
+      const nowMs = performance.now(), cpuMs = threadCpuMs();
+      longestTurn.wallMs = Math.max(longestTurn.wallMs, nowMs - lastMs - PROBE_MS);
+      longestTurn.cpuMs = Math.max(longestTurn.cpuMs, cpuMs - lastCpuMs);
+      [lastMs, lastCpuMs] = [nowMs, cpuMs];
     }, PROBE_MS);
   },
   /** Since the last call. */
-  longestTurnMs(): number {
-    const ms = longestTurnMs;
-    longestTurnMs = 0;
-    return Math.round(ms);
+  longestTurn(): typeof longestTurn {
+    const turn = longestTurn;
+    longestTurn = { wallMs: 0, cpuMs: 0 };
+    return turn;
   },
 };
 
