@@ -4,10 +4,10 @@ import { pause } from "../../kit/scheduling/clock_waits.ts";
 /** Other members' writes wait for this one's acknowledgements, so a loop of reads holds the event loop only briefly. */
 const SLICE_MS = 1;
 /**
- * Fewer reads in a turn belong to handlers, and have the slice of all user code. Making a request
- * wait for the next turn costs more than its reads.
+ * Reads at this rate come from a loop or from cheap handlers, which cost less in batches. Costlier
+ * handlers cost more if they wait, so they have the slice of all user code.
  */
-const MIN_LOOP_READS = 256;
+const MIN_BATCHED_READS_PER_MS = 10;
 /** Virtual time stands still during reads, so that a loop that polls a key would never end. */
 const MAX_READS_PER_INSTANT = 256;
 
@@ -21,6 +21,8 @@ export class ReadPacer {
   /** Of this turn. */
   #firstReadMs = 0;
   #reads = 0;
+  /** Once a read waits, the later ones of its turn do. */
+  #isTurnOver = false;
   #instantMs = NaN;
   #readsAtInstant = 0;
   #pause: Promise<void> | undefined;
@@ -42,11 +44,15 @@ export class ReadPacer {
     if (this.#nextTurn === undefined) {
       this.#firstReadMs = nowMs;
       this.#reads = 0;
+      this.#isTurnOver = false;
       this.#nextTurn = new Promise((resolve) =>
         context.defer(() => resolve(this.#nextTurn = undefined))
       );
     }
-    const hasTime = context.pacer.hasTimeAt(nowMs) && ++this.#reads < MIN_LOOP_READS;
-    return hasTime || nowMs - this.#firstReadMs < SLICE_MS ? undefined : this.#nextTurn;
+    const elapsedMs = nowMs - this.#firstReadMs;
+    const isFrequent = ++this.#reads >= MIN_BATCHED_READS_PER_MS * elapsedMs;
+    const hasTime = context.pacer.hasTimeAt(nowMs);
+    this.#isTurnOver ||= elapsedMs >= SLICE_MS && (isFrequent || !hasTime);
+    return this.#isTurnOver ? this.#nextTurn : undefined;
   }
 }

@@ -13,7 +13,7 @@ function turns() {
   return async function readTurn(costMs) {
     let count = 0, wait;
     for (; count < 100_000 && (wait = reads.admit(nowMs)) === undefined; count++) nowMs += costMs;
-    assertEquals(reads.admit(nowMs += costMs), wait, "a later read overtook it");
+    assertEquals(reads.admit(nowMs += 5), wait, "a later read overtook it");
     for (const act of deferred.splice(0)) act();
     await wait;
     return count;
@@ -21,13 +21,13 @@ function turns() {
 }
 
 describe("ReadPacer", () => {
-  it("lets handlers read at once until the slice of user code has ended", async () => {
+  it("lets costly handlers read at once until the slice of user code has ended", async () => {
     const readTurn = turns();
     assertEquals([await readTurn(0.5), await readTurn(0.5), await readTurn(30)], [50, 50, 1]);
   });
 
-  it("ends a loop's turn after 256 reads and a millisecond", async () => {
+  it("ends a turn of frequent reads after a millisecond", async () => {
     const readTurn = turns();
-    assertEquals([await readTurn(1 / 128), await readTurn(1 / 1_024)], [255, 1_024]);
+    assertEquals([await readTurn(1 / 16), await readTurn(1 / 1_024)], [16, 1_024]);
   });
 });
