@@ -153,6 +153,17 @@ describe("bullmqBackend() in virtual time", needs("env", "read", "sys"), () => {
     assertEquals(order, ["added", "active"]);
   });
 
+  it("gives a job to the worker that just missed it, not to one that starts later", async () => {
+    const { members } = await clusterOf("abc");
+    await using bull = on(members.find((member) => member !== leaderOf(members)));
+    const queue = bull.queue("q"), first = bull.manual("q");
+    await first.waitUntilReady();
+    const taken = take(first).then((job) => job ?? first.getNextJob("token"));
+    await queue.add("job", 1);
+    assertEquals(await take(bull.manual("q")), undefined);
+    assertEquals((await taken).data, 1);
+  });
+
   for (const victim of ["leader", "follower"]) {
     it(`adds no second job, and fails no finished one, when a ${victim} crashes`, async () => {
       const { world, members } = await clusterOf("abc");

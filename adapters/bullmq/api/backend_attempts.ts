@@ -31,7 +31,10 @@ interface Finished {
 export class BackendAttempts extends BackendReads {
   async moveToActive(token: string, name?: string): Promise<NextJob> {
     try {
+      // As while it connects to Redis, a new worker leaves the jobs to those that were waiting.
+      if (this.announcing !== undefined) await this.announcing;
       const claimed = await this.call("claim", this.#claim(token, name));
+      this.hasMissedJob = claimed.hasMissed === true;
       // The job's add may have been in the same batch, and its caller must continue first.
       const { defer, waiting } = this.connection.link();
       if (claimed.id !== undefined) await waiting(new Promise<void>((resolve) => defer(resolve)));
@@ -154,6 +157,7 @@ export class BackendAttempts extends BackendReads {
   #claim(token: string, name: string | undefined = this.opts.name): Claim {
     const { lockDuration, limiter } = this.opts;
     this.knownDueMs = Number.MAX_VALUE;
+    this.hasMissedJob = false;
     return {
       token: String(token),
       nowMs: Date.now(),

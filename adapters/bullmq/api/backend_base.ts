@@ -27,6 +27,8 @@ export class BackendBase extends EventEmitter {
   protected readonly connection: Connection;
   /** A waiting worker is told of a delayed job only if that is due before this time. */
   protected knownDueMs: number = Number.MAX_VALUE;
+  /** Whether the last claim has just missed a job, so that the next need not wait. */
+  protected hasMissedJob: boolean = false;
   readonly #name: string;
   readonly #ownsConnection: boolean;
   #presence: Presence | undefined;
@@ -98,6 +100,7 @@ export class BackendBase extends EventEmitter {
 
   async waitForJob(blockTimeout: number): Promise<{ member: string; score: number } | null> {
     const { connection, qualifiedName, knownDueMs } = this;
+    if (this.hasMissedJob) return { member: "0", score: 0 };
     let dueMs: Wakeup | undefined = null;
     const interruptions = this.#interruptions;
     for (
@@ -132,6 +135,11 @@ export class BackendBase extends EventEmitter {
         `addr=${field(host)} name=${field(name)} age=${Math.floor(ageMs / 1_000)}`
       ).join("\n"),
     ];
+  }
+
+  /** Until a listener's first announcement has a response. */
+  protected get announcing(): Promise<unknown> | undefined {
+    return this.#presence?.isAnnounced === false ? this.#presence.lastEventId : undefined;
   }
 
   protected call<Name extends keyof Commands>(

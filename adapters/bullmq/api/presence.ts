@@ -6,6 +6,7 @@ import type { Connection } from "./connection.ts";
 export class Presence {
   /** The id of the queue's last event at the first announcement. */
   readonly lastEventId: Promise<string>;
+  isAnnounced: boolean = false;
   readonly #connection: Connection;
   readonly #queue: string;
   readonly #name: string;
@@ -38,6 +39,7 @@ export class Presence {
       link().host,
     );
     sent.then(() => {
+      this.isAnnounced = true;
       if (this.#hasLeft) return;
       this.#cancel = link().clock.setTimer(LISTENER_TTL_MS / 3, () => void this.#announce());
     }, () => {}); // it is patient, so the connection or the member has closed

@@ -30,6 +30,8 @@ export interface Claimed {
   readonly job?: JobText | null;
   readonly limitedMs?: number;
   readonly dueMs?: number | undefined;
+  /** Whether a later command of its batch has made a job ready. */
+  readonly hasMissed?: boolean;
 }
 
 /** The claims in the limiter's window, and its end on the leader's wall clock. */

@@ -7,7 +7,7 @@ import { wordOf } from "../../../kit/pure/words.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Entries, Table } from "../../../store/core/entries.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
-import type { Claimed } from "./claims.ts";
+import { type Claimed, countClaimable } from "./claims.ts";
 import { type Command, READS, WRITES } from "./commands.ts";
 import { Listeners } from "./listeners.ts";
 import type { Queue } from "./queue.ts";
@@ -31,6 +31,8 @@ const INDEX_WORK = 6;
 const FULL_RESPONSE_LENGTH = 4 * 1024 * 1024;
 const MAX_RESULT_LENGTH = 32 * 1024 * 1024;
 const ASK_AGAIN = "null";
+const NOTHING_CLAIMED = "[{}]";
+const JUST_MISSED = '[{"hasMissed":true}]';
 
 /**
  * A command's part of a response: its result, or why it is invalid. `null`: the read must be repeated.
@@ -80,17 +82,16 @@ export class BullmqPartition implements LeaderState {
   }
 
   /**
-   * Executes the commands of a batch in order, but its claims last. The writes must be appended.
+   * Executes the commands of a batch in order. The writes must be appended.
    *
    * @param onError Gets what a command threw, which is a bug. The indexes still match the writes.
    */
   step(batch: string, now: Moment, mayWrite: boolean, onError: (error: unknown) => void): Step {
     const transaction = new Transaction(this, now);
     const commands = commandsOf(batch);
-    const responses = commands.map(() => ""), stored = [...responses];
+    const responses: string[] = [], stored: string[] = [];
     let length = 0;
-    for (const position of executionOrderOf(commands)) {
-      const sent = commands[position];
+    for (const sent of commands) {
       let full: string, brief: string;
       try {
         [full, brief] = execute(transaction, sent, mayWrite, length >= FULL_RESPONSE_LENGTH);
@@ -99,8 +100,14 @@ export class BullmqPartition implements LeaderState {
         full = brief = JSON.stringify(`it failed in its leader: ${wordOf(error)}`);
       }
       length += full.length;
-      responses[position] = full;
-      stored[position] = brief;
+      responses.push(full);
+      stored.push(brief);
+    }
+    for (let at = 0; (at = responses.indexOf(NOTHING_CLAIMED, at)) >= 0; at++) {
+      const [type, queue] = commands[at] as [string, string];
+      if (type === "claim" && countClaimable(transaction.queue(queue)) > 0) {
+        responses[at] = JUST_MISSED;
+      }
     }
     return {
       writes: transaction.commit(),
@@ -131,16 +138,6 @@ function commandsOf(batch: string): readonly unknown[] {
   } catch {
     return [];
   }
-}
-
-/**
- * A worker whose claim just missed an add would need two more round trips for the job, and lose it
- * to a worker that starts meanwhile.
- */
-function executionOrderOf(commands: readonly unknown[]): number[] {
-  const others: number[] = [], claims: number[] = [];
-  commands.forEach((sent, i) => ((sent as unknown[])?.[0] === "claim" ? claims : others).push(i));
-  return others.concat(claims);
 }
 
 function execute(

@@ -133,10 +133,13 @@ describe("BullmqPartition", () => {
     assertEquals([partition.ids("waiting"), expiring], [ids, []]);
   });
 
-  it("gives a claim the job that a later command of its batch adds", () => {
-    const claim = ["claim", "q", { token: "t", nowMs: 1_000, lockMs: 1 }];
-    const [[{ id }], added] = new TestPartition().batch([claim, ["addJobs", "q", [newJob()]]]);
-    assertEquals([id, added], ["1", [["1"]]]);
+  it("tells a claim that a later command of its batch has added a job", () => {
+    const partition = new TestPartition();
+    const claim = (queue) => ["claim", queue, { token: "t", nowMs: 1_000, lockMs: 1 }];
+    const responses = partition.batch([claim("q"), claim("r"), ["meta", "q"], ["addJobs", "q", [
+      newJob(),
+    ]]]);
+    assertEquals(responses, [[{ hasMissed: true }], [{}], [{}], [["1"]]]);
   });
 
   it("refuses malformed commands one by one, and never throws", () => {
