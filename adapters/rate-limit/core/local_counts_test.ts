@@ -18,6 +18,14 @@ function table() {
 
 const opened = { endMs: windowMs, remainingMs: windowMs, count: 1, isCounted: true };
 
+/** A table whose leader has confirmed a window at time 0. */
+function open(window = {}) {
+  const made = table();
+  made.hits(1, 0);
+  made.counts.settle(made.sent.pop(), { ...opened, ...window }, 0);
+  return made;
+}
+
 describe("LocalCounts", () => {
   it("stays bounded under a million clients, and evicts none whose window is open", () => {
     const { counts, sent, hits } = table();
@@ -89,6 +97,65 @@ describe("LocalCounts", () => {
     assertEquals(hits(2, 0.7 * windowMs), [1, 0]);
   });
 
+  it("passes the request that reaches the limit, and refuses the next with a recent count", () => {
+    const { hits } = open({ count: 98 });
+    assertEquals([...hits(3, 0), ...hits(1, 1_999), ...hits(1, 2_000)], [99, 100, 101, 102, 0]);
+    assertEquals(open({ count: 99 }).hits(2, 5_000), [100, 0]);
+  });
+
+  it("sends the hits of a refused client once a second, or when the share is given up", () => {
+    const { counts, sent, hits } = open({ count: 100 });
+    hits(5, 999);
+    counts.setShare(1, 999);
+    assertEquals([sent.length, counts.used(999)], [0, 0]);
+    hits(1, 1_000);
+    counts.settle(sent[0], { ...opened, count: 106, remainingMs: 9_000 }, 1_000);
+    hits(2, 1_001);
+    counts.setShare(0, 1_001);
+    assertEquals(sent.map(({ hits }) => hits), [6, 2]);
+  });
+
+  it("takes back an unsent hit itself, and corrects the count that a decrement overtakes", () => {
+    const { counts, sent, hits } = open();
+    hits(1, 0);
+    assertEquals([counts.unsent("ada", windowMs), counts.unsent("ada", 1)], [1, 0]);
+    assertEquals(["bob", "ada", "ada"].map((key) => counts.takeBack(key, 0)), [false, true, false]);
+    assertEquals(hits(2, 0), [1, 2]);
+    assertEquals(counts.takeBack("ada", 0), false);
+    counts.settle(sent.pop(), { ...opened, count: 2 }, 0);
+    assertEquals(hits(1, 0), [2]);
+    assertEquals(counts.takeBack("ada", 9_500), false, "the window may have ended");
+  });
+
+  it("keeps a client until its window and its lost hits have ended", () => {
+    const { counts, sent, hits } = open();
+    hits(2, 5_000);
+    counts.settle(sent.pop(), undefined, 5_000);
+    hits(1, 5_000);
+    const states = [6_000, 12_000, 16_200].map((
+      ms,
+    ) => (counts.sweep(ms), [counts.size, counts.used(ms)]));
+    assertEquals(states, [[1, 3], [1, 2], [0, 0]]);
+    const idle = open().counts;
+    assertEquals([11_000, 11_200].map((ms) => (idle.sweep(ms), idle.size)), [1, 0]);
+  });
+
+  it("keeps the hits that follow a batch if both are in its window", () => {
+    const { counts, sent, hits } = table();
+    hits(2, 0);
+    counts.settle(sent.pop(), opened, 0);
+    assertEquals(counts.unsent("ada", windowMs), 1);
+  });
+
+  it("has the caller check a client at its limit again if the leader does not respond", () => {
+    for (const isAtLimit of [true, false]) {
+      const { counts, sent } = table();
+      assertEquals(counts.hit("ada", 0, 0, isAtLimit) === undefined, isAtLimit);
+      counts.settle(sent.pop(), undefined, 1);
+      assertEquals(counts.has("ada"), !isAtLimit);
+    }
+  });
+
   it("does not extend a window that no leader has confirmed", () => {
     const { hits } = table();
     assertEquals([...hits(2, 0), ...hits(1, windowMs)], [1, 2, 0]);
@@ -116,6 +183,19 @@ describe("the operation count", () => {
     assertEquals(counted(ABSENT, "[15500,true]", 6_000), [15_500, 2]);
     assertEquals(counted(ABSENT, "[14000,true]", 6_000), [16_000, 0]);
     assertEquals(counted(ABSENT, "[99000,true]", 6_000), [16_000, 2]);
+  });
+
+  it("writes only to open a window or to add hits", () => {
+    const writes = (old, name, hits) =>
+      evaluateCount(operation("count", "k", name, hits, windowMs), old, 6_000).writes.length;
+    assertEquals([
+      writes(ABSENT, "[16000,true]", 0),
+      writes(open, "[15000,false]", 1),
+      writes(open, "[15000,false]", 0),
+      writes(open, "[14000,false]", 1),
+    ], [1, 1, 0, 0]);
+    const endless = operation("count", "k", "[1,true]", 1, 0);
+    assertEquals(evaluateCount(endless, ABSENT, 0).result, null);
   });
 
   it("refuses a malformed name, and an entry that is no counter", () => {
