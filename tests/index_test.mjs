@@ -145,6 +145,7 @@ import "../jobs/api/standby_test.ts";
 import "../jobs/api/user_code_test.ts";
 import "../jobs/core/locks_test.ts";
 import "../jobs/core/schedule_test.ts";
+import "../jobs/core/ticket_leases_test.ts";
 import "../jobs/engine/codec_test.ts";
 import "../jobs/engine/cron_test.ts";
 import "../jobs/engine/database_load_test.ts";

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { relayLock } from "../../cluster/clients/lock_calls.ts";
+import { gatherInventory } from "../../cluster/monitoring/inventory/gather.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { Members, SLOW } from "../../jobs/api/_harness.ts";
 import { StateStore } from "../../jobs/engine/state_store.ts";
@@ -179,6 +180,55 @@ describe("a client's lock", SLOW, () => {
     assertEquals(next.held, undefined);
     commit.resolve();
     await members.until(() => next.held, 100);
+  });
+
+  it("repeats a release after an outage or a restart, and after no other error", async () => {
+    const members = await Members.of("a", 1);
+    for (
+      const [reason, releases] of [["unreachable", 2], ["upgradePending", 2], ["otherSecret", 1]]
+    ) {
+      const client = clientOf(members.all[0]), { send } = client.link;
+      let count = 0;
+      client.link.send = (request, ms) =>
+        request.type === "release" && ++count === 1
+          ? Promise.reject(new ClusterError(reason, "planted"))
+          : send(request, ms);
+      await members.finish(client.take(() => {}));
+      assertEquals(count, releases, reason);
+    }
+  });
+
+  it("rejects an aborted call without waiting for its release", async () => {
+    const members = await Members.of("a", 1);
+    const client = clientOf(members.all[0]), abort = new AbortController();
+    client.link.send = () => never;
+    const { done } = hold(client, { signal: abort.signal });
+    const beforeMs = client.clock.now();
+    abort.abort(new RangeError("enough"));
+    await assertRejects(() => members.finish(done), RangeError);
+    assert(client.clock.now() - beforeMs < 100);
+  });
+
+  it("is listed with its waiters, beside those of members", async () => {
+    const members = await Members.of("abc", 3);
+    const [, b, c] = members.around(NAME);
+    const calls = [];
+    for (const caller of [clientOf(b), memberOf(c), clientOf(c), clientOf(b)]) {
+      await members.world.advance(50, calls.push(hold(caller)));
+    }
+    const listed = async () => {
+      const query = { details: true, prefix: "", limit: 10 };
+      const { counts, locks: [lock] } = await members.finish(gatherInventory(runtimeOf(b), query));
+      const waiters = lock.waiters.map(({ member, count }) => `${count} ${member}`).sort();
+      return [counts.locks, counts.lockWaiters, lock.holder, lock.token, waiters];
+    };
+    const { name } = c.self;
+    assertEquals(await listed(), [1, 3, "(client)", calls[0].held.token, [
+      `1 ${name}`,
+      "2 (client)",
+    ]]);
+    await members.world.advance(50, calls[0].end());
+    assertEquals(await listed(), [1, 2, name, calls[1].held.token, ["2 (client)"]]);
   });
 
   it("leaves nothing behind after an abort, an error or the client's close", async () => {

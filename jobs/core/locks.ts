@@ -21,6 +21,12 @@ export type LocksInput =
   | { readonly type: "reported"; readonly session: number; readonly held: readonly LockGrant[] }
   | Replied<LockGrant>;
 
+/** A client's ticket, for operators. */
+export interface ClientTicket {
+  readonly grant: LockGrant;
+  readonly isHeld: boolean;
+}
+
 /** Options of {@link Locks}. */
 export interface LocksOptions {
   readonly epoch: number;
@@ -84,6 +90,12 @@ export class Locks {
   /** The number of clients' tickets. */
   get leasedTickets(): number {
     return this.#leases.size;
+  }
+
+  /** The clients' tickets, and whether each holds its lock. */
+  get clientTickets(): readonly ClientTicket[] {
+    return [...this.#grants.values()].filter(({ leaseMs }) => leaseMs !== undefined)
+      .map((grant) => ({ grant, isHeld: this.#first(grant.name) === grant }));
   }
 
   /** The sessions that earlier leaders registered. No ticket is in a queue until all have reported. */

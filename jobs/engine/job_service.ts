@@ -103,6 +103,7 @@ export class JobService {
       jobs: this.#schedulers.jobs,
       held: this.#grants.held,
       wanted: [...this.#clients.values()].flatMap(({ wanted }) => wanted),
+      clientTickets: this.#schedulers.clientTickets,
     };
   }
 

@@ -1,5 +1,6 @@
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 import type { AnyGrant } from "../core/grant.ts";
+import type { ClientTicket } from "../core/locks.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 
@@ -16,4 +17,6 @@ export interface JobsInventory {
   readonly held: readonly { readonly grant: AnyGrant; readonly ageMs: number }[];
   /** A lock for each waiting call, and all declarations. */
   readonly wanted: readonly Pick<AnyGrant, "kind" | "name">[];
+  /** Those that it leads, since no member can ask a client. */
+  readonly clientTickets: readonly ClientTicket[];
 }

@@ -95,6 +95,10 @@ export class Scheduler {
     return this.#runs.list(this.#wallMs);
   }
 
+  get clientTickets(): Locks["clientTickets"] {
+    return this.#locks.clientTickets;
+  }
+
   /** Applies new assignments. */
   assign({ singletons, jobs }: Assignments): void {
     this.#perform(() => this.#singletons.step({ type: "assigned", sessions: singletons }));

@@ -54,6 +54,11 @@ export class Schedulers {
     return [...this.#led.values()].flatMap(({ scheduler }) => scheduler?.jobs ?? []);
   }
 
+  /** The clients' tickets in the partitions that this member leads. */
+  get clientTickets(): Scheduler["clientTickets"] {
+    return [...this.#led.values()].flatMap(({ scheduler }) => scheduler?.clientTickets ?? []);
+  }
+
   /** Handles a request to a leader. `null` means retry, perhaps at another member. */
   handle(message: PartitionRequest): Promise<unknown> | null {
     const { context, timeouts } = this.#options;

@@ -42,7 +42,9 @@ export const OBJECTS: Method<ObjectsQuery, readonly ObjectStatus[]> = jsonMethod
   "bulk",
 );
 
-const NO_JOBS: JobsInventory = { jobs: [], held: [], wanted: [] };
+const NO_JOBS: JobsInventory = { jobs: [], held: [], wanted: [], clientTickets: [] };
+/** Stands for a member's name. Clients have none. */
+const CLIENT = "(client)";
 const OBJECT_DATA = namespaceOf(groupOf("object"));
 
 /** Serves {@link INVENTORY} and {@link OBJECTS}. */
@@ -78,17 +80,19 @@ export class LocalInventory {
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
       rows.filter(({ name }) => name.startsWith(prefix));
     const queues = selected(localQueues(this.#context));
+    const heldByClients = work.clientTickets.filter(({ isHeld }) => isHeld).length;
     const own: Inventory = {
       jobs: selected(work.jobs).map((job) =>
         details ? job : { ...job, runs: job.runs.map(({ error: _, ...run }) => run) }
       ),
       counts: {
-        locks: work.held.filter(({ grant }) => grant.kind === "lock").length,
-        lockWaiters: work.wanted.filter(({ kind }) => kind === "lock").length,
+        locks: work.held.filter(({ grant }) => grant.kind === "lock").length + heldByClients,
+        lockWaiters: work.wanted.filter(({ kind }) => kind === "lock").length +
+          work.clientTickets.length - heldByClients,
         singletons: work.held.filter(({ grant }) => grant.kind === "duty").length,
       },
       ...(details && {
-        locks: selected(this.#holders(work, "lock")),
+        locks: selected([...this.#holders(work, "lock"), ...clientLocksOf(work)]),
         singletons: selected(this.#holders(work, "duty")),
       }),
       stores: selected(this.#stores()),
@@ -175,4 +179,16 @@ export class LocalInventory {
         }),
     };
   }
+}
+
+function clientLocksOf({ clientTickets }: JobsInventory): readonly HolderStatus[] {
+  return [...Map.groupBy(clientTickets, ({ grant }) => grant.name)].map(([name, tickets]) => {
+    const held = tickets.find(({ isHeld }) => isHeld);
+    const count = tickets.length - (held ? 1 : 0);
+    return {
+      name,
+      ...held && { holder: CLIENT, token: held.grant.token },
+      waiters: count > 0 ? [{ member: CLIENT, count }] : [],
+    };
+  });
 }
