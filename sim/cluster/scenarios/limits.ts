@@ -29,8 +29,8 @@ const bugs: readonly ClusterBug[] = [
     ]),
     bug("window-end-trusted", "A member counts in a window until it has certainly ended.", [
       CORE,
-      "const isLocal = nowMs < client.earliestEndMs &&",
-      "const isLocal = client.earliestEndMs > -Infinity &&",
+      "if (wallMs < client.endMs) return",
+      "if (wallMs > 0) return",
     ]),
   ]),
   ...tripping("too many passed", [
