@@ -250,6 +250,37 @@ describe("BullmqPartition", () => {
     assertEquals([check(0), check(999), check(500)], [[], [], ["1"]]);
   });
 
+  it("extends a lock only for its holder", () => {
+    const partition = new TestPartition();
+    partition.add(1);
+    partition.claim();
+    const extend = (id, token) => partition.run("extendLock", id, token, 5_000);
+    assertEquals([extend("2", "t"), extend("1", "other"), extend("1", "t")], [0, 0, 1]);
+    partition.advance(4_999);
+    assertEquals(partition.finish("1"), null);
+  });
+
+  it("fails the stalled job of a scheduler only once that is removed", () => {
+    const partition = new TestPartition();
+    const [id] = partition.run("upsertScheduler", "s", { every: 1e6 }, iteration(1_000));
+    const stall = () => {
+      partition.claim();
+      partition.run("recoverStalled", 0, 0);
+      partition.advance(1_000);
+      assertEquals(partition.run("recoverStalled", 0, 0), [id]);
+      return partition.run("job", id, false).fields.deferredFailure;
+    };
+    assertEquals(stall(), undefined);
+    partition.run("removeScheduler", "s");
+    assertMatch(stall(), /stalled more than/);
+  });
+
+  it("ends a page of events at exactly a thousand", () => {
+    const partition = new TestPartition();
+    partition.add(600);
+    assertEquals(partition.core.view("q", partition.now).events.after("0").length, 1_000);
+  });
+
   it("limits claims by the leader's clock", () => {
     const partition = new TestPartition();
     partition.add(4);
