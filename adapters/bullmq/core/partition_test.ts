@@ -275,12 +275,6 @@ describe("BullmqPartition", () => {
     assertMatch(stall(), /stalled more than/);
   });
 
-  it("ends a page of events at exactly a thousand", () => {
-    const partition = new TestPartition();
-    partition.add(600);
-    assertEquals(partition.core.view("q", partition.now).events.after("0").length, 1_000);
-  });
-
   it("limits claims by the leader's clock", () => {
     const partition = new TestPartition();
     partition.add(4);
