@@ -2,14 +2,17 @@ import type { Engine } from "../../coordination/engine.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 
 /** Other members' writes wait for this one's acknowledgements, so a loop of reads holds the event loop only briefly. */
-const SLICE_MS = 1;
+const SLICE_MS = 0.25;
 /**
  * Reads at this rate come from a loop or from cheap handlers, which cost less in batches. Costlier
  * handlers cost more if they wait, so they have the slice of all user code.
  */
 const MIN_BATCHED_READS_PER_MS = 10;
+/** The few requests of a quiet turn never wait. */
+const MIN_BATCHED_READS = 8;
 /** Virtual time stands still during reads, so that a loop that polls a key would never end. */
 const MAX_READS_PER_INSTANT = 256;
+const INSTANT_PAUSE_MS = 1;
 
 type Context = Pick<Engine, "clock" | "defer" | "pacer">;
 
@@ -39,7 +42,7 @@ export class ReadPacer {
       this.#readsAtInstant = 0;
       this.#pause = undefined;
     } else if (++this.#readsAtInstant >= MAX_READS_PER_INSTANT) {
-      return this.#pause ??= pause(context.clock, SLICE_MS);
+      return this.#pause ??= pause(context.clock, INSTANT_PAUSE_MS);
     }
     if (this.#nextTurn === undefined) {
       this.#firstReadMs = nowMs;
@@ -50,7 +53,8 @@ export class ReadPacer {
       );
     }
     const elapsedMs = nowMs - this.#firstReadMs;
-    const isFrequent = ++this.#reads >= MIN_BATCHED_READS_PER_MS * elapsedMs;
+    const isFrequent =
+      ++this.#reads >= Math.max(MIN_BATCHED_READS, MIN_BATCHED_READS_PER_MS * elapsedMs);
     const hasTime = context.pacer.hasTimeAt(nowMs);
     this.#isTurnOver ||= elapsedMs >= SLICE_MS && (isFrequent || !hasTime);
     return this.#isTurnOver ? this.#nextTurn : undefined;

@@ -26,8 +26,8 @@ describe("ReadPacer", () => {
     assertEquals([await readTurn(0.5), await readTurn(0.5), await readTurn(30)], [50, 50, 1]);
   });
 
-  it("ends a turn of frequent reads after a millisecond", async () => {
+  it("ends a turn of frequent reads after a quarter of a millisecond, and seven reads at least", async () => {
     const readTurn = turns();
-    assertEquals([await readTurn(1 / 16), await readTurn(1 / 1_024)], [16, 1_024]);
+    assertEquals([await readTurn(1 / 16), await readTurn(1 / 1_024)], [7, 256]);
   });
 });
