@@ -41,7 +41,8 @@ interface Waiter {
   readonly abort: Abort | undefined;
 }
 
-interface Abort {
+/** Rejects a waiter as soon as its signal aborts. */
+export interface Abort {
   readonly signal: AbortSignal;
   readonly reject: (reason: unknown) => void;
 }
@@ -111,6 +112,12 @@ export class Pacer {
         (error) => signal?.aborted ? reject(error) : this.#add(this.#results, reject, error, abort),
       );
     });
+  }
+
+  /** {@link pace} for the owner of a promise, which spares a second one. `settle` is one of its resolvers. */
+  deliver<T>(settle: (value: T) => void, value: T, abort?: Abort): void {
+    if (!this.#isReleasing) this.#releaseSoon();
+    this.#add(this.#results, settle, value, abort);
   }
 
   /** Resolves when user code may start. @throws The reason of `signal`. */
@@ -202,8 +209,10 @@ export class Pacer {
   #releaseSoon(): void {
     this.#isReleasing = true;
     this.#releasedMs = this.#now();
-    microtask(() => this.#release(this.#now()));
+    microtask(this.#releaseNow);
   }
+
+  readonly #releaseNow = (): void => this.#release(this.#now());
 
   readonly #endTurn = (): void => {
     this.#sliceStartMs = undefined;

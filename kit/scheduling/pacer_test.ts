@@ -64,6 +64,22 @@ describe("Pacer", () => {
     assertEquals(ran, [55]);
   });
 
+  it("delivers to a promise's resolvers in slices, in line with other results, until an abort", async () => {
+    const own = loop();
+    const ran = own.burst([20, 20]);
+    await null;
+    const abort = new AbortController();
+    for (const [value, signal] of [["a"], ["b", abort.signal], ["c"]]) {
+      const { promise, resolve, reject } = Promise.withResolvers();
+      own.pacer.deliver(resolve, value, signal && { signal, reject });
+      promise.then(() => (own.nowMs += 30, ran.push(value)), (reason) => ran.push(reason));
+    }
+    await settle();
+    abort.abort("aborted");
+    assertEquals(await own.run(), [0, 30, 30, 0]);
+    assertEquals(ran, [0, 1, "aborted", "a", "c"]);
+  });
+
   it("gives an idle member its results and errors in the same turn", async () => {
     const { pacer } = loop();
     assertEquals(await pacer.pace(Promise.resolve(1)), 1);

@@ -21,6 +21,8 @@ export interface CallSettings {
   readonly isOrdered?: boolean | undefined;
   /** Serves a read from the local replica when its turn has come, if it can. */
   readonly readLocally?: (() => Value | undefined) | undefined;
+  /** Whether its outcome goes to user code, and so waits in the pacer's line. */
+  readonly isPaced?: boolean | undefined;
   /** Where its latency and failure are counted. */
   readonly stats?: CallStats | undefined;
   /** The number of the user's calls that it carries, for `stats`. @default {1} */
@@ -32,6 +34,7 @@ export class Call {
   readonly partition: number;
   readonly handle: ResultHandler<unknown>;
   readonly signal: AbortSignal | undefined;
+  readonly isPaced: boolean;
   readonly outcome: PromiseWithResolvers<unknown> = Promise.withResolvers();
   readonly startedMs: number;
   readonly startedWallMs: number;
@@ -78,6 +81,7 @@ export class Call {
     this.operation = operation;
     this.handle = handle;
     this.signal = settings.signal;
+    this.isPaced = settings.isPaced === true;
     this.request = settings.request;
     this.readLocally = settings.readLocally;
     this.stats = settings.stats;

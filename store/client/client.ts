@@ -275,8 +275,17 @@ export class StoreClient {
     }
     if (call.operation !== operation) return this.#attempt(call);
     if (call.nextOperation !== undefined) return this.#continue(call);
-    call.outcome.resolve(value);
+    this.#settle(call, call.outcome.resolve, value);
     this.#finish(call, true);
+  }
+
+  #settle(
+    { isPaced, signal, outcome }: Call,
+    settle: (value: unknown) => void,
+    value: unknown,
+  ): void {
+    if (!isPaced || signal?.aborted) settle(value);
+    else this.#context.pacer.deliver(settle, value, signal && { signal, reject: outcome.reject });
   }
 
   /** A new leader may serve the call again meanwhile, and then only the later result counts. */
@@ -306,7 +315,7 @@ export class StoreClient {
     if (call.openWrites > 0) {
       this.#generations.set(partition, (this.#generations.get(partition) ?? 0) + 1);
     }
-    call.outcome.reject(error);
+    this.#settle(call, call.outcome.reject, error);
     this.#finish(call, false);
   }
 

@@ -41,6 +41,8 @@ export interface WriteSettings {
   readonly id?: string | undefined;
   readonly leaderOnly?: boolean;
   readonly signal?: AbortSignal | undefined;
+  /** For a caller on the engine's thread. It costs less than to pace the promise. */
+  readonly isPaced?: boolean;
 }
 
 /** The result of a read. */
@@ -235,7 +237,7 @@ export class StoreEndpoint {
     store: string,
     partition: number,
     first: Operation,
-    { id, signal }: WriteSettings,
+    { id, signal, isPaced }: WriteSettings,
     handle: ResultHandler<T>,
   ): Promise<T> {
     const { data, requests } = this.#context;
@@ -244,7 +246,8 @@ export class StoreEndpoint {
       ? undefined
       : namedRequest(key, id, ...type === "set" || type === "reserve" ? [] : [type]);
     const stats = this.#count(data.stats.of(store).writes);
-    return requests.run(partition, first, { signal, request, stats, isOrdered: true }, handle);
+    const settings = { signal, request, stats, isPaced, isOrdered: true };
+    return requests.run(partition, first, settings, handle);
   }
 
   /** Reads after this member's writes of the key: locally if that is possible by then, or from the leader. */

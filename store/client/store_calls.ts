@@ -20,6 +20,7 @@ import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
 import type { Engine, Returned } from "../../coordination/engine.ts";
 import {
   type ReadResult,
+  StoreEndpoint,
   STORES,
   type Stores,
   type WriteResult,
@@ -40,6 +41,8 @@ type InternalReadOptions = ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boo
 /** Decodes a stored value; `undefined` if there is none. */
 export const decode = <V>(text: string | null | undefined): V | undefined =>
   typeof text === "string" ? decodeValue(text) as V : undefined;
+
+const PACED: WriteSettings = { isPaced: true };
 
 function encode(context: Engine, value: unknown): string | null {
   return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
@@ -137,19 +140,18 @@ export class StoreCalls {
       const context = this.enter(options, WRITE_OPTIONS, type === "set" ? undefined : type);
       const settings = settingsOf(options);
       checkKey(key);
-      return this.deliver(
-        this.stores.write(
-          this.#name,
-          this.#host.partition(key),
-          this.namespace + key,
-          type,
-          encode(context, value),
-          argument,
-          this.#ttlOf(context, options.ttlMs),
-          settings,
-        ),
-        settings?.signal,
+      const isPaced = this.#host.isPaced === true && this.stores instanceof StoreEndpoint;
+      const written = this.stores.write(
+        this.#name,
+        this.#host.partition(key),
+        this.namespace + key,
+        type,
+        encode(context, value),
+        argument,
+        this.#ttlOf(context, options.ttlMs),
+        !isPaced ? settings : settings === undefined ? PACED : { ...settings, isPaced },
       );
+      return isPaced ? this.#host.waiting(written) : this.deliver(written, settings?.signal);
     } catch (error) {
       return Promise.reject(error);
     }

@@ -48,7 +48,7 @@ export class AddBatches {
     if (this.#open !== undefined && !fits(this.#open, partition, add, key)) this.flush();
     if (this.#open === undefined) {
       this.#open = { partition, key, stats, adds: [], outcome: Promise.withResolvers(), length: 0 };
-      void Promise.resolve().then(this.flush);
+      this.#context.pacer.batch(this.flush);
     }
     const index = this.#open.adds.push(add) - 1;
     this.#open.length += add.data.length;
