@@ -6,6 +6,7 @@
 import { RELEASE } from "../kit/release.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
+import type { countInWindow } from "../store/client/window_counts.ts";
 import type { MemberRuntime } from "./member_runtime.ts";
 import type { EarlyCalls } from "./start/early_calls.ts";
 import type { MemberEngine } from "./runtime_context.ts";
@@ -32,6 +33,8 @@ export interface Internals<Context = MemberEngine> {
   readonly assertConsensus: (action: string) => void;
   /** Adds a module's metrics to the member's. Returns a function that unregisters them. */
   readonly addMetrics: (metrics: OwnRegistry) => () => void;
+  /** For the rate limiter, whose import must not load the store's engine. */
+  readonly countInWindow: typeof countInWindow;
   /** Returns the member's one instance of a component, created on first use. Works before startup. */
   readonly part: <T>(name: string, make: (internals: Internals) => T) => T;
 }

@@ -28,6 +28,7 @@ import type { ClusterAdmin } from "./facade.ts";
 import { routeGuardOf } from "../transport/secure/route_guard.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import { addListeners, type MemberLifecycle } from "./member_lifecycle.ts";
+import { countInWindow } from "../store/client/window_counts.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
 const MAX_STREAMS = 8_192;
@@ -97,6 +98,7 @@ export class Lifecycle implements MemberLifecycle {
       () => cluster.health.reasons,
     );
     defineInternals(this.#cluster, {
+      countInWindow,
       early: this.early,
       onStart: (attach) =>
         this.runtime ? attach(this.runtime) : void this.#startListeners.push(attach),

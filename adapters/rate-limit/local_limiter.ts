@@ -3,12 +3,12 @@
  *
  * @module
  */
+import { internalsOf } from "../../cluster/internals.ts";
 import { LeaseTime } from "../../coordination/core/sessions/lease.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 import { detached } from "../../kit/context.ts";
 import { AWAIT_PENDING_WRITES } from "../../store/client/arguments.ts";
-import { countInWindow } from "../../store/client/window_counts.ts";
 import type { CountedWindow } from "../../store/core/window_count.ts";
 import { StoreCalls } from "../_store_calls.ts";
 import { type Batch, LocalCounts, type LocalHit } from "./core/local_counts.ts";
@@ -212,7 +212,7 @@ export class LocalLimiter {
     };
     this.#batchesInFlight++;
     calls.run(async (_, signal) =>
-      await countInWindow(this.#engine, {
+      await internalsOf(calls.member!, "limit requests").countInWindow(this.#engine, {
         store: calls.name,
         partition: calls.member!.partition(key),
         key,

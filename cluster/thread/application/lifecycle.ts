@@ -38,6 +38,7 @@ import { USER_CODE, userCodeOf } from "../user_code.ts";
 import { EngineMirror } from "./engine_mirror.ts";
 import { Observer } from "./observer.ts";
 import { type EngineThread, startFailure, type ThreadOptions } from "./thread.ts";
+import { countInWindow } from "../../../store/client/window_counts.ts";
 
 /** How long an exiting process waits for its engine to tell the peers. */
 const EXIT_WAIT_MS = 1_000;
@@ -109,6 +110,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     const application = this.#application();
     this.early = new EarlyCalls(this.#thread.environment.clock, () => cluster.health.reasons);
     defineInternals(cluster, {
+      countInWindow,
       early: this.early,
       inner: this.#thread.inner,
       onStart: (attach) =>
