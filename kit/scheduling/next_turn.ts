@@ -32,6 +32,11 @@ export function reportTurn(blockedMs: number): void {
   if (blockedMs >= SLOW_TURN_MS) slowUntilMs = performance.now() + 2 * blockedMs + SLOW_TURN_MS;
 }
 
+/** Whether a slow turn was reported a moment ago. */
+export function hasSlowTurns(): boolean {
+  return performance.now() < slowUntilMs;
+}
+
 /** Calls `act` in a later turn of the event loop, in an unspecified async context. Calls keep their order. */
 export const nextTurn: (act: () => void) => void = "Deno" in globalThis
   ? nextPolledTurn

@@ -6,25 +6,21 @@ import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { ACK_DELAY_MS, DelayedAck } from "../liveness/delayed_ack.ts";
 import {
   BODY_CONSUMED,
-  COPY_HEADER,
   GONE,
   HEARTBEAT_MS,
+  HOLD_HEADER,
   ID_HEADER,
-  MAX_COPIES,
+  LONG_HOLD_MS,
   MAX_QUEUED_BYTES,
   MAX_UPLOAD_BYTES,
   OFFSET_HEADER,
   PROBE_HEADER,
   SEQUENCE_HEADER,
+  SHORT_HOLD_MS,
 } from "./protocol.ts";
 import { RecordConn } from "./record_conn.ts";
 import { encodeRecord, PADDING, PROGRESS } from "../conn/records.ts";
 import { readBody, wasBodyRead } from "./request_body.ts";
-
-interface Upload {
-  readonly isCopy: boolean;
-  readonly respond: (status: number) => void;
-}
 
 /** The acceptor's end of one connection over HTTP/1.1. */
 export class Accepted {
@@ -37,8 +33,8 @@ export class Accepted {
   #receivedBytes = 0;
   #isAckDue = false;
   #ackTimer: ReturnType<typeof setTimeout> | undefined;
-  /** The uploads in progress, oldest first. */
-  readonly #uploads = new Set<Upload>();
+  /** Responds to the current upload. */
+  #respond: ((status: number) => void) | undefined;
 
   /** @param onRelease Called once, when the connection has ended. */
   constructor(c: Context, counters: Counters, onRelease: () => void) {
@@ -52,8 +48,8 @@ export class Accepted {
         clearInterval(heartbeat);
         clearTimeout(this.#ackTimer);
         this.#body?.close();
-        for (const upload of this.#uploads) this.#end(upload, GONE);
-        this.#body = undefined;
+        this.#respond?.(GONE);
+        this.#body = this.#respond = undefined;
         onRelease();
       },
     }, counters);
@@ -96,7 +92,7 @@ export class Accepted {
         ...headers,
         "content-type": CONTENT_TYPE,
         [ID_HEADER]: this.id,
-        [COPY_HEADER]: "1",
+        [HOLD_HEADER]: String("Deno" in globalThis ? LONG_HOLD_MS : SHORT_HOLD_MS),
         [SEQUENCE_HEADER]: String(sequence),
       },
     });
@@ -104,7 +100,7 @@ export class Accepted {
 
   /**
    * Reads an upload and resolves to its status. It supersedes any earlier upload, which the dialler
-   * has abandoned. Copies run beside it.
+   * has abandoned.
    */
   upload(c: Context): Promise<number> {
     const length = Number(c.req.header("content-length"));
@@ -113,14 +109,12 @@ export class Accepted {
     const endOffset = offset + length;
     const isValid = Number.isInteger(offset) && offset >= 0 && offset <= this.#receivedBytes;
     if (!(isValid && length > 0 && length <= MAX_UPLOAD_BYTES)) return Promise.resolve(400);
-    const { promise, resolve: respond } = Promise.withResolvers<number>();
-    const upload: Upload = { isCopy: c.req.header(COPY_HEADER) !== undefined, respond };
-    const alike = [...this.#uploads].filter(({ isCopy }) => isCopy === upload.isCopy);
-    if (alike.length >= (upload.isCopy ? MAX_COPIES : 1)) this.#end(alike[0]!, 409);
-    this.#uploads.add(upload);
+    const { promise, resolve } = Promise.withResolvers<number>();
+    this.#respond?.(409);
+    this.#respond = resolve;
     const ack = new DelayedAck();
     const consume = (chunk: Uint8Array) => {
-      if (!this.#uploads.has(upload)) return false;
+      if (this.#respond !== resolve) return false;
       this.#scheduleAck();
       if (ack.received() || probe > 0) this.#send(encodeRecord(PROGRESS, probe));
       probe = 0;
@@ -131,14 +125,9 @@ export class Accepted {
       return true;
     };
     const failure = wasBodyRead(c) ? BODY_CONSUMED : 400;
-    const end = () => this.#end(upload, offset === endOffset ? 200 : failure);
+    const end = () => resolve(offset === endOffset ? 200 : failure);
     readBody(c, length, consume).then(end, end);
     return promise;
-  }
-
-  #end(upload: Upload, status: number): void {
-    this.#uploads.delete(upload);
-    upload.respond(status);
   }
 
   /** An upload's status travels on another socket, so it does not show that the response works. */

@@ -1,3 +1,5 @@
+import { systemClock } from "../../kit/clock.ts";
+import { hasSlowTurns } from "../../kit/scheduling/next_turn.ts";
 import { timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
 import { connectorFor } from "../conn/connector.ts";
 import { nativeSocket } from "../conn/light_socket.ts";
@@ -10,8 +12,8 @@ import { type Conn, UnreachableError } from "../transport.ts";
 import {
   BODY_CONSUMED,
   BODY_TYPE,
-  COPY_HEADER,
   HEARTBEAT_MS,
+  HOLD_HEADER,
   ID_HEADER,
   OPEN_PATH,
   PACKETS_PATH,
@@ -118,7 +120,7 @@ export class Http1Client {
           if (id === undefined) return fail(statusFailure(to, 200));
           conn = this.#conn(to, () => (stop(), release()), {
             id,
-            mayCopy: headers.has(COPY_HEADER),
+            maxHoldMs: Math.max(0, Number(headers.get(HOLD_HEADER))) || 0,
             expectAck: () => downloader!.expectAck(),
           });
           resolve(conn);
@@ -156,11 +158,12 @@ export class Http1Client {
   #conn(
     to: string,
     onRelease: () => void,
-    options: Pick<UploaderOptions, "id" | "mayCopy" | "expectAck">,
+    options: Pick<UploaderOptions, "id" | "maxHoldMs" | "expectAck">,
   ): RecordConn {
     const uploader = new Uploader({
       ...options,
-      clock: performance,
+      clock: systemClock(),
+      pace: () => hasSlowTurns() ? "slow" : this.#pool.liveness.isLate ? "late" : "normal",
       timeoutMs: this.#options.pingAfterMs + this.#options.pingTimeoutMs,
       post: (request) =>
         this.#pool.post(to, {
@@ -177,6 +180,7 @@ export class Http1Client {
     const conn: RecordConn = new RecordConn(to, {
       send: (record) => uploader.send(record),
       flushed: () => uploader.flushed(),
+      onReceived: () => uploader.prepare(),
       onProgress: (probe) => uploader.onProgress(probe),
       release: () => (uploader.close(), onRelease()),
     }, this.#counters);

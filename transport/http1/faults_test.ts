@@ -12,7 +12,6 @@ import { listen } from "../server/listen.ts";
 import { ConnResetError, UnreachableError } from "../transport.ts";
 import { defaultServer } from "./_harness.ts";
 import {
-  COPY_HEADER,
   DOWNLOAD_PATH,
   ID_HEADER,
   OFFSET_HEADER,
@@ -57,19 +56,20 @@ const pass = (_, next) => next();
 const LENGTHS = Array.from({ length: 40 }, (_, i) => i === 20 ? 100_000 : 100 + i);
 
 describe("the transport behind middleware", needs("net"), () => {
-  it("delivers records once and in order while the response to an upload is outstanding", () => {
-    const released = Promise.withResolvers();
-    const holdUploads = async (c, next) => {
+  it("sends the records of a slow connection in one request", () => {
+    let requests = 0;
+    const respondLate = async (c, next) => {
       await next();
-      if (c.req.path === UPLOAD_PATH && !c.req.header(COPY_HEADER)) await released.promise;
+      if (c.req.path !== UPLOAD_PATH) return;
+      requests++;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
     };
-    return behind(holdUploads, async ({ connect }) => {
-      const [dialled, accepted] = await connect();
-      await exchange([dialled, accepted], [10]);
-      const sentMs = performance.now();
-      await until(() => performance.now() - sentMs > 100);
-      await exchange([dialled, accepted], [20, 30, 40]).finally(released.resolve);
-      await exchange([dialled, accepted], LENGTHS);
+    return behind(respondLate, async ({ connect }) => {
+      const pair = await connect();
+      await exchange(pair, [10]);
+      await until(() => requests === 1);
+      await exchange(pair, [20, 30, 40, 50]);
+      assertEquals(requests, 1);
     });
   });
 

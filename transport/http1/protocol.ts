@@ -30,10 +30,8 @@ export const ID_HEADER = "x-ck-connection";
 export const OFFSET_HEADER = "x-ck-offset";
 /** Asks for a `PROGRESS` record as soon as the upload's first bytes are read. */
 export const PROBE_HEADER = "x-ck-probe";
-/** Marks an upload that runs beside the current one. An acceptor that sends it permits such copies. */
-export const COPY_HEADER = "x-ck-copy";
-/** The copies that a connection may have in progress. */
-export const MAX_COPIES = 4;
+/** The milliseconds for which the acceptor's server lets a slow connection keep one upload open. */
+export const HOLD_HEADER = "x-ck-hold";
 
 /** The status of an upload whose connection has ended. */
 export const GONE = 410;
@@ -42,6 +40,10 @@ export const BODY_CONSUMED = 422;
 
 /** The longest upload, within the common body limit of a megabyte. */
 export const MAX_UPLOAD_BYTES = 1_000_000;
+/** This lasts until a slow member has a longer lease, and is well within Bun's idle timeout. */
+export const SHORT_HOLD_MS = 4_000;
+/** Deno's server has no timeout, and on slow turns takes five of them for the next upload. */
+export const LONG_HOLD_MS = 240_000;
 /** The unread data that each end accepts. Bun's server has no back-pressure of its own. */
 export const WINDOW_BYTES: number = 1024 * 1024;
 /** Credit keeps less than this in a response's queue, even in records of one byte. */

@@ -17,6 +17,8 @@ export interface Carrier {
   /** Ends its requests and responses. Called once. */
   release(): void;
   onProgress?(probe: number): void;
+  /** Called after each chunk from the peer, which includes its heartbeats. */
+  onReceived?(): void;
 }
 
 /** Either end of a connection over HTTP/1.1, with credit-based flow control. */
@@ -51,6 +53,7 @@ export class RecordConn implements Conn {
   /** Called by the carrier with the next chunk of the peer's records. */
   receive(chunk: Uint8Array): void {
     if (!this.#reader.push(chunk)) this.disconnect(new SyntaxError("A record has an unknown type"));
+    else this.#carrier.onReceived?.();
   }
 
   /**

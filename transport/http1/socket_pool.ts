@@ -67,14 +67,14 @@ interface Pooled {
 export class SocketPool {
   readonly #options: ResolvedHttp2Options;
   readonly #connect: Connector;
-  readonly #liveness: LivenessMonitor;
+  readonly liveness: LivenessMonitor;
   readonly #open = new Set<LightSocket>();
   readonly #idle = new Map<string, Pooled[]>();
   #sweeper: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
   constructor(options: ResolvedHttp2Options, connect: Connector, liveness: LivenessMonitor) {
-    this.#liveness = liveness;
+    this.liveness = liveness;
     this.#options = options;
     this.#connect = connect;
   }
@@ -99,7 +99,7 @@ export class SocketPool {
       if (outcome !== undefined) request.end(outcome);
     };
     // There is no ping: a request is due a response, and a streamed response has heartbeats.
-    const watch = this.#liveness.watch(to, {
+    const watch = this.liveness.watch(to, {
       replace: (error) => {
         for (const idle of this.#idle.get(to)?.splice(0) ?? []) idle.socket.destroy();
         finish(error);

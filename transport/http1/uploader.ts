@@ -1,18 +1,10 @@
 import type { Clock } from "../../kit/clock.ts";
-import { microtask } from "../../kit/scheduling/microtask.ts";
 import { Queue } from "../../kit/pure/queue.ts";
+import { ACK_DELAY_MS } from "../liveness/delayed_ack.ts";
 import { UnreachableError } from "../transport.ts";
-import {
-  COPY_HEADER,
-  GONE,
-  ID_HEADER,
-  MAX_COPIES,
-  OFFSET_HEADER,
-  PROBE_HEADER,
-  UPLOAD_PATH,
-} from "./protocol.ts";
+import { GONE, ID_HEADER, OFFSET_HEADER, PROBE_HEADER, UPLOAD_PATH } from "./protocol.ts";
 import { BULK_BYTES, type Post, type PostOptions } from "./socket_pool.ts";
-import { type PlannedUpload, UploadPlan } from "./upload_plan.ts";
+import { type Pace, type PlannedUpload, UploadPlan } from "./upload_plan.ts";
 
 /** Enough to halve the longest upload down to the shortest. */
 const MAX_FAILURES = 14;
@@ -21,16 +13,15 @@ const MAX_FAILURES = 14;
  * overloaded server has yet to accept, for longer than a lease.
  */
 const STEADY_UPLOADS = 6;
-/** Records do not wait for the response to an upload once that takes this long. */
-const SLOW_RESPONSE_MS = 100;
 
 /** Options of {@link Uploader}. */
 export interface UploaderOptions {
   readonly id: string;
-  /** Whether the acceptor permits copies. */
-  readonly mayCopy: boolean;
   readonly timeoutMs: number;
-  readonly clock: Pick<Clock, "now">;
+  /** The acceptor's limit for one upload of a slow connection, or 0 if it states none. */
+  readonly maxHoldMs: number;
+  readonly clock: Clock;
+  readonly pace: () => Pace;
   readonly post: (request: PostOptions) => Post;
   /** Called for a record that should arrive within a round trip or two. */
   readonly expectAck: () => void;
@@ -44,17 +35,13 @@ interface Upload {
   remainingBytes: number;
   completedMs: number;
   post?: Post;
-  timer?: ReturnType<typeof setTimeout>;
+  cancelHold?: () => void;
 }
 
-/**
- * Sends the dialler's records, in one POST at a time. Between slow event loops that would double each
- * hop, so waiting records are also sent ahead, in a copy of all unacknowledged bytes whose outcome
- * does not matter.
- */
+/** Sends the dialler's records, in one POST at a time. */
 export class Uploader {
   readonly #options: UploaderOptions;
-  readonly #plan = new UploadPlan();
+  readonly #plan: UploadPlan;
   #queue = new Queue<Uint8Array>();
   /** The bytes in the queue and in the current upload. */
   #unacknowledgedBytes = 0;
@@ -62,13 +49,13 @@ export class Uploader {
   #failures = 0;
   #uploads = 0;
   #upload: Upload | undefined;
-  readonly #copies = new Set<Post>();
-  #isCopyDue = false;
   #flushed: PromiseWithResolvers<void> | undefined;
+  #isEnding = false;
   #isClosed = false;
 
   constructor(options: UploaderOptions) {
     this.#options = options;
+    this.#plan = new UploadPlan(options.maxHoldMs);
   }
 
   send(record: Uint8Array): void {
@@ -77,13 +64,17 @@ export class Uploader {
     this.#append(record);
     // A server that buffers bodies stays silent until all of a large one has arrived.
     if (this.#unacknowledgedBytes <= BULK_BYTES) this.#options.expectAck();
-    if (this.#isCopyDue || !this.#wantsCopy()) return;
-    this.#isCopyDue = true;
-    microtask(() => this.#sendCopy());
+  }
+
+  /** Opens an upload ahead of any record while turns are slow, as a quiet connection's next record may be a vote. */
+  prepare(): void {
+    if (this.#upload !== undefined || this.#isEnding || this.#isClosed) return;
+    if (this.#plan.holdsLong && this.#options.pace() === "slow") this.#append(new Uint8Array(1));
   }
 
   /** Resolves once the peer has all records, or this is closed. */
   flushed(): Promise<void> {
+    this.#isEnding = true;
     if (this.#isClosed || this.#upload === undefined) return Promise.resolve();
     this.#pad();
     return (this.#flushed ??= Promise.withResolvers()).promise;
@@ -97,40 +88,9 @@ export class Uploader {
 
   close(): void {
     this.#isClosed = true;
-    clearTimeout(this.#upload?.timer);
+    this.#upload?.cancelHold?.();
     this.#upload?.post?.cancel();
-    for (const copy of this.#copies) copy.cancel();
     this.#flushed?.resolve();
-  }
-
-  #wantsCopy(): boolean {
-    if (this.#queue.size === 0 || this.#unacknowledgedBytes > BULK_BYTES) return false;
-    if (!this.#options.mayCopy || this.#isClosed || this.#copies.size >= MAX_COPIES) return false;
-    const waitedMs = this.#options.clock.now() - this.#upload!.completedMs;
-    return Math.max(waitedMs, this.#plan.roundTripMs) >= SLOW_RESPONSE_MS;
-  }
-
-  #sendCopy(): void {
-    this.#isCopyDue = false;
-    if (!this.#wantsCopy()) return;
-    const { timeoutMs, post, onFailure } = this.#options;
-    try {
-      const copy: Post = post({
-        path: UPLOAD_PATH,
-        headers: this.#headers(`${COPY_HEADER}: 1\r\n`),
-        chunks: [...this.#upload!.chunks, ...this.#queue.slice(0, this.#queue.size)],
-        length: this.#unacknowledgedBytes,
-        timeoutMs,
-        end: () => this.#copies.delete(copy),
-      });
-      this.#copies.add(copy);
-    } catch (error) {
-      onFailure(error);
-    }
-  }
-
-  #headers(more: string): string {
-    return `${ID_HEADER}: ${this.#options.id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n${more}`;
   }
 
   #append(bytes: Uint8Array): void {
@@ -162,12 +122,13 @@ export class Uploader {
   }
 
   #start(): void {
-    const { id, timeoutMs, post, onFailure } = this.#options;
-    const planned = this.#plan.next(this.#unacknowledgedBytes, this.#options.clock.now());
-    const { length, holdMs, probe } = planned;
+    const { id, timeoutMs, clock, pace, post, onFailure } = this.#options;
+    const planned = this.#plan.next(this.#unacknowledgedBytes, clock.now(), pace());
+    const { length, probe } = planned;
     const upload: Upload = { planned, chunks: [], remainingBytes: length, completedMs: 0 };
     this.#fill(this.#upload = upload);
-    const headers = this.#headers(probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
+    const headers = `${ID_HEADER}: ${id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n` +
+      (probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
     const end = (outcome: number | Error) => this.#end(upload, outcome);
     try {
       const { chunks } = upload;
@@ -186,11 +147,23 @@ export class Uploader {
       return onFailure(error);
     }
     if (this.#flushed !== undefined) this.#pad();
-    if (upload.remainingBytes > 0) upload.timer = setTimeout(() => this.#pad(), holdMs);
+    this.#hold(upload, clock.now());
+  }
+
+  /** Keeps an upload open. Single bytes of padding make the acceptor report progress, without which it counts as stalled. */
+  #hold(upload: Upload, startMs: number): void {
+    if (upload.remainingBytes === 0) return;
+    const { clock, pace } = this.#options;
+    const { holdMs, maxHoldMs = holdMs } = upload.planned;
+    upload.cancelHold = clock.setTimer(Math.min(holdMs, ACK_DELAY_MS), () => {
+      if (clock.now() >= startMs + (pace() === "slow" ? maxHoldMs : holdMs)) return this.#pad();
+      if (upload.remainingBytes > 0) this.#append(new Uint8Array(1));
+      this.#hold(upload, startMs);
+    });
   }
 
   #end(upload: Upload, outcome: number | Error): void {
-    clearTimeout(upload.timer);
+    upload.cancelHold?.();
     this.#upload = undefined;
     // The acceptor has ended its response, whose last records may still be on their way. If its
     // host has rebooted instead, the response stalls, which ends the connection.

@@ -1,73 +1,114 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
+import { LivenessMonitor } from "../liveness/monitor.ts";
 import { Uploader } from "./uploader.ts";
+
+function uploading(options) {
+  const clock = new VirtualClock();
+  const requests = [];
+  const post = (request) => {
+    const written = request.chunks.map(({ length }) => length);
+    requests.push({ ...request, written });
+    return { write: ({ length }) => written.push(length), recordProgress() {}, cancel() {} };
+  };
+  const uploader = new Uploader({ id: "a", clock, post, expectAck() {}, ...options });
+  return { clock, requests, uploader };
+}
+
+async function probed(maxHoldMs, pace) {
+  const all = uploading({ maxHoldMs, pace });
+  all.uploader.send(new Uint8Array(9));
+  all.uploader.onProgress(1);
+  await all.clock.advance(100);
+  all.requests[0].end(200);
+  return all;
+}
+
+async function held() {
+  const all = await probed(240_000, () => "late");
+  all.uploader.send(new Uint8Array(9));
+  return all;
+}
 
 describe("Uploader", () => {
   it("asks to keep its socket from its seventh upload on", () => {
-    const requests = [];
-    const post = (request) => (requests.push(request), { write() {}, cancel() {} });
-    const uploader = new Uploader({ id: "a", clock: performance, post, expectAck() {} });
+    const { requests, uploader } = uploading({ maxHoldMs: 0, pace: () => "normal" });
     for (let i = 0; i < 7; i++) {
       uploader.send(new Uint8Array(9));
       requests.at(-1).end(200);
     }
-    uploader.close();
     assertEquals(requests.map(({ isSteady }) => Number(isSteady)), [0, 0, 0, 0, 0, 0, 1]);
   });
 
-  /** Its first upload, of the byte 0, has waited this long for its response. */
-  function waiting(waitedMs, mayCopy = true) {
-    const requests = [];
-    let nowMs = 0;
-    const post = (request) => {
-      requests.push(request);
-      return { write() {}, cancel: () => request.isCancelled = true };
-    };
-    const clock = { now: () => nowMs };
-    const uploader = new Uploader({ id: "a", mayCopy, clock, post, expectAck() {} });
-    uploader.send(Uint8Array.of(0));
-    nowMs = waitedMs;
-    const send = async (...bytes) => {
-      for (const byte of bytes) uploader.send(Uint8Array.of(byte));
-      await null;
-    };
-    const sent = () =>
-      requests.map(({ headers, chunks, length }) => {
-        assertEquals(length, chunks.length);
-        const kind = headers.includes("x-ck-copy") ? "copy" : "upload";
-        return `${kind} at ${/offset: (\d+)/.exec(headers)[1]}: ${chunks.join("")}`;
-      });
-    return { uploader, requests, send, sent };
-  }
-
-  it("sends records ahead in a copy while responses are slow, and again in order", async () => {
-    const { uploader, requests, send, sent } = waiting(100);
-    await send(1, 2);
-    requests[1].end(500);
-    requests[0].end(200);
-    await send(3);
-    assertEquals(sent(), ["upload at 0: 0", "copy at 0: 012", "upload at 1: 12", "copy at 1: 123"]);
-    uploader.close();
-    assertEquals(requests.slice(2).map(({ isCancelled }) => isCancelled), [true, true]);
+  it("sends a busy loop's records at once, with a byte between them, and pads after 4 s", async () => {
+    const { clock, requests, uploader } = await held();
+    await clock.advance(1_200);
+    uploader.send(new Uint8Array(20));
+    await clock.advance(2_799);
+    assertEquals(requests[1].written, [9, 1, 1, 20, 1, 1, 1, 1, 1]);
+    await clock.advance(1);
+    assertEquals([requests.length, requests[1].written.at(-1)], [2, 8_192 - 27]);
   });
 
-  it("sends no copy early, to an earlier release, of much data, or beyond four", async () => {
-    for (const { uploader, send, sent } of [waiting(99), waiting(100, false)]) {
-      await send(1);
-      assertEquals(sent().length, 1);
-      uploader.close();
+  it("keeps an upload open for as long as turns are slow, up to the acceptor's limit", async () => {
+    for (const [slowMs, endMs] of [[60_000, 60_000], [Infinity, 240_000]]) {
+      let pace = "slow";
+      const { clock, requests, uploader } = await probed(240_000, () => pace);
+      uploader.prepare();
+      uploader.prepare();
+      await clock.advance(endMs - 1);
+      assertEquals(requests[1].written, Array(endMs / 500).fill(1));
+      if (slowMs === endMs) pace = "late";
+      await clock.advance(1);
+      assertEquals(requests[1].written.at(-1), 65_537 - endMs / 500);
     }
-    const { uploader, requests, send } = waiting(100);
-    for (let i = 1; i < 7; i++) await send(i);
-    assertEquals(requests.length, 5);
-    requests[1].end(200);
-    await send(7);
-    assertEquals(requests.length, 6);
-    requests[2].end(200);
-    uploader.send(new Uint8Array(16 * 1024));
-    await null;
-    assertEquals(requests.length, 6);
-    uploader.close();
+  });
+
+  it("opens no upload ahead on quick turns, for a short hold, or at its end", async () => {
+    for (
+      const [maxHoldMs, pace, end] of [
+        [240_000, "late"],
+        [4_000, "slow"],
+        [240_000, "slow", "flushed"],
+        [240_000, "slow", "close"],
+      ]
+    ) {
+      const { requests, uploader } = await probed(maxHoldMs, () => pace);
+      await uploader[end]?.();
+      uploader.prepare();
+      assertEquals(requests.length, 1);
+    }
+  });
+
+  it("sends no padding after a full upload, or once it is closed", async () => {
+    for (const end of [(one) => one.send(new Uint8Array(8_192)), (one) => one.close()]) {
+      const { clock, requests, uploader } = await held();
+      end(uploader);
+      const written = [...requests[1].written];
+      await clock.advance(9_000);
+      assertEquals(requests[1].written, written);
+      if (written.length > 1) requests[1].end(200);
+      assertEquals(requests.length, 2);
+    }
+  });
+});
+
+describe("the signal of a busy event loop", () => {
+  it("holds from a tick's being 25 ms overdue until a tick is on time", () => {
+    let [nowMs, tick] = [0, undefined];
+    const clock = { now: () => nowMs, setTimer: (_, fire) => (tick = fire, () => {}) };
+    const monitor = new LivenessMonitor(clock);
+    const watch = monitor.watch("a", {});
+    const lateAt = (ms) => (nowMs = ms, monitor.isLate);
+    assertEquals([lateAt(274), lateAt(275)], [false, true]);
+    tick();
+    assertEquals(lateAt(525), true);
+    tick();
+    assertEquals([lateAt(526), lateAt(900)], [false, true]);
+    watch.stop();
+    tick();
+    assertEquals(lateAt(9_000), false);
   });
 });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { parseIp } from "../../kit/pure/ip.ts";
 import { UnreachableError } from "../transport.ts";
 import { hintOf } from "./protocol.ts";
 import { reasonOf } from "./reason.ts";
@@ -72,11 +73,12 @@ function hasSeveral(error: unknown): error is AggregateError {
 
 /** Deno and Bun report only one address. */
 async function refusesEverywhere(address: string, lookup: Lookup | undefined): Promise<boolean> {
-  const { connect, isIP } = await import("node:net");
   const at = address.lastIndexOf(":");
   const hostname = address.slice(0, at).replace(/^\[|\]$/g, "");
   const port = Number(address.slice(at + 1));
-  if (isIP(hostname) !== 0) return true;
+  // Even a repeated import takes turns of the event loop, in which Deno polls no socket.
+  if (parseIp(hostname) !== undefined) return true;
+  const { connect } = await import("node:net");
   const found = await (lookup ?? lookupAll)(hostname).catch(() => []);
   if (found.length < 2) return true;
   const signal = AbortSignal.timeout(CONFIRM_TIMEOUT_MS);

@@ -14,6 +14,9 @@ export class StalledError extends ConnResetError {
   }
 }
 
+/** A tick that is this late shows a busy event loop. */
+const LATE_MS = 25;
+
 /** The actions on a watched connection. */
 export interface Watched {
   /** Makes the peer's transport send something. Not needed if a response or heartbeat is due anyway. */
@@ -61,11 +64,18 @@ export class LivenessMonitor {
   readonly #watches = new Set<Watch>();
   readonly #checks = new Set<AbortController>();
   #cancelTick: (() => void) | undefined;
+  #tickDueMs = Infinity;
+  #wasLate = false;
   #isClosed = false;
 
   constructor(clock: Clock, check: PeerCheck) {
     this.#clock = clock;
     this.#check = check;
+  }
+
+  /** Whether the event loop has held up the pending tick, or the previous one. */
+  get isLate(): boolean {
+    return this.#wasLate || this.#clock.now() - this.#tickDueMs >= LATE_MS;
   }
 
   watch(peer: string, target: Watched): Watch {
@@ -80,12 +90,16 @@ export class LivenessMonitor {
   }
 
   #schedule(): void {
-    if (!this.#isClosed) this.#cancelTick ??= this.#clock.setTimer(TICK_MS, () => this.#tick());
+    if (this.#isClosed || this.#cancelTick !== undefined) return;
+    this.#tickDueMs = this.#clock.now() + TICK_MS;
+    this.#cancelTick = this.#clock.setTimer(TICK_MS, () => this.#tick());
   }
 
   #tick(): void {
     const connections = this.#watches;
     this.#cancelTick = undefined;
+    this.#wasLate = connections.size > 0 && this.#clock.now() - this.#tickDueMs >= LATE_MS;
+    this.#tickDueMs = Infinity;
     if (connections.size > 0) this.#schedule();
     const effects = this.#detector.step({ type: "tick", connections }, this.#clock.now());
     for (const watch of connections) watch.hasReceived = false;
