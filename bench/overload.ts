@@ -141,6 +141,11 @@ async function recovery(balancer: Balancer, perSecond: number): Promise<number |
 async function blockAll(copies: readonly Copy[], victim: number): Promise<object> {
   await Promise.all(copies.map((copy) => copy.call("writeEverywhere")));
   await sleep(3_000);
+  for (const copy of copies) {
+    for (let waits = 0; waits < 60 && await copy.call("hasLongerLease"); waits++) {
+      await sleep(1_000);
+    }
+  }
   await Promise.all(copies.map((copy) => copy.call("keepBlocking", Number(flags["block-ms"]))));
   await sleep(20_000);
   const lostBefore = await lossesOf(copies);

@@ -103,6 +103,11 @@ export const functions = {
   isController: (): boolean =>
     internalsOf(cluster, "inspect").inner === undefined &&
     Boolean(Reflect.get(internalsOf(cluster, "inspect").running(""), "strategy")?.controller?.self),
+  /** A slow start earns a longer lease, which would hide the onset of a fault. */
+  hasLongerLease(): boolean {
+    const { local } = internalsOf(cluster, "inspect").running("inspect");
+    return local.leaseExpiresMs - performance.now() > local.leaseMs;
+  },
   /** Starts the work that an overload may cost. */
   hold(): void {
     const { local } = internalsOf(cluster, "inspect").running("inspect");

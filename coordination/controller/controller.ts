@@ -75,6 +75,8 @@ export class Controller {
   #term: ControllerTerm | undefined;
   /** Pending from an election until its term begins or is lost. */
   #beginning: PromiseWithResolvers<void> | undefined;
+  #held = 0;
+  #confirmedHeld = 0;
   #renewals: Renewal[] = [];
   #verifications = 0;
   #recovering = false;
@@ -116,7 +118,10 @@ export class Controller {
       }
       return { type: "refused", reason: "malformed", detail: "the request is malformed" };
     }
-    if (this.#beginning !== undefined && request.type === "renew") await this.#beginning.promise;
+    const hold = this.#beginning !== undefined && request.type === "renew"
+      ? ++this.#held
+      : undefined;
+    if (hold !== undefined) await this.#beginning!.promise;
     if (this.#term === undefined) return this.#redirect();
     if (request.type === "join") return await this.#join(request);
     if (request.cluster !== this.#options.state().cluster) return { type: "gone" };
@@ -126,7 +131,9 @@ export class Controller {
         const adjustment = this.#term.adjustLease(state(), request, clock.now());
         if (adjustment !== undefined) void this.#propose(adjustment);
         // No successor was elected before this was sent, and the lease counts from then.
-        if (request.term !== undefined && log.formsQuorumWith?.(request.member, request.term)) {
+        const isConfirmed = (hold ?? Infinity) <= this.#confirmedHeld ||
+          (request.term !== undefined && log.formsQuorumWith?.(request.member, request.term));
+        if (isConfirmed) {
           const verdict = this.#term?.renewed(state(), request, clock.now());
           if (verdict !== undefined) return verdict;
         }
@@ -165,9 +172,20 @@ export class Controller {
     if (!this.#closed && this.#term === undefined) this.#beginning ??= Promise.withResolvers();
   }
 
-  /** Starts a term. The state must include all earlier commits. */
-  begin(): void {
+  /** The number of renewals that were ever held. */
+  get held(): number {
+    return this.#held;
+  }
+
+  /**
+   * Starts a term. The state must include all earlier commits.
+   *
+   * @param confirmedHeld The value of {@link held} before a proposal that this term has committed.
+   * Those renewals need no further leadership check.
+   */
+  begin(confirmedHeld: number = 0): void {
     if (this.#closed || this.#term !== undefined) return;
+    this.#confirmedHeld = confirmedHeld;
     const { clock, state } = this.#options;
     this.#term = new ControllerTerm(state(), this.#options, clock.now());
     this.#releaseRenewals();

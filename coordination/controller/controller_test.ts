@@ -48,6 +48,20 @@ describe("Controller", () => {
     );
   });
 
+  it("needs no leadership check for the held renewals that preceded the term's commit", async () => {
+    const { controller, renew } = deposed();
+    controller.elected();
+    const earlier = renew();
+    const { held } = controller;
+    const later = renew();
+    controller.begin(held);
+    assertEquals(await Promise.all([earlier, later, renew()]), [
+      "renewed",
+      "notController",
+      "notController",
+    ]);
+  });
+
   it("holds renewals from an election until the term begins or is lost", async () => {
     const expected = { begin: "renewed", end: "notController", close: "notController" };
     for (const [event, response] of Object.entries(expected)) {

@@ -327,7 +327,8 @@ export class MemberSession {
     const { isSlow } = this;
     const { leaseMs } = this.#options;
     const intervalMs = sentAt.monotonicMs - this.#sentMs;
-    const isPressed = isSlow || intervalMs < leaseMs / 5 || intervalMs > leaseMs * 0.3;
+    const isPressed = isSlow || this.#demand.hadSlowTurn(sentAt.monotonicMs) ||
+      intervalMs < leaseMs / 5 || intervalMs > leaseMs * 0.3;
     this.#sentMs = sentAt.monotonicMs;
     const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs, isSlow);
     const response = await this.#controller.request({

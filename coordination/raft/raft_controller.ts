@@ -72,15 +72,20 @@ export function raftController(
     if (role !== "leader" || term !== activeTerm) controller.end();
     if (role !== "leader" || controller.active) return;
     controller.elected();
-    node.barrier().then(prepare).then(() => {
-      if (node.status.role !== "leader" || node.status.term !== term || controller.active) return;
-      activeTerm = term;
-      controller.begin();
-    }, () => {
-      const { role, term: now } = node.status;
-      // After a timeout, retry: no further role event will come for this term.
-      if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
-    });
+    let held = 0;
+    // This member renews on the same event, and a barrier that follows confirms that renewal.
+    Promise.resolve().then(() => (held = controller.held, node.barrier())).then(prepare).then(
+      () => {
+        if (node.status.role !== "leader" || node.status.term !== term || controller.active) return;
+        activeTerm = term;
+        controller.begin(held);
+      },
+      () => {
+        const { role, term: now } = node.status;
+        // After a timeout, retry: no further role event will come for this term.
+        if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
+      },
+    );
   };
   node.events.addEventListener("config", ({ detail }) => {
     const addresses = new Map(detail.config.addresses);

@@ -35,9 +35,14 @@ export class ExtensionDemand {
   /** Records a turn of the event loop. A single pause is no reason. @returns Whether the turn was slow. */
   turn(blockedMs: number, nowMs: number): boolean {
     if (blockedMs < SLOW_TURN * this.#leaseMs) return false;
-    if (nowMs - blockedMs - this.#slowTurnMs < this.#leaseMs / 4) this.overloaded(nowMs);
+    if (this.hadSlowTurn(nowMs - blockedMs)) this.overloaded(nowMs);
     this.#slowTurnMs = nowMs;
     return true;
+  }
+
+  /** Whether a turn was slow within the last interval between renewals. */
+  hadSlowTurn(nowMs: number): boolean {
+    return nowMs - this.#slowTurnMs < this.#leaseMs / 4;
   }
 
   overloaded(nowMs: number): void {

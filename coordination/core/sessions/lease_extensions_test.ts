@@ -34,6 +34,7 @@ describe("a slow member", () => {
     assertEquals([demand.turn(99, 100), demand.turn(99, 200)], [false, false]);
     assertEquals([demand.turn(100, 1_000), demand.turn(2_000, 3_625)], [true, true]);
     assert(!demand.wantsExtension(3_625));
+    assertEquals([4_249, 4_250].map((nowMs) => demand.hadSlowTurn(nowMs)), [true, false]);
     demand.turn(300, 4_000);
     assertEquals([13_999, 14_000].map((nowMs) => demand.wantsExtension(nowMs)), [true, false]);
   });
