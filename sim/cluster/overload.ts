@@ -20,6 +20,8 @@ const CAPACITY = 1_000 / HANDLER_MS;
 const USUAL_LOAD = 0.5, SPIKE_LOAD = 3;
 /** A later response does not count as served. */
 const DEADLINE_MS = leaseMs;
+/** The guard cannot see admitted calls that wait for a replica, and those can add a second of work. */
+const GUARDED_DEADLINE_MS = DEADLINE_MS + 1_000;
 /** The same share of a lease as 300 ms of the default one. */
 const BLOCK_MS = 0.12 * leaseMs;
 
@@ -119,8 +121,8 @@ export class Overload implements Workload {
 
   async #spike(): Promise<void> {
     if (this.#fault === "guardedSpike") {
-      await this.#expectService(CAPACITY / 2, SPIKE_LOAD, "in a guarded spike", 3 * leaseMs);
-      // The guard cannot see admitted calls that wait for a replica, and those can add a second of work.
+      const times = { durationMs: 8 * leaseMs, deadlineMs: GUARDED_DEADLINE_MS };
+      await this.#expectService(CAPACITY / 2, SPIKE_LOAD, "in a guarded spike", times);
       return void await this.#send(USUAL_LOAD, leaseMs);
     }
     await this.#send(SPIKE_LOAD, 2 * leaseMs);
@@ -148,10 +150,13 @@ export class Overload implements Workload {
     perSecond: number,
     load: number,
     when: string,
-    durationMs: number = leaseMs,
+    { durationMs = leaseMs, deadlineMs = DEADLINE_MS }: {
+      durationMs?: number;
+      deadlineMs?: number;
+    } = {},
   ): Promise<void> {
-    const tally = await this.#send(load, durationMs);
-    await this.#checks.sleep(DEADLINE_MS);
+    const tally = await this.#send(load, durationMs, deadlineMs);
+    await this.#checks.sleep(deadlineMs);
     if (tally.served < 0.9 * perSecond * this.#protected.length * durationMs / 1_000) {
       throw new Violation(`no service ${when}: ${tally.served} of ${tally.sent} requests in time`);
     }
@@ -159,7 +164,7 @@ export class Overload implements Workload {
   }
 
   /** Requests arrive at a share of the capacity, whether or not earlier ones have completed. */
-  async #send(load: number, durationMs: number): Promise<Tally> {
+  async #send(load: number, durationMs: number, deadlineMs: number = DEADLINE_MS): Promise<Tally> {
     const { time } = this.#world;
     const tally = { sent: 0, served: 0 };
     for (const untilMs = time.nowMs + durationMs; time.nowMs < untilMs;) {
@@ -167,7 +172,7 @@ export class Overload implements Workload {
       for (const process of this.#protected) {
         const key = KEYS[tally.sent++ % KEYS.length]!;
         process.sim.run(async () => {
-          if (await this.#handle(process, key) && time.nowMs - sentMs < DEADLINE_MS) tally.served++;
+          if (await this.#handle(process, key) && time.nowMs - sentMs < deadlineMs) tally.served++;
         });
       }
       await this.#checks.sleep(1_000 / (load * CAPACITY));

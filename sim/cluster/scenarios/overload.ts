@@ -20,7 +20,7 @@ const bugs: readonly ClusterBug[] = [
       "Math.max(this.#elapsedMs(nowMs), this.#waitMs(nowMs))",
       "this.#elapsedMs(nowMs)",
     ]),
-    trips: "no service",
+    trips: "no service in a guarded spike",
   },
   {
     ...bug("lease-not-extended", "A slow member keeps its configured lease.", [
