@@ -31,6 +31,8 @@ export class PendingReads {
   round = 0;
   /** Batches whose round is in flight. */
   sent: ReadBatch[] = [];
+  /** When the last of them was sent. */
+  batchSentAt = 0;
   /** The batch waiting for the next round. */
   open: ReadBatch = emptyBatch();
   /** The number of reads in `sent` and `open`. */

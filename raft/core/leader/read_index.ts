@@ -91,8 +91,10 @@ function register(s: RaftState, { from, read, byRound }: ReadRequest): void {
   if (!ready) return;
   // The latest commit index is valid for every read in the batch.
   reads.open.index = s.commit;
-  // An in-flight round predates this read and cannot confirm it. The next round serves the batch.
-  if (reads.sent.length === 0) startBatch(s);
+  // An in-flight round predates this read and cannot confirm it. The next round serves the batch,
+  // and waits only for a recent one, since between slow nodes that would double the time.
+  const isRecent = s.now - reads.batchSentAt < s.settings.heartbeatMs / 4;
+  if (reads.sent.length === 0 || !isRecent) startBatch(s);
 }
 
 function startBatch(s: RaftState): void {
@@ -101,6 +103,7 @@ function startBatch(s: RaftState): void {
   nextRound(s);
   reads.open.round = reads.round;
   reads.sent.push(reads.open);
+  reads.batchSentAt = s.now;
   reads.open = emptyBatch();
   broadcastHeartbeat(s);
   confirmReads(s);

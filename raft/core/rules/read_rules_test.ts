@@ -51,6 +51,18 @@ describe("a read's heartbeat round", () => {
     assertEquals(ready(beat(solo, second)), [[2, 2], [3, 2]]);
   });
 
+  it("does not hold back a later read for more than a quarter of a heartbeat", () => {
+    const solo = leader();
+    const first = sent(read(solo, 1), "heartbeat")[0]!.round;
+    solo.wait(24);
+    assertEquals(order(read(solo, 2)), []);
+    solo.wait(1);
+    assertEquals(sent(read(solo, 3), "heartbeat")[0]!.round, first + 1);
+    assertEquals(order(read(solo, 4)), []);
+    assertEquals(ready(beat(solo, first)), [[1, 2]]);
+    assertEquals(ready(beat(solo, first + 1)), [[2, 2], [3, 2]]);
+  });
+
   it("is retried by the next heartbeat, and completes on either response", () => {
     for (const roundOffset of [0, 1]) {
       const solo = leader();
