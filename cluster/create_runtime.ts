@@ -31,6 +31,7 @@ export interface CreateRuntimeOptions {
   readonly seeds: readonly string[];
   readonly create: Awaited<ReturnType<Backend["load"]>>;
   readonly emit: MemberRuntimeOptions["emit"];
+  readonly isMounted: boolean;
   readonly isClosing: () => boolean;
   readonly application: ApplicationThread | undefined;
 }
@@ -47,6 +48,7 @@ export function createRuntime(
     seeds,
     create,
     emit,
+    isMounted,
     isClosing,
     application,
   }: CreateRuntimeOptions,
@@ -99,6 +101,7 @@ export function createRuntime(
         defer,
         name,
         transport: streams,
+        hasSlowHops: ownsProcess && isMounted && "Deno" in globalThis,
         ...(simulatedHost === undefined && {
           newTransport: () =>
             memberTransport(http2(rest.tls && { tls: rest.tls }), options(), clock),

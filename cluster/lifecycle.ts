@@ -217,6 +217,7 @@ export class Lifecycle implements MemberLifecycle {
       seeds,
       create,
       application: this.application,
+      isMounted: this.direct === undefined,
       isClosing: () => this.#closing !== undefined,
       emit: (event) =>
         detached(() => {

@@ -54,6 +54,8 @@ export interface StrategyOptions extends Environment {
   readonly fault?: () => string | undefined;
   /** Whether user code on this thread has a backlog. */
   readonly isOverloaded?: () => boolean;
+  /** Whether a round trip can take five turns of the event loop, as in Deno's server, so that a lease needs more reserve. */
+  readonly hasSlowHops?: boolean;
   /** The live members that do not respond to this one. */
   readonly unreachable?: () => readonly MemberId[];
   /** Handles another member's {@link Strategy.request}. */

@@ -49,6 +49,7 @@ import "../cluster/thread/read_cache_test.ts";
 import "../cluster/thread/state_patch_test.ts";
 import "../coordination/codec_test.ts";
 import "../coordination/controller/controller_test.ts";
+import "../coordination/controller/session_test.ts";
 import "../coordination/coordination_test.ts";
 import "../coordination/core/bootstrap/evidence_test.ts";
 import "../coordination/core/controller_term_test.ts";

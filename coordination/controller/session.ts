@@ -46,6 +46,11 @@ const BLOCKED =
 const STALE_STATE =
   "this member receives no updates of the cluster's state, so it leads nothing: check its network, and the MTU on the path";
 
+/** Whether the controller and one member form a majority. */
+function hasFewVoters(node: RaftNode<Outcome> | undefined): boolean {
+  return node !== undefined && node.status.config.voters.length <= 3;
+}
+
 /** The successive sessions of one process. */
 export class MemberSession {
   readonly #options: SessionOptions;
@@ -284,14 +289,14 @@ export class MemberSession {
     }
   }
 
-  /** Renews the session now and every quarter of a lease. */
+  /** Renews the session now and every quarter of a lease, or twice as often. */
   renew(): void {
     const { clock, leaseMs } = this.#options;
     const { group } = this.#identity;
     this.#cancelRenewal();
     if (this.#abandoned || group === undefined) return;
     const isNew = this.#lease.session === 0; // startup waits for the first response
-    this.#renewIn(isNew ? Math.min(leaseMs / 20, 250) : leaseMs / 4);
+    this.#renewIn(isNew ? Math.min(leaseMs / 20, 250) : leaseMs / (this.#isFrequent ? 8 : 4));
     if (!isNew && (!this.holdsLease || clock.now() - this.#lastContactMs > this.grantedMs * 0.4)) {
       this.#lapsed = true;
       this.#options.sessionChanged();
@@ -299,6 +304,11 @@ export class MemberSession {
     const fault = this.#isLogHung(group.node) ? HUNG_LOG : this.#options.fault?.();
     if (fault === undefined) void this.renewOnce(group);
     else this.#reportFault(fault);
+  }
+
+  /** Among few voters, a renewal that carries the term needs no leadership check, and so costs little. */
+  get #isFrequent(): boolean {
+    return this.#options.hasSlowHops === true && hasFewVoters(this.#identity.group?.node);
   }
 
   #reportFault(reason: string): void {
@@ -327,7 +337,7 @@ export class MemberSession {
     const { isSlow } = this;
     const { leaseMs } = this.#options;
     const intervalMs = sentAt.monotonicMs - this.#sentMs;
-    const isPressed = isSlow || this.#demand.hadSlowTurn(sentAt.monotonicMs) ||
+    const isPressed = isSlow || this.#isFrequent || this.#demand.hadSlowTurn(sentAt.monotonicMs) ||
       intervalMs < leaseMs / 5 || intervalMs > leaseMs * 0.3;
     this.#sentMs = sentAt.monotonicMs;
     const isStale = this.#stateWatchdog.check(version, sentAt.monotonicMs, isSlow);
@@ -352,7 +362,7 @@ export class MemberSession {
       if (response.number === this.#forfeited) return void this.reportExit(response.number);
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
-      const hops = isPressed && (node?.status.config.voters.length ?? Infinity) <= 3 ? 2 : 4;
+      const hops = isPressed && hasFewVoters(node) ? 2 : 4;
       this.#demand.renewed(this.#options.clock.now() - sentAt.monotonicMs, hops);
       if (!isStale) this.refusal = undefined;
       this.#stateWatchdog.observe(response.readsFrom ?? 0);

@@ -25,16 +25,21 @@ let acts: (() => void)[] = [];
 /** The number of the current turn in an unbroken sequence; 0 if none is scheduled. */
 let turn = 0;
 let polledMs = 0;
+let slowSinceMs = 0;
 let slowUntilMs = 0;
 
 /** Reports a turn's length. On Deno an immediate costs the next poll, which after slow turns is worse than waiting for a timer. */
 export function reportTurn(blockedMs: number): void {
-  if (blockedMs >= SLOW_TURN_MS) slowUntilMs = performance.now() + 2 * blockedMs + SLOW_TURN_MS;
+  if (blockedMs < SLOW_TURN_MS) return;
+  const nowMs = performance.now();
+  if (nowMs >= slowUntilMs) slowSinceMs = nowMs;
+  slowUntilMs = nowMs + 2 * blockedMs + SLOW_TURN_MS;
 }
 
-/** Whether a slow turn was reported a moment ago. */
-export function hasSlowTurns(): boolean {
-  return performance.now() < slowUntilMs;
+/** Whether slow turns have been reported for at least this long, and until a moment ago. */
+export function hasSlowTurns(forMs: number = 0): boolean {
+  const nowMs = performance.now();
+  return nowMs < slowUntilMs && nowMs - slowSinceMs >= forMs;
 }
 
 /** Calls `act` in a later turn of the event loop, in an unspecified async context. Calls keep their order. */

@@ -67,7 +67,7 @@ export class TurnClock implements Clock {
       this.#clock.now() - this.#skippedMs - lateMs + 2 * LATE_MS,
     );
     this.#skip();
-    this.#scheduleTick();
+    this.#scheduleTick(lateMs);
     for (const listener of this.turnListeners) listener(lateMs);
   }
 
@@ -83,8 +83,9 @@ export class TurnClock implements Clock {
     this.#limitMs = Infinity;
   }
 
-  #scheduleTick(): void {
-    const tickMs = this.#maxTurnMs / 4;
+  /** After a long turn the tick is the shortest timer, as runtimes may run all of those before a longer one. */
+  #scheduleTick(blockedMs: number): void {
+    const tickMs = blockedMs > this.#maxTurnMs ? 1 : this.#maxTurnMs / 4;
     const dueMs = this.#clock.now() + tickMs;
     this.#limitMs = this.now() + this.#maxTurnMs;
     this.#cancelTick = this.#clock.setTimer(tickMs, () => {
@@ -92,7 +93,7 @@ export class TurnClock implements Clock {
       this.#skip();
       this.#cancelTick = undefined;
       this.#calmTicks = lateMs < LATE_MS ? this.#calmTicks + 1 : 0;
-      if (this.#calmTicks < CALM_TICKS) this.#scheduleTick();
+      if (this.#calmTicks < CALM_TICKS) this.#scheduleTick(lateMs);
       for (const listener of this.turnListeners) listener(lateMs);
     });
   }

@@ -57,7 +57,7 @@ describe("TurnClock", () => {
     own.clock.now();
     own.clock.observe(290);
     assertEquals([own.turnsFor(500, 300), own.clock.now()], [5, 500]);
-    assertEquals(blocked, [290, 275, 275, 275, 275, 275]);
+    assertEquals(blocked, [290, 299, 299, 299, 299, 299]);
     assertEquals([own.turnsFor(500, 5), own.timers.size], [100, 0]);
   });
 
@@ -71,7 +71,7 @@ describe("TurnClock", () => {
     own.nowMs += 500;
     own.clock.close();
     own.clock.observe(100);
-    assertEquals([...readings, own.clock.now()], [0, 100, 107, 200, 300]);
+    assertEquals([...readings, own.clock.now()], [0, 100, 107, 207, 307]);
     assertEquals([own.timers.size, own.turnsFor(600, 300)], [0, 2]);
   });
 });

@@ -18,6 +18,7 @@ import {
   OPEN_PATH,
   PACKETS_PATH,
   SEQUENCE_HEADER,
+  SHORT_HOLD_MS,
 } from "./protocol.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
@@ -180,7 +181,8 @@ export class Http1Client {
     const conn: RecordConn = new RecordConn(to, {
       send: (record) => uploader.send(record),
       flushed: () => uploader.flushed(),
-      onReceived: () => uploader.prepare(),
+      // New requests would compete with the renewals that get a member its longer lease.
+      onReceived: () => void (hasSlowTurns(SHORT_HOLD_MS) && uploader.prepare()),
       onProgress: (probe) => uploader.onProgress(probe),
       release: () => (uploader.close(), onRelease()),
     }, this.#counters);

@@ -39,7 +39,7 @@ export interface PlannedUpload {
   readonly length: number;
   /** After this long the rest of the body is padded. */
   readonly holdMs: number;
-  /** While the pace is slow, the padding waits for up to this long instead. */
+  /** Unless the pace is normal, the padding waits for up to this long instead. */
   readonly maxHoldMs?: number;
   /** The number of its probe, or 0. */
   readonly probe: number;

@@ -156,7 +156,8 @@ export class Uploader {
     const { clock, pace } = this.#options;
     const { holdMs, maxHoldMs = holdMs } = upload.planned;
     upload.cancelHold = clock.setTimer(Math.min(holdMs, ACK_DELAY_MS), () => {
-      if (clock.now() >= startMs + (pace() === "slow" ? maxHoldMs : holdMs)) return this.#pad();
+      // Slow turns may just have begun, and the next upload would then take several of them.
+      if (clock.now() >= startMs + (pace() === "normal" ? holdMs : maxHoldMs)) return this.#pad();
       if (upload.remainingBytes > 0) this.#append(new Uint8Array(1));
       this.#hold(upload, startMs);
     });

@@ -27,7 +27,7 @@ async function probed(maxHoldMs, pace) {
 }
 
 async function held() {
-  const all = await probed(240_000, () => "late");
+  const all = await probed(4_000, () => "late");
   all.uploader.send(new Uint8Array(9));
   return all;
 }
@@ -60,7 +60,7 @@ describe("Uploader", () => {
       uploader.prepare();
       await clock.advance(endMs - 1);
       assertEquals(requests[1].written, Array(endMs / 500).fill(1));
-      if (slowMs === endMs) pace = "late";
+      if (slowMs === endMs) pace = "normal";
       await clock.advance(1);
       assertEquals(requests[1].written.at(-1), 65_537 - endMs / 500);
     }
