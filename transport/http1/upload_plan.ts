@@ -27,6 +27,7 @@ const SHORT_HOLD_BYTES = 8 * 1024;
 const LONG_HOLD_BYTES = 64 * 1024;
 /** A connection makes this many probes before it needs to, as it has no time for one once it is slow. */
 const EARLY_PROBES = 4;
+const EARLY_PROBE_BYTES = 512;
 const MIN_LIMIT_BYTES = 256;
 /** The longest pause between probes, and how long a failure lowers the length limit. */
 const MAX_BACKOFF_MS = 60_000;
@@ -91,10 +92,12 @@ export class UploadPlan {
   }
 
   /** A body limit or a timeout can show as any status, or as a closed socket, so both are assumed. */
-  recordFailure({ length }: PlannedUpload, nowMs: number): void {
+  recordFailure({ length, maxHoldMs }: PlannedUpload, nowMs: number, unsentBytes: number): void {
     const bytes = Math.max(MIN_LIMIT_BYTES, length >> 1);
     // Small uploads fail for other reasons, such as a socket that the server had just closed.
-    if (length > MIN_RESERVE_BYTES || nowMs - this.#failedMs < 2 * PERIOD_MS) {
+    // So do those of a slow connection, whose room was only a precaution.
+    const neededBytes = maxHoldMs === undefined ? length : length - unsentBytes;
+    if (neededBytes > MIN_RESERVE_BYTES || nowMs - this.#failedMs < 2 * PERIOD_MS) {
       this.#limit = { bytes, untilMs: nowMs + MAX_BACKOFF_MS };
     }
     this.#failedMs = nowMs;
@@ -109,7 +112,6 @@ export class UploadPlan {
     const expectedBytes = Math.max(this.#previousBytes, this.#busyBytes);
     const lengthWith = (reserveBytes: number) =>
       Math.min(queuedBytes + Math.max(expectedBytes, reserveBytes), limitBytes);
-    const length = lengthWith(MIN_RESERVE_BYTES);
     const maxHoldMs = this.#maxHoldMs;
     if (this.#isStreaming) {
       if (maxHoldMs > 0 && (pace !== "normal" || this.#roundTripMs >= SLOW_ROUND_TRIP_MS)) {
@@ -117,7 +119,8 @@ export class UploadPlan {
         const holdMs = Math.min(SHORT_HOLD_MS, maxHoldMs);
         return { length: lengthWith(reserveBytes), holdMs, maxHoldMs, probe: 0 };
       }
-      return expectedBytes > 0 ? { length, holdMs: 2 * PERIOD_MS, probe: 0 } : exact;
+      if (expectedBytes === 0) return exact;
+      return { length: lengthWith(MIN_RESERVE_BYTES), holdMs: 2 * PERIOD_MS, probe: 0 };
     }
     const isEarly = maxHoldMs > 0 && this.#earlyProbesLeft > 0;
     if (nowMs < this.#nextProbeMs || (!isEarly && expectedBytes === 0)) return exact;
@@ -126,6 +129,7 @@ export class UploadPlan {
     this.#backoffMs = Math.min(2 * this.#backoffMs, MAX_BACKOFF_MS);
     const maxProbeMs = isEarly ? SHORT_HOLD_MS / 2 : 2 * PERIOD_MS;
     const holdMs = Math.min(MIN_PROBE_MS + 2 * this.#roundTripMs, maxProbeMs);
+    const length = lengthWith(expectedBytes > 0 ? MIN_RESERVE_BYTES : EARLY_PROBE_BYTES);
     return { length, holdMs, probe: ++this.#probes };
   }
 

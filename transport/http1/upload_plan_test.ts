@@ -63,10 +63,19 @@ describe("UploadPlan", () => {
     assertEquals(plan.next(Infinity, 61_001).length, MAX_UPLOAD_BYTES);
   });
 
+  it("does not count the unused room of a slow connection's failed upload", () => {
+    const limitAfter = (unsentBytes) => {
+      const plan = new UploadPlan(4_000);
+      plan.recordFailure({ length: 8_192, maxHoldMs: 4_000 }, 0, unsentBytes);
+      return plan.next(Infinity, 0).length;
+    };
+    assertEquals([4_096, 4_095].map(limitAfter), [MAX_UPLOAD_BYTES, 4_096]);
+  });
+
   it("probes four times before it is busy, for longer on a slow connection, and again after a failure", () => {
     const plan = new UploadPlan(4_000);
     const holdsAt = (...times) => times.map((nowMs) => after(plan, 1, nowMs).holdMs);
-    assertEquals(after(plan, 1, 0), { length: 4_106, holdMs: 100, probe: 1 });
+    assertEquals(after(plan, 1, 0), { length: 522, holdMs: 100, probe: 1 });
     plan.recordRoundTrip(900);
     assertEquals(holdsAt(249, 250), [0, 1_900]);
     plan.recordRoundTrip(9_000);

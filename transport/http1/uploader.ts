@@ -179,7 +179,7 @@ export class Uploader {
     this.#flushed = undefined;
   }
 
-  #retry({ planned, chunks }: Upload, outcome: number | Error): void {
+  #retry({ planned, chunks, remainingBytes }: Upload, outcome: number | Error): void {
     if (outcome instanceof UnreachableError || ++this.#failures > MAX_FAILURES) {
       return this.#options.onFailure(
         typeof outcome === "number" ? new Error(`an upload got status ${outcome}`) : outcome,
@@ -188,7 +188,7 @@ export class Uploader {
     const later = this.#queue.slice(0, this.#queue.size);
     this.#queue = new Queue();
     for (const bytes of [...chunks, ...later]) this.#queue.push(bytes);
-    this.#plan.recordFailure(planned, this.#options.clock.now());
+    this.#plan.recordFailure(planned, this.#options.clock.now(), remainingBytes);
     this.#start();
   }
 }
