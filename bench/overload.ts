@@ -142,9 +142,7 @@ async function blockAll(copies: readonly Copy[], victim: number): Promise<object
   await Promise.all(copies.map((copy) => copy.call("writeEverywhere")));
   await sleep(3_000);
   for (const copy of copies) {
-    for (let waits = 0; waits < 60 && await copy.call("hasLongerLease"); waits++) {
-      await sleep(1_000);
-    }
+    await eventually("the lease is the usual one", async () => !await copy.call("hasLongerLease"));
   }
   await Promise.all(copies.map((copy) => copy.call("keepBlocking", Number(flags["block-ms"]))));
   await sleep(20_000);

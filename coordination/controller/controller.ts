@@ -141,7 +141,7 @@ export class Controller {
           this.#renewals.push({ request, respond });
           // Other renewals wait for the next tick: one leadership check each is quadratic in
           // members.
-          if (request.urgent || request.profile.leaseMs !== this.#options.leaseMs) {
+          if (request.urgent || (request.profile.leaseMs ?? 0) < this.#options.leaseMs) {
             void this.#flushRenewals();
           }
         });

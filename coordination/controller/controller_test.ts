@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { Log, profile } from "../core/_harness.ts";
 import { Controller } from "./controller.ts";
 
@@ -8,10 +9,11 @@ import { Controller } from "./controller.ts";
 function deposed() {
   const log = new Log().bootstrap();
   const number = log.join("a~1", {}, "process");
+  const verifications = { count: 0 };
   const controller = new Controller({
     log: {
       propose: () => new Promise(() => {}),
-      verifyLeader: () => Promise.resolve(false),
+      verifyLeader: () => (verifications.count++, Promise.resolve(false)),
       maxVerifications: 1,
       formsQuorumWith: (member, term) => member === "a~1" && term === 5,
       leaderAddr: () => undefined,
@@ -35,7 +37,7 @@ function deposed() {
       urgent: true,
       ...more,
     }).then((response) => response.number === number ? "renewed" : response.type);
-  return { controller, renew };
+  return { controller, renew, verifications };
 }
 
 describe("Controller", () => {
@@ -60,6 +62,18 @@ describe("Controller", () => {
       "notController",
       "notController",
     ]);
+  });
+
+  it("lets a renewal wait for the next tick, unless its lease is shorter than the controller's", async () => {
+    const checks = [];
+    for (const leaseMs of [999, 1_000, 1_400]) {
+      const { controller, renew, verifications } = deposed();
+      controller.begin();
+      void renew({ urgent: undefined, profile: { ...profile("a:1"), leaseMs } });
+      await setImmediate();
+      checks.push(verifications.count);
+    }
+    assertEquals(checks, [1, 0, 0]);
   });
 
   it("holds renewals from an election until the term begins or is lost", async () => {

@@ -19,7 +19,7 @@ import type { RaftNode } from "../../raft/mod.ts";
 import type { JoinRequest } from "./messages.ts";
 import { joinError, sendCommand } from "./send_command.ts";
 import type { TurnClock } from "../../kit/scheduling/turn_clock.ts";
-import { ExtensionDemand } from "../core/sessions/lease_extensions.ts";
+import { ExtensionDemand, usualLeaseMs } from "../core/sessions/lease_extensions.ts";
 
 /** A member's identity and the cluster that it belongs to. */
 export interface Membership {
@@ -73,6 +73,7 @@ export class MemberSession {
   #watchdog: LogWatchdog | undefined;
   readonly #stateWatchdog: StateWatchdog;
   readonly #demand: ExtensionDemand;
+  readonly #usualMs: number;
   /** The length of the last lease that was granted. */
   grantedMs: number;
   #sentMs = -Infinity;
@@ -87,9 +88,10 @@ export class MemberSession {
     this.#identity = identity;
     this.#controller = controller;
     this.processId = Math.floor(options.random() * 2 ** 52).toString(36);
-    this.#lease = new SessionLease(options.leaseMs);
+    this.#usualMs = this.grantedMs = usualLeaseMs(options.leaseMs, options.hasSlowHops === true);
+    this.#lease = new SessionLease(this.#usualMs);
     this.#stateWatchdog = new StateWatchdog(options.leaseMs, options.clock.now());
-    this.#demand = new ExtensionDemand(this.grantedMs = options.leaseMs);
+    this.#demand = new ExtensionDemand(options.leaseMs);
     this.#started.promise.catch(() => {});
     options.turns.turnListeners.add((blockedMs) => this.#turned(blockedMs));
   }
@@ -107,7 +109,7 @@ export class MemberSession {
     if (expiredAgoMs >= 0 && expiredAgoMs <= blockedMs) {
       this.#options.logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
     }
-    if (this.grantedMs === leaseMs && clock.now() - this.#sentMs >= leaseMs / 20) this.renew();
+    if (this.grantedMs === this.#usualMs && clock.now() - this.#sentMs >= leaseMs / 20) this.renew();
   }
 
   /** The session number, or 0 before the first session. */
@@ -369,7 +371,7 @@ export class MemberSession {
       // The local state must show the extension too, as a re-bootstrap may continue from it.
       const recordedMs = memberOf(this.#identity.state, this.#identity.member)?.leaseMs ?? 0;
       const extendedMs = Math.min(response.leaseMs ?? 0, recordedMs);
-      this.grantedMs = Math.max(this.#options.leaseMs, extendedMs);
+      this.grantedMs = Math.max(this.#usualMs, extendedMs);
       this.#lease.renewed(response.number, leaseStartMs, response.readsFrom, extendedMs);
       if (isChange) sessionChanged();
       this.#started.resolve();
@@ -393,10 +395,10 @@ export class MemberSession {
   }
 
   #requester(): Omit<JoinRequest, "type"> {
-    const { profile, leaseMs, partitions, hash } = this.#options;
+    const { profile, partitions, hash } = this.#options;
     return {
       member: this.#identity.member,
-      profile: { ...profile(), leaseMs },
+      profile: { ...profile(), leaseMs: this.#usualMs },
       ...(partitions !== undefined && { partitions }),
       ...(hash !== undefined && { hash }),
     };

@@ -21,6 +21,17 @@ const MAX_LEASE_MS = 60_000;
 /** In configured leases: a turn of the first length is slow, and an extension outlasts the last sign by the second. */
 const SLOW_TURN = 1 / 25, HOLD = 4;
 
+/** The least lease for slow hops: it lets turns of 300 ms begin, and last until an extension arrives. */
+const SLOW_HOPS_LEASE_MS = 3_500;
+/** Keeps a failover within two configured leases. */
+const MAX_RESERVE_FACTOR = 1.4;
+
+/** The length of a member's leases while it has no extension. */
+export function usualLeaseMs(leaseMs: number, hasSlowHops: boolean): number {
+  if (!hasSlowHops || leaseMs >= SLOW_HOPS_LEASE_MS) return leaseMs;
+  return Math.min(SLOW_HOPS_LEASE_MS, Math.floor(MAX_RESERVE_FACTOR * leaseMs));
+}
+
 /** A member's side: it decides when to ask for an extension. Times are monotonic. */
 export class ExtensionDemand {
   readonly #leaseMs: number;
