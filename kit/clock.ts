@@ -50,7 +50,8 @@ export function systemClockOf(
   keepAlive: KeepAlive | undefined,
   timers: Timers = globalThis,
 ): Clock {
-  const now = () => timers.performance.now();
+  // Bun discards the compiled code that has read a property of `globalThis` whenever that gains another.
+  const now = timers === globalThis ? () => performance.now() : () => timers.performance.now();
   return Object.freeze({
     now,
     setTimer(afterMs: number, fire: () => void): () => void {

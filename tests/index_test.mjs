@@ -310,6 +310,7 @@ import "../sim/view_change_test.ts";
 import "../sim/world_test.ts";
 import "../store/call_order_test.ts";
 import "../store/client/failures_test.ts";
+import "../store/client/key_index_test.ts";
 import "../store/client/own_writes_test.ts";
 import "../store/client/read_pacer_test.ts";
 import "../store/client/unreplicated_writes_test.ts";

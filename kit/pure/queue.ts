@@ -21,7 +21,7 @@ export class Queue<T> {
   }
 
   slice(start: number, end: number): T[] {
-    const items = new Array<T>(end - start);
+    const items = new Array<T>(end - start | 0); // Bun optimizes no length that is held as a float
     for (let i = start; i < end; i++) items[i - start] = this.at(i)!;
     return items;
   }

@@ -9,12 +9,14 @@
  */
 import { operation } from "../core/operation.ts";
 import type { Call } from "./call.ts";
+import { KeyIndex } from "./key_index.ts";
 
 /** With this many writes held back, the reads among them go through the log, and so are pipelined too. */
 const BACKLOG_WRITES = 8;
 
 /** The unfinished calls of one key, linked by `previous` and `next`. */
 export class KeyCalls {
+  readonly key: string;
   last: Call | undefined;
   /** The oldest call that is held back. All later ones are too. */
   firstHeld: Call | undefined;
@@ -24,6 +26,10 @@ export class KeyCalls {
   /** Falls to 1 when a write is out of order and grows with each success, as in TCP's slow start. */
   maxStarted: number = Infinity;
   isAdvancing: boolean = false;
+
+  constructor(key: string) {
+    this.key = key;
+  }
 }
 
 /** A running `clear`. */
@@ -46,7 +52,7 @@ export interface CallOrderOptions {
 /** See the module. */
 export class CallOrder {
   readonly #options: CallOrderOptions;
-  readonly #keys = new Map<string, KeyCalls>();
+  readonly #keys = new KeyIndex<KeyCalls>();
   readonly #clearings = new Set<Clearing>();
 
   constructor(options: CallOrderOptions) {
@@ -55,15 +61,15 @@ export class CallOrder {
 
   /** Whether an unfinished call may change the key. */
   hasWrites(partition: number, key: string): boolean {
-    if (this.#keys.size > 0 && this.#keys.get(key)?.writes) return true;
+    if (this.#keys.get(partition, key)?.writes) return true;
     return this.#clearings.size > 0 && this.#clearingsOf(partition, key).length > 0;
   }
 
   /** Queues a call behind those of its key, and starts it if it need not wait. */
   add(call: Call): void {
-    const { key } = call.operation;
-    let calls = this.#keys.get(key);
-    if (calls === undefined) this.#keys.set(key, calls = new KeyCalls());
+    const { partition, operation: { key } } = call;
+    let calls = this.#keys.get(partition, key);
+    if (calls === undefined) this.#keys.add(partition, calls = new KeyCalls(key));
     call.keyCalls = calls;
     call.isHeld = true;
     call.previous = calls.last;
@@ -88,7 +94,7 @@ export class CallOrder {
     if (isWrite(call)) calls.writes--;
     if (hasSucceeded) calls.maxStarted++;
     if (call.onFinish !== undefined) { for (const listener of call.onFinish) listener(); }
-    if (calls.last === undefined) this.#keys.delete(call.operation.key);
+    if (calls.last === undefined) this.#keys.delete(call.partition, calls);
     else this.#advance(calls);
   }
 
@@ -111,7 +117,7 @@ export class CallOrder {
       if (!ends.has(partition)) ends.set(partition, []);
       ends.get(partition)!.push(new Promise((resolve) => listeners.push(resolve)));
     };
-    for (const [key, { last }] of this.#keys) {
+    for (const { key, last } of this.#keys.values()) {
       if (!key.startsWith(prefix)) continue;
       for (let call = last; call !== undefined; call = call.previous) {
         if (which === "all" || isWrite(call)) add(call.partition, call.onFinish ??= []);

@@ -202,7 +202,8 @@ export class Reader {
   /** The length of a list whose items take at least one byte. */
   count(): number {
     const count = this.uint();
-    return count <= this.#end - this.#at ? count : this.fail("a list is truncated");
+    // Bun optimizes no `new Array(count)` whose length is held as a float.
+    return count <= this.#end - this.#at ? count | 0 : this.fail("a list is truncated");
   }
 
   float(): number {
