@@ -126,6 +126,14 @@ export function canDifferByRuntime(file: string): boolean {
   return !TOOLING.test(file) && kindOf(file) !== "pure";
 }
 
+/** The tests of these modules exercise the runtime's own sockets, files and servers most directly. */
+const RUNTIME_LAYERS = /^(kit|raft|transport|tests\/embedding)\//;
+
+/** Whether CI runs a test file on only one of Bun and Node. These files take a third of its time. */
+export function alternatesRuntimes(file: string): boolean {
+  return !isQuick(file) && kindOf(file) === "io" && !RUNTIME_LAYERS.test(file);
+}
+
 /** Top-level hooks and mocks would also apply to the other files of a batch. */
 const GLOBAL_SETUP = /^((before|after)(Each)?\(|mock\.|fc\.configureGlobal|globalThis|process\.)/m;
 const MAX_BATCH_FILES = { slowIo: 4, other: 20 };

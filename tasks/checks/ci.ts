@@ -11,12 +11,13 @@
  *
  * @module
  */
-import { sourceDigest } from "../checkout.ts";
+import { seedOf, sourceDigest } from "../checkout.ts";
 import { help } from "../usage.ts";
 import { Journal } from "./journal.ts";
 import { ciPlan } from "./plans.ts";
 import { runPlan } from "./run.ts";
 
 help(import.meta.url);
-const plan = ciPlan({ each: Deno.args.includes("--each") });
-Deno.exit(await runPlan("ci", plan, { journal: Journal.of("ci", sourceDigest()), resumes: false }));
+const digest = sourceDigest();
+const plan = ciPlan(seedOf(digest), { each: Deno.args.includes("--each") });
+Deno.exit(await runPlan("ci", plan, { journal: Journal.of("ci", digest), resumes: false }));

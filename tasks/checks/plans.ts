@@ -11,6 +11,7 @@ import { type RuntimeName, RUNTIMES } from "../runtimes.ts";
 import { RARE_BUG_SEEDS } from "../sim/cluster_seeds.ts";
 import { testTask } from "../test_runners.ts";
 import {
+  alternatesRuntimes,
   batchesOf,
   canDifferByRuntime,
   isAcceptance,
@@ -63,9 +64,19 @@ function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
   });
 }
 
-/** The checks of every commit. `quick` holds the files that `deno task test` runs. */
-export function ciPlan(options: { each: boolean } = { each: false }): Plan {
+/**
+ * The checks of every commit. `quick` holds the files that `deno task test` runs.
+ *
+ * @param seed Decides which half of the alternating batches runs on Bun, and which on Node.
+ */
+export function ciPlan(seed: number, options: { each: boolean } = { each: false }): Plan {
   const files = testFiles();
+  const different = files.filter(canDifferByRuntime);
+  const alternating = batchesOf(different.filter(alternatesRuntimes));
+  const share = (runtime: RuntimeName, parity: number): Job[] => {
+    const omitted = new Set(alternating.filter((_, i) => (seed + i) % 2 !== parity).flat());
+    return tests(runtime, different.filter((file) => !omitted.has(file)), options);
+  };
   const last = `--release ${RELEASES.at(-1)!.name} --allow-shallow`;
   const build = task("background", `released build ${last}`, ONLINE);
   return {
@@ -81,8 +92,8 @@ export function ciPlan(options: { each: boolean } = { each: false }): Plan {
     ],
     static: staticJobs("background"),
     simulation: [task("background", "sim:ci")],
-    node: tests("node", files.filter(canDifferByRuntime), options),
-    bun: tests("bun", files.filter(canDifferByRuntime), options),
+    node: share("node", 0),
+    bun: share("bun", 1),
     deno: tests("deno", files.filter((file) => !isQuick(file)), options),
     threaded: threaded("deno", files.filter((file) => THREADED_IN_CI.test(file))),
     quick: tests("deno", files.filter(isQuick), options),

@@ -6,7 +6,7 @@ import { needs } from "../../tests/_needs.ts";
 import { temporaryDirectory } from "../../tests/released/fixtures.ts";
 import { rotatingSample, sourceDigest } from "../checkout.ts";
 import { rootFolder, RUNTIMES } from "../runtimes.ts";
-import { kindOf, testFiles } from "../test_tiers.ts";
+import { canDifferByRuntime, kindOf, testFiles } from "../test_tiers.ts";
 import { ciPlan, type Plan, releasePlan } from "./plans.ts";
 
 const filesOn = ({ threaded: _, ...plan }: Plan, runtime: string) =>
@@ -15,11 +15,11 @@ const filesOn = ({ threaded: _, ...plan }: Plan, runtime: string) =>
 
 describe("the plans", needs("read", "env"), () => {
   it("run every test on Deno in CI, and on every runtime before a release", async () => {
-    const [ci, release] = [ciPlan(), await releasePlan(1)];
+    const [ci, release] = [ciPlan(1), await releasePlan(1)];
     assertEquals(filesOn(ci, "deno"), testFiles());
     for (const runtime of RUNTIMES) {
       assertEquals(filesOn(release, runtime), testFiles());
-      assert(filesOn(ci, runtime).includes("cli/up_test.ts"));
+      assert(filesOn(ci, runtime).includes("tests/embedding/processes_test.ts"));
     }
     const { tasks } = JSON.parse(readFileSync(`${rootFolder}deno.json`, "utf8"));
     for (const plan of [ci, release]) {
@@ -27,6 +27,19 @@ describe("the plans", needs("read", "env"), () => {
       assertEquals(new Set(names).size, names.length);
       assertEquals(names.filter((name) => !(name.split(" ")[2]! in tasks)), []);
     }
+  });
+
+  it("run each file that can differ on Bun or Node in CI, and on both within two seeds", () => {
+    const [even, odd] = [ciPlan(0), ciPlan(1)];
+    const union = (...lists) => [...new Set(lists.flat())].sort();
+    const expected = testFiles().filter(canDifferByRuntime);
+    assertEquals(union(filesOn(even, "bun"), filesOn(even, "node")), expected);
+    assertEquals(filesOn(even, "bun"), filesOn(odd, "node"));
+    assertEquals(filesOn(even, "node"), filesOn(odd, "bun"));
+    assertEquals(
+      [even, odd].filter((plan) => filesOn(plan, "bun").includes("cli/up_test.ts")).length,
+      1,
+    );
   });
 
   it("run the jobs that write dist/ one at a time", async () => {

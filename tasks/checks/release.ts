@@ -31,7 +31,10 @@ function plan(): Promise<Plan> {
 /** The next command that must pass before these sources are published, if any. */
 export async function outstandingCheck(): Promise<string | undefined> {
   if (!Journal.of(NAME, RELEASE).hasPassedAll(await plan())) return "deno task release:check";
-  if (!Journal.of("ci", sourceDigest()).hasPassedAll(ciPlan())) return "deno task ci --resume";
+  const digest = sourceDigest();
+  if (!Journal.of("ci", digest).hasPassedAll(ciPlan(seedOf(digest)))) {
+    return "deno task ci --resume";
+  }
 }
 
 if (import.meta.main) {
