@@ -109,7 +109,9 @@ export class MemberSession {
     if (expiredAgoMs >= 0 && expiredAgoMs <= blockedMs) {
       this.#options.logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
     }
-    if (this.grantedMs === this.#usualMs && clock.now() - this.#sentMs >= leaseMs / 20) this.renew();
+    if (this.grantedMs === this.#usualMs && clock.now() - this.#sentMs >= leaseMs / 20) {
+      this.renew();
+    }
   }
 
   /** The session number, or 0 before the first session. */
