@@ -29,6 +29,7 @@ const tsc = `${tempDir}/tools/node_modules/typescript/bin/tsc`;
 const hono = "hono@4";
 /** The exports that import an optional peer. All others must load without it. */
 const PEERS: Readonly<Record<string, string>> = {
+  "./adapters/bullmq": "bullmq@6",
   "./adapters/express-session": "express-session@1",
   "./adapters/rate-limiter-flexible": "rate-limiter-flexible@11",
   "./adapters/socket.io": "socket.io-adapter@2",

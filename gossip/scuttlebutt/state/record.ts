@@ -42,7 +42,7 @@ export class NodeRecord {
   /** The sequence number of that change. */
   changedOrder = 0;
   /** The last round in which a peer advertised a newer version. */
-  behindRound = -Infinity;
+  behindRound: number = -Infinity;
   /** The lowest version seen on a peer and missing locally at the time; 0 if none. */
   missedVersion = 0;
   /** The round in which it was first missed. */
