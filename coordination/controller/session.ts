@@ -41,6 +41,8 @@ type ControllerClient = Pick<RaftControllerClient, "request" | "requestAt">;
 const WARN_INTERVAL_MS = 30_000;
 const HUNG_LOG =
   "the disk of the Raft log does not respond, so this member leads nothing: check its volume";
+const NO_COMMITS =
+  "this member steps down as the controller, as its changes reach no majority: check its network, and the MTU on the path";
 const BLOCKED =
   "this member's lease has expired, as its event loop was blocked or its process paused: move long synchronous work to a worker, join with thread: true, or give it more CPU";
 const STALE_STATE =
@@ -305,7 +307,7 @@ export class MemberSession {
       this.#lapsed = true;
       this.#options.sessionChanged();
     }
-    const fault = this.#isLogHung(group.node) ? HUNG_LOG : this.#options.fault?.();
+    const fault = this.#checkLog(group.node) ? HUNG_LOG : this.#options.fault?.();
     if (fault === undefined) void this.renewOnce(group);
     else this.#reportFault(fault);
   }
@@ -322,10 +324,14 @@ export class MemberSession {
     this.#options.sessionChanged();
   }
 
-  #isLogHung(node: RaftNode<Outcome> | undefined): boolean {
+  /** @returns Whether its disk hangs. */
+  #checkLog(node: RaftNode<Outcome> | undefined): boolean {
     if (node === undefined) return false;
-    const { clock, leaseMs } = this.#options;
+    const { clock, leaseMs, unreachable, logger } = this.#options;
     if (this.#watchdog?.node !== node) this.#watchdog = new LogWatchdog(node, leaseMs, clock.now());
+    if (this.#watchdog.checkCommits(unreachable?.() ?? [], this.holdsLease, clock.now())) {
+      logger.warn(NO_COMMITS);
+    }
     return this.#watchdog.check(clock.now());
   }
 

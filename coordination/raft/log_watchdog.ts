@@ -1,20 +1,56 @@
 import type { RaftNode } from "../../raft/mod.ts";
 import type { Outcome } from "../core/commands.ts";
 import { ExpiryTracker } from "../core/sessions/session_expiry.ts";
+import type { MemberId } from "../core/state.ts";
+import { memberOfRaftId } from "./raft_id.ts";
 
 const MIN_HUNG_MS = 5_000;
 
 /**
- * Detects a Raft log whose disk hangs. Its node keeps answering and sending heartbeats, but applies
- * no commit, so its member would never learn that it must hand off.
+ * Detects a Raft log that does not advance, as its disk hangs or its entries reach no majority. Its
+ * node keeps answering and sending heartbeats, so no election or handoff would follow by itself.
  */
 export class LogWatchdog {
   readonly node: RaftNode<Outcome>;
   readonly #pending: ExpiryTracker<number>;
+  readonly #uncommitted: ExpiryTracker<number>;
+  readonly #leaseMs: number;
+  /** The commit index at which this node last stepped down. */
+  #stuckIndex = -1;
+  #patienceMs = 0;
 
   constructor(node: RaftNode<Outcome>, leaseMs: number, nowMs: number) {
     this.node = node;
+    this.#leaseMs = leaseMs;
     this.#pending = new ExpiryTracker(Math.max(MIN_HUNG_MS, leaseMs), leaseMs / 2, nowMs);
+    this.#uncommitted = new ExpiryTracker(leaseMs, leaseMs / 2, nowMs);
+  }
+
+  /**
+   * Makes a leader step down whose commits have stopped, as its links may pass small packets only.
+   * While it grants leases, it does so only if the voters that it cannot reach could elect another.
+   * Call it several times per lease.
+   *
+   * @param unreachable The live members that do not respond to probes. Without a lease none are sent.
+   * @returns Whether it has stepped down.
+   */
+  checkCommits(unreachable: readonly MemberId[], holdsLease: boolean, nowMs: number): boolean {
+    const { role, lastIndex, commitIndex, config: { voters } } = this.node.status;
+    const isWaiting = role === "leader" && commitIndex < lastIndex && voters.length > 2;
+    if (commitIndex !== this.#stuckIndex) this.#patienceMs = 2 * this.#leaseMs;
+    const cutOff = voters.filter((id) => unreachable.includes(memberOfRaftId(id)));
+    const limitMs = 2 * cutOff.length > voters.length
+      ? this.#leaseMs
+      : holdsLease
+      ? Infinity
+      : this.#patienceMs;
+    if (this.#uncommitted.tick(isWaiting ? [commitIndex] : [], nowMs, () => limitMs).length === 0) {
+      return false;
+    }
+    this.#stuckIndex = commitIndex;
+    this.#patienceMs *= 2; // or disks that are merely slow would never commit
+    this.node.stepDown();
+    return true;
   }
 
   /** Whether the log hangs. If so, this node gives up the Raft leadership. Call it several times per lease. */

@@ -85,6 +85,8 @@ export type RaftInput =
   | { readonly type: "campaign" }
   /** A failure detector reports the leader as down, so pre-votes may be granted early. */
   | { readonly type: "forgetLeader" }
+  /** A leader becomes a follower, and leaves the next election to the others. */
+  | { readonly type: "stepDown" }
   /** This `persist` and all earlier ones are durable. */
   | { readonly type: "persisted"; readonly token: number }
   /** The state machine has applied all entries through `index`. */

@@ -36,7 +36,7 @@ import { Outbox } from "./outbox.ts";
 import { PendingReads } from "./pending_reads.ts";
 import { expireReads, receiveReadReply } from "./reads.ts";
 import { recoverLog } from "./recovery.ts";
-import { becomeFollower, followLeader, resetElectionTimer } from "./role.ts";
+import { becomeFollower, electionAt, followLeader, resetElectionTimer, stepDown } from "./role.ts";
 import { receiveSnapshot, restored, snapshotTaken } from "./snapshots.ts";
 import { hardState, type RaftState } from "./state.ts";
 import { type RaftStatus, statusOf } from "./status.ts";
@@ -131,6 +131,7 @@ export class RaftCore implements RaftCoreContract {
       commit,
       electionSince: init.now,
       electionAfterMs: 0,
+      noCampaignBefore: -Infinity,
       noVoteBefore: settings.leaseReads ? init.now + settings.electionTimeoutMs : -Infinity,
       votes: new Map(),
       candidacyToken: 0,
@@ -166,7 +167,7 @@ export class RaftCore implements RaftCoreContract {
       const quorumCheckAt = s.settings.checkQuorum ? s.quorumCheckAt : Infinity;
       return Math.min(base, s.heartbeatAt, quorumCheckAt);
     }
-    const election = isPromotable(s) ? s.electionSince + s.electionAfterMs : Infinity;
+    const election = isPromotable(s) ? electionAt(s) : Infinity;
     return Math.min(base, election, s.reads.deadline);
   }
 
@@ -250,6 +251,9 @@ export class RaftCore implements RaftCoreContract {
       case "forgetLeader":
         if (s.role === "follower" && !s.settings.leaseReads) followLeader(s, undefined);
         break;
+      case "stepDown":
+        stepDown(s);
+        break;
       case "snapshotReceived":
         this.#receive(input.message);
         break;
@@ -295,7 +299,7 @@ export class RaftCore implements RaftCoreContract {
       return;
     }
     expireReads(s);
-    if (!isPromotable(s) || s.now < s.electionSince + s.electionAfterMs) return;
+    if (!isPromotable(s) || s.now < electionAt(s)) return;
     // Vote requests wait for the candidacy to be durable. Starting a new term on each timeout would
     // prevent any election on a disk slower than the timeout.
     if (s.candidacyToken > 0) resetElectionTimer(s);

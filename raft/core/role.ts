@@ -18,6 +18,11 @@ export function resetElectionTimer(s: RaftState): void {
   s.electionAfterMs = s.settings.electionTimeoutMs * (1 + s.random());
 }
 
+/** When the election timer expires. */
+export function electionAt(s: RaftState): number {
+  return Math.max(s.electionSince + s.electionAfterMs, s.noCampaignBefore);
+}
+
 /** Becomes a follower and ends the previous role's work. Only a higher term clears the vote. */
 export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefined): void {
   assert(term >= s.term, "a node never follows an earlier term");
@@ -36,6 +41,16 @@ export function becomeFollower(s: RaftState, term: Term, leader: NodeId | undefi
   s.candidacyToken = 0;
   followLeader(s, leader);
   if (wasLeader) failUnconfirmed(s);
+}
+
+/** The others need up to two timeouts for each attempt, and without this node's vote may need several. */
+const ABSTAIN_TIMEOUTS = 10;
+
+/** Ends a leadership, and leaves the next election to the others. */
+export function stepDown(s: RaftState): void {
+  if (s.role !== "leader") return;
+  becomeFollower(s, s.term, undefined);
+  s.noCampaignBefore = s.now + ABSTAIN_TIMEOUTS * s.settings.electionTimeoutMs;
 }
 
 /** Records the current term's leader. */

@@ -57,6 +57,8 @@ export interface RaftState {
   electionSince: number;
   /** The timeout in [T, 2T), randomized on each role change and campaign. */
   electionAfterMs: number;
+  /** The election timer does not expire before this, after `stepDown`. */
+  noCampaignBefore: number;
   /**
    * With lease reads, no vote is granted before this time: a lease may be outstanding, even from
    * before a restart.

@@ -329,6 +329,14 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
+   * Makes a leader a follower that does not campaign for ten election timeouts. It is for a leader
+   * whose heartbeats arrive while its entries do not. Otherwise {@link transferLeadership} is faster.
+   */
+  stepDown(): void {
+    this.#engine.driver.feed({ type: "stepDown" });
+  }
+
+  /**
    * Stops this node without changing the configuration, and closes its stores and transport. If it
    * was the leader, the others wait for their election timeout; see
    * {@link RaftNode.transferLeadership}. Pending calls fail, with outcome `unknown` if they may

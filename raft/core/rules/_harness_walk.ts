@@ -107,6 +107,7 @@ export function walk(init: WalkInit): Coverage {
     }],
     [weight(0.3), () => cluster.step(pick(allIds), { type: "campaign" })],
     [weight(0.3), () => cluster.step(pick(allIds), { type: "forgetLeader" })],
+    [weight(0.1), () => cluster.step(pick(allIds), { type: "stepDown" })],
     [weight(0.3), () => {
       const id = cluster.leader?.id;
       if (id !== undefined) cluster.step(id, { type: "transferLeadership", to: pick(allIds) });

@@ -230,3 +230,26 @@ describe("forgetLeader", () => {
     assertEquals(leased.core.status.leader, "b");
   });
 });
+
+describe("stepDown", () => {
+  it("lets the others elect a leader, although its own log is the longest", () => {
+    const cluster = new Cluster({ members: ["a", "b", "c"] });
+    cluster.elect("a");
+    cluster.step("a", { type: "propose", proposal: 1, commands: [new Uint8Array(1)] });
+    cluster.network.length = 0;
+    cluster.step("a", { type: "stepDown" });
+    assertEquals(cluster.leaders.length, 0);
+    cluster.advance(9_000);
+    assert(["b", "c"].includes(cluster.leader.id), `${cluster.leader.id} leads`);
+  });
+
+  it("delays the next campaign by ten timeouts, and has no effect on a follower", () => {
+    const cluster = new Cluster({ members: ["a", "b", "c"] });
+    cluster.elect("a");
+    const deadlines = () => ["a", "b"].map((id) => cluster.at(id).core.deadline);
+    const [, before] = deadlines();
+    for (const id of ["a", "b"]) cluster.step(id, { type: "stepDown" });
+    assertEquals(deadlines(), [cluster.now + 10_000, before]);
+    assertEquals(cluster.at("b").core.status.leader, "a");
+  });
+});

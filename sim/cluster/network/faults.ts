@@ -137,7 +137,9 @@ export class NetworkFaults implements Workload {
   }
 
   async #loseLargePackets(): Promise<void> {
-    const [victim, others] = this.#pickFollower();
+    const { all } = this.#checks;
+    const victim = this.#pick(all.filter((one) => one.weight > 0)),
+      others = all.filter((process) => process !== victim);
     const loseAt = (...ends: readonly Process[]) => {
       this.#dead.diesAt = ({ from, remoteAddr }, { length }) =>
         length > MTU_BYTES && ends.every(({ addr }) => addr === from || addr === remoteAddr);

@@ -38,6 +38,14 @@ const bugs: readonly ClusterBug[] = [
     trips: "large packets",
   },
   {
+    ...bug("stuck-controller-stays", "A controller whose entries are lost keeps its role.", [
+      "coordination/raft/log_watchdog.ts",
+      "this.node.stepDown();",
+      "",
+    ]),
+    trips: "large packets",
+  },
+  {
     ...bug("renewal-hint-dropped", "A rebooted member renews only once the leader reaches it.", [
       "coordination/raft/controller_client.ts",
       "isRenewedByHint ? hint : undefined",
