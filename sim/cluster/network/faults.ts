@@ -155,6 +155,11 @@ export class NetworkFaults implements Workload {
       calls.abort(); // health would report their timeouts until long after the repair
     }
     loseAt(victim);
+    if (victim.strategy!.controller!.self) {
+      // With few partitions, no other entry of its Raft log is large.
+      const metadata = { large: "x".repeat(2 * MTU_BYTES) };
+      victim.cluster.updateSelf({ metadata }).catch(() => {});
+    }
     await this.#checks.call(
       others,
       2 * RECOVERY_MS,
