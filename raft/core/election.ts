@@ -138,6 +138,7 @@ export function receiveVoteRequest(s: RaftState, m: VoteMessage): void {
   }
   if (!granted && m.preVote) s.counts.preVotesRefused[free ? "olderLog" : "termTaken"]++;
   if (!granted && free) campaignSooner(s);
+  if (granted && losesTie(s, m)) becomeFollower(s, s.term, undefined);
   s.outbox.sendDurable({
     type: "voteReply",
     from: s.id,
@@ -146,6 +147,12 @@ export function receiveVoteRequest(s: RaftState, m: VoteMessage): void {
     preVote: m.preVote,
     granted,
   });
+}
+
+/** Two pre-candidates that grant each other a pre-vote would both vote for themselves. */
+function losesTie(s: RaftState, m: VoteMessage): boolean {
+  if (!s.settings.breaksTies || !m.preVote || s.role !== "preCandidate") return false;
+  return m.from < s.id || m.lastIndex !== s.log.last || m.lastTerm !== s.log.lastTerm;
 }
 
 /**

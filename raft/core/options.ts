@@ -20,6 +20,13 @@ export interface RaftOptions {
   /** Enables PreVote (thesis §9.6), so a rejoining node deposes no leader. @default {true} */
   readonly preVote?: boolean;
   /**
+   * Whether a pre-candidate gives up when it grants a pre-vote to one with a longer log or a lower id.
+   * This prevents split votes where a message takes much of an election timeout.
+   *
+   * @default {false}
+   */
+  readonly breaksTies?: boolean;
+  /**
    * Enables CheckQuorum: a leader without quorum contact steps down (thesis §6.2), and voters in
    * contact with a leader grant no votes.
    *
@@ -88,6 +95,7 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   electionTimeoutMs: 1000,
   minTerm: 0,
   preVote: true,
+  breaksTies: false,
   checkQuorum: true,
   leaseReads: false,
   maxClockDrift: 0.1,

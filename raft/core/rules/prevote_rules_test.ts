@@ -253,3 +253,34 @@ describe("stepDown", () => {
     assertEquals(cluster.at("b").core.status.leader, "a");
   });
 });
+
+describe("two pre-candidates at once", () => {
+  function rolesAfterRace(breaksTies, longer) {
+    const cluster = new Cluster({ members: ["a", "b", "c"], options: { breaksTies } });
+    cluster.elect("a");
+    if (longer !== undefined) {
+      cluster.step("a", { type: "propose", proposal: 1, commands: [new Uint8Array(1)] });
+      cluster.deliver(cluster.network.find(({ type, to }) => type === "append" && to === longer));
+    }
+    cluster.network.length = 0;
+    for (const id of ["b", "c"]) cluster.step(id, { type: "campaign" });
+    for (
+      let hops = 0, next;
+      hops < 20 && (next = cluster.network.find(({ to }) => to !== "a"));
+      hops++
+    ) {
+      cluster.deliver(next);
+    }
+    return ["b", "c"].map((id) => cluster.at(id).core.status.role);
+  }
+
+  it("split the vote, unless ties are broken in favor of the lower id", () => {
+    assertEquals(rolesAfterRace(false), ["candidate", "candidate"]);
+    assertEquals(rolesAfterRace(true), ["leader", "follower"]);
+  });
+
+  it("elect the one with the longer log, whatever its id", () => {
+    assertEquals(rolesAfterRace(true, "b"), ["leader", "follower"]);
+    assertEquals(rolesAfterRace(true, "c"), ["follower", "leader"]);
+  });
+});
