@@ -33,6 +33,8 @@ export interface RaftOptions {
    * @default {true}
    */
   readonly checkQuorum?: boolean;
+  /** How much longer than T a leader waits for quorum contact. 0 or more. @default {0} */
+  readonly quorumGraceMs?: number;
   /**
    * Whether the leader serves reads under a lease, without a heartbeat round (thesis §6.4.1).
    * Requires `checkQuorum` and clocks within `maxClockDrift`. Every member must enable it with the
@@ -97,6 +99,7 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   preVote: true,
   breaksTies: false,
   checkQuorum: true,
+  quorumGraceMs: 0,
   leaseReads: false,
   maxClockDrift: 0.1,
   maxEntryBytes: 1024 * 1024,

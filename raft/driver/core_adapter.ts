@@ -33,7 +33,8 @@ export function createCore<Result>(
     heartbeatMs: options.heartbeatIntervalMs,
     learnerHeartbeatMs: options.learnerHeartbeatIntervalMs,
     minTerm: options.minTerm,
-    breaksTies: Reflect.get(options, SENDS_AT_ONCE) === true,
+    ...(Reflect.get(options, SENDS_AT_ONCE) &&
+      { breaksTies: true, quorumGraceMs: options.electionTimeoutMs }),
     electionTimeoutMs: options.electionTimeoutMs,
     leaseReads: options.leaseReads,
     maxClockDrift: options.maxClockDrift,

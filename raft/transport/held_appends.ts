@@ -13,9 +13,9 @@ import type { NodeId } from "../core/entry.ts";
 import type { AppendMessage } from "../core/message.ts";
 
 /**
- * An internal option of `RaftNode` that sends empty appends and leadership checks at once, and breaks
- * ties between pre-candidates. The control plane of a cluster commits rarely, and shares its event
- * loop with an application whose turns may be long.
+ * An internal option of `RaftNode` that sends empty appends and leadership checks at once, breaks
+ * ties between pre-candidates, and doubles a leader's wait for its quorum. The control plane of a
+ * cluster commits rarely, and shares its event loop with an application whose turns may be long.
  */
 export const SENDS_AT_ONCE: unique symbol = Symbol("sendsAtOnce");
 

@@ -86,7 +86,8 @@ export function leaderHeartbeat(s: RaftState): void {
 
 /** Steps down after an election timeout without quorum contact (thesis §6.2). */
 export function checkQuorum(s: RaftState): void {
-  const contact = s.tracker.quorum("contactAt") + s.settings.electionTimeoutMs;
+  const { electionTimeoutMs, quorumGraceMs } = s.settings;
+  const contact = s.tracker.quorum("contactAt") + electionTimeoutMs + quorumGraceMs;
   if (contact > s.now) s.quorumCheckAt = Math.min(contact, s.now + s.settings.electionTimeoutMs);
   else {
     s.counts.quorumsLost++;

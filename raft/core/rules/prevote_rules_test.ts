@@ -284,3 +284,18 @@ describe("two pre-candidates at once", () => {
     assertEquals(rolesAfterRace(true, "c"), ["follower", "leader"]);
   });
 });
+
+describe("quorumGraceMs", () => {
+  it("delays the end of a leadership without quorum contact", () => {
+    for (const quorumGraceMs of [0, 700]) {
+      const cluster = new Cluster({ members: ["a", "b", "c"], options: { quorumGraceMs } });
+      cluster.elect("a");
+      const { core } = cluster.at("a");
+      let nowMs = cluster.now;
+      for (let steps = 0; steps < 50 && core.status.role === "leader"; steps++) {
+        core.step({ type: "timeout" }, nowMs = core.deadline);
+      }
+      assertEquals(nowMs - cluster.now, 1_000 + quorumGraceMs);
+    }
+  });
+});
