@@ -93,7 +93,7 @@ export class MemberSession {
     this.#usualMs = this.grantedMs = usualLeaseMs(options.leaseMs, options.hasSlowHops === true);
     this.#lease = new SessionLease(this.#usualMs);
     this.#stateWatchdog = new StateWatchdog(options.leaseMs, options.clock.now());
-    this.#demand = new ExtensionDemand(options.leaseMs);
+    this.#demand = new ExtensionDemand(options.leaseMs, options.hasSlowHops);
     this.#started.promise.catch(() => {});
     options.turns.turnListeners.add((blockedMs) => this.#turned(blockedMs));
   }

@@ -145,6 +145,7 @@ export function raftSettings(options: RaftOptions = {}): RaftSettings {
   const check = (name: keyof RaftSettings, range: NumberRange) =>
     assertRange("use raft settings", name, settings[name], range);
   check("learnerHeartbeatMs", { min: 0 });
+  check("quorumGraceMs", { min: 0, below: Infinity });
   check("heartbeatMs", { min: 1, below: Infinity });
   if (
     !(settings.electionTimeoutMs > settings.heartbeatMs && settings.electionTimeoutMs < Infinity)

@@ -35,12 +35,15 @@ export function usualLeaseMs(leaseMs: number, hasSlowHops: boolean): number {
 /** A member's side: it decides when to ask for an extension. Times are monotonic. */
 export class ExtensionDemand {
   readonly #leaseMs: number;
+  readonly #minFactor: number;
   #slowTurnMs = -Infinity;
   #untilMs = -Infinity;
   #meanHopMs = 0;
 
-  constructor(leaseMs: number) {
+  /** @param hasSlowHops Whether an election's hops may take more turns than recent renewals show. */
+  constructor(leaseMs: number, hasSlowHops: boolean = false) {
     this.#leaseMs = leaseMs;
+    this.#minFactor = MIN_EXTENSION_FACTOR + (hasSlowHops ? 1 : 0);
   }
 
   /** Records a turn of the event loop. A single pause is no reason. @returns Whether the turn was slow. */
@@ -73,7 +76,7 @@ export class ExtensionDemand {
   /** The lease that a slow member asks for. It is a multiple of the configured one, since each new length costs a commit. */
   get extendedMs(): number {
     const needed = Math.ceil(HOPS_PER_LEASE * this.#meanHopMs / this.#leaseMs);
-    const lengthMs = Math.max(MIN_EXTENSION_FACTOR, needed) * this.#leaseMs;
+    const lengthMs = Math.max(this.#minFactor, needed) * this.#leaseMs;
     return Math.max(this.#leaseMs, Math.min(MAX_LEASE_MS, lengthMs));
   }
 }

@@ -105,3 +105,10 @@ describe("LeaseExtensions", () => {
     );
   });
 });
+
+describe("the least extension", () => {
+  it("is three leases, or four with slow hops", () => {
+    const extendedMs = (hasSlowHops) => new ExtensionDemand(2_500, hasSlowHops).extendedMs;
+    assertEquals([extendedMs(false), extendedMs(true)], [7_500, 10_000]);
+  });
+});
