@@ -33,7 +33,7 @@ export class DatabaseFaults implements Workload {
     this.model.onWrite = (writes) => {
       const rows = writes.flatMap(({ rows }) => rows);
       for (const { key } of rows) this.sentKeys.add(key);
-      this.invariants.sent(rows.length);
+      this.invariants.sent(writes);
     };
     if (world.chance(0.4)) this.keys.latencyMs = this.model.latencyMs = 10 * world.random();
     this.#replicas = world.chance(0.7) ? 3 : 1 + world.int(2);

@@ -48,9 +48,13 @@ export class DatabaseInvariants implements Workload {
     }
   }
 
-  /** Checks the size of a transaction. */
-  sent(rows: number): void {
+  /** Checks the size of a transaction, without each partition's last change, which cannot be split. */
+  sent(writes: readonly { readonly rows: readonly { readonly position: number }[] }[]): void {
     this.#world.count("transactions");
+    const rows = writes.flatMap(({ rows }) => {
+      const last = Math.max(...rows.map(({ position }) => position));
+      return rows.filter(({ position }) => position < last || position === 0);
+    }).length;
     if (rows > MAX_ROWS) this.#world.fail(`a transaction has ${rows} rows`);
   }
 
