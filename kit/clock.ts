@@ -50,7 +50,7 @@ export function systemClockOf(
   keepAlive: KeepAlive | undefined,
   timers: Timers = globalThis,
 ): Clock {
-  // Bun discards the compiled code that has read a property of `globalThis` whenever that gains another.
+  // Bun compiles the callers again and again if this reads `performance` through `timers`.
   const now = timers === globalThis ? () => performance.now() : () => timers.performance.now();
   return Object.freeze({
     now,

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
-import { SENDS_AT_ONCE } from "../../raft/transport/held_appends.ts";
+import { CONTROL_PLANE } from "../../raft/driver/control_plane.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
@@ -123,7 +123,7 @@ export class RaftGroup {
       clock: strategyOptions.turns, // safe, as the node serves no reads under a lease
       random,
       defer,
-      ...{ [SENDS_AT_ONCE]: true },
+      ...{ [CONTROL_PLANE]: true },
       // Raft warns about streams for old incarnations and departed members. Both are normal here.
       logger: {
         ...logger,

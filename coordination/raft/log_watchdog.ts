@@ -39,11 +39,8 @@ export class LogWatchdog {
     const isWaiting = role === "leader" && commitIndex < lastIndex && voters.length > 2;
     if (commitIndex !== this.#stuckIndex) this.#patienceMs = 2 * this.#leaseMs;
     const cutOff = voters.filter((id) => unreachable.includes(memberOfRaftId(id)));
-    const limitMs = 2 * cutOff.length > voters.length
-      ? this.#leaseMs
-      : holdsLease
-      ? Infinity
-      : this.#patienceMs;
+    let limitMs = holdsLease ? Infinity : this.#patienceMs;
+    if (2 * cutOff.length > voters.length) limitMs = this.#leaseMs;
     if (this.#uncommitted.tick(isWaiting ? [commitIndex] : [], nowMs, () => limitMs).length === 0) {
       return false;
     }

@@ -12,7 +12,7 @@ import type { OpenedLog } from "../log_store.ts";
 import { addressListProblem } from "../member_address.ts";
 import type { Founder, ResolvedRaftNodeOptions } from "../node/node_options.ts";
 import { crc32 } from "../../kit/machine_crc32.ts";
-import { SENDS_AT_ONCE } from "../transport/held_appends.ts";
+import { CONTROL_PLANE } from "./control_plane.ts";
 
 /** The maximum bytes that a session adds to a command. */
 export const COMMAND_OVERHEAD_BYTES = 512;
@@ -33,7 +33,7 @@ export function createCore<Result>(
     heartbeatMs: options.heartbeatIntervalMs,
     learnerHeartbeatMs: options.learnerHeartbeatIntervalMs,
     minTerm: options.minTerm,
-    ...(Reflect.get(options, SENDS_AT_ONCE) &&
+    ...(Reflect.get(options, CONTROL_PLANE) &&
       { breaksTies: true, quorumGraceMs: options.electionTimeoutMs }),
     electionTimeoutMs: options.electionTimeoutMs,
     leaseReads: options.leaseReads,

@@ -12,7 +12,7 @@ import type { Entry, NodeId, SnapshotMeta } from "../core/entry.ts";
 import type { OpenedLog } from "../log_store.ts";
 import type { ResolvedRaftNodeOptions } from "../node/node_options.ts";
 import { defaultRaftSettings } from "../core/options.ts";
-import { SENDS_AT_ONCE } from "../transport/held_appends.ts";
+import { CONTROL_PLANE } from "./control_plane.ts";
 import { RaftTransport } from "../transport/raft_transport.ts";
 import type { Forwarded } from "../wire/proposal_codec.ts";
 import { Announcer } from "./announcer.ts";
@@ -102,7 +102,7 @@ export class Engine<Result> {
     this.proposals = new Proposals({ ...options, feed, token });
     this.reads = new Reads({
       clock,
-      defer: Reflect.get(options, SENDS_AT_ONCE) ? microtask : defer,
+      defer: Reflect.get(options, CONTROL_PLANE) ? microtask : defer,
       feed,
       token,
       retryMs: electionTimeoutMs,
@@ -270,7 +270,7 @@ export class Engine<Result> {
       transport: withSecret(options, this.announcer),
       clock: options.clock,
       random: options.random,
-      ...(!Reflect.get(options, SENDS_AT_ONCE) && { defer: options.defer }),
+      ...(!Reflect.get(options, CONTROL_PLANE) && { defer: options.defer }),
       cluster: options.clusterName,
       id: options.id,
       address: options.address,

@@ -12,13 +12,6 @@
 import type { NodeId } from "../core/entry.ts";
 import type { AppendMessage } from "../core/message.ts";
 
-/**
- * An internal option of `RaftNode` that sends empty appends and leadership checks at once, breaks
- * ties between pre-candidates, and doubles a leader's wait for its quorum. The control plane of a
- * cluster commits rarely, and shares its event loop with an application whose turns may be long.
- */
-export const SENDS_AT_ONCE: unique symbol = Symbol("sendsAtOnce");
-
 /** Options of {@link HeldAppends}. */
 export interface HeldAppendsOptions {
   /** Schedules a callback in a later event loop turn. */

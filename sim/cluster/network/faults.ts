@@ -137,9 +137,7 @@ export class NetworkFaults implements Workload {
   }
 
   async #loseLargePackets(): Promise<void> {
-    const { all } = this.#checks;
-    const victim = this.#pick(all.filter((one) => one.weight > 0)),
-      others = all.filter((process) => process !== victim);
+    const [victim, others] = this.#pickVictim(() => true);
     const loseAt = (...ends: readonly Process[]) => {
       this.#dead.diesAt = ({ from, remoteAddr }, { length }) =>
         length > MTU_BYTES && ends.every(({ addr }) => addr === from || addr === remoteAddr);
@@ -190,10 +188,12 @@ export class NetworkFaults implements Workload {
   }
 
   #pickFollower(): readonly [Process, readonly Process[]] {
+    return this.#pickVictim((one) => !one.strategy!.controller!.self);
+  }
+
+  #pickVictim(isEligible: (process: Process) => boolean): readonly [Process, readonly Process[]] {
     const { all } = this.#checks;
-    const victim = this.#pick(
-      all.filter((one) => one.weight > 0 && !one.strategy!.controller!.self),
-    );
+    const victim = this.#pick(all.filter((one) => one.weight > 0 && isEligible(one)));
     return [victim, all.filter((one) => one !== victim)];
   }
 

@@ -1,0 +1,6 @@
+/**
+ * An internal option of `RaftNode` that sends empty appends and leadership checks at once, breaks
+ * ties between pre-candidates, and doubles a leader's wait for its quorum. The control plane of a
+ * cluster commits rarely, and shares its event loop with an application whose turns may be long.
+ */
+export const CONTROL_PLANE: unique symbol = Symbol("controlPlane");
