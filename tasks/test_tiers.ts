@@ -129,7 +129,7 @@ export function canDifferByRuntime(file: string): boolean {
 /** The tests of these modules exercise the runtime's own sockets, files and servers most directly. */
 const RUNTIME_LAYERS = /^(kit|raft|transport|tests\/embedding)\//;
 
-/** Whether CI runs a test file on only one of Bun and Node. These files take a third of its time. */
+/** Whether CI only samples a test file on Bun and Node. On both, these would take 10 minutes. */
 export function alternatesRuntimes(file: string): boolean {
   return !isQuick(file) && kindOf(file) === "io" && !RUNTIME_LAYERS.test(file);
 }

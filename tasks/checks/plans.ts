@@ -67,14 +67,14 @@ function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
 /**
  * The checks of every commit. `quick` holds the files that `deno task test` runs.
  *
- * @param seed Decides which half of the alternating batches runs on Bun, and which on Node.
+ * @param seed Decides which quarter of the alternating batches runs on Bun, and which on Node.
  */
 export function ciPlan(seed: number, options: { each: boolean } = { each: false }): Plan {
   const files = testFiles();
   const different = files.filter(canDifferByRuntime);
   const alternating = batchesOf(different.filter(alternatesRuntimes));
-  const share = (runtime: RuntimeName, parity: number): Job[] => {
-    const omitted = new Set(alternating.filter((_, i) => (seed + i) % 2 !== parity).flat());
+  const share = (runtime: RuntimeName, quarter: number): Job[] => {
+    const omitted = new Set(alternating.filter((_, i) => (seed + i) % 4 !== quarter).flat());
     return tests(runtime, different.filter((file) => !omitted.has(file)), options);
   };
   const last = `--release ${RELEASES.at(-1)!.name} --allow-shallow`;
@@ -93,7 +93,7 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
     static: staticJobs("background"),
     simulation: [task("background", "sim:ci")],
     node: share("node", 0),
-    bun: share("bun", 1),
+    bun: share("bun", 2),
     deno: tests("deno", files.filter((file) => !isQuick(file)), options),
     threaded: threaded("deno", files.filter((file) => THREADED_IN_CI.test(file))),
     quick: tests("deno", files.filter(isQuick), options),

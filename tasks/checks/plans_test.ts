@@ -6,7 +6,7 @@ import { needs } from "../../tests/_needs.ts";
 import { temporaryDirectory } from "../../tests/released/fixtures.ts";
 import { rotatingSample, sourceDigest } from "../checkout.ts";
 import { rootFolder, RUNTIMES } from "../runtimes.ts";
-import { canDifferByRuntime, kindOf, testFiles } from "../test_tiers.ts";
+import { alternatesRuntimes, canDifferByRuntime, kindOf, testFiles } from "../test_tiers.ts";
 import { ciPlan, type Plan, releasePlan } from "./plans.ts";
 
 const filesOn = ({ threaded: _, ...plan }: Plan, runtime: string) =>
@@ -29,17 +29,16 @@ describe("the plans", needs("read", "env"), () => {
     }
   });
 
-  it("run each file that can differ on Bun or Node in CI, and on both within two seeds", () => {
-    const [even, odd] = [ciPlan(0), ciPlan(1)];
-    const union = (...lists) => [...new Set(lists.flat())].sort();
-    const expected = testFiles().filter(canDifferByRuntime);
-    assertEquals(union(filesOn(even, "bun"), filesOn(even, "node")), expected);
-    assertEquals(filesOn(even, "bun"), filesOn(odd, "node"));
-    assertEquals(filesOn(even, "node"), filesOn(odd, "bun"));
-    assertEquals(
-      [even, odd].filter((plan) => filesOn(plan, "bun").includes("cli/up_test.ts")).length,
-      1,
-    );
+  it("run each file that can differ on Bun and Node in CI, a sampled one for one seed of four", () => {
+    const plans = [0, 1, 2, 3].map((seed) => ciPlan(seed));
+    const expected = testFiles().filter(canDifferByRuntime)
+      .flatMap((file) => Array(alternatesRuntimes(file) ? 1 : 4).fill(file));
+    for (const runtime of ["bun", "node"]) {
+      assertEquals(plans.flatMap((plan) => filesOn(plan, runtime)).sort(), expected);
+    }
+    const onBun = filesOn(plans[0], "bun").filter(alternatesRuntimes);
+    assert(onBun.length > 0);
+    assertEquals(filesOn(plans[0], "node").filter((file) => onBun.includes(file)), []);
   });
 
   it("run the jobs that write dist/ one at a time", async () => {
