@@ -53,3 +53,28 @@ describe("a leader whose commits have stopped", () => {
     assertEquals(idle.lead("bc", false), undefined);
   });
 });
+
+describe("a log whose disk has stopped", () => {
+  /** When it counts as hung within 20 s, and how many transfers the node has begun by then. */
+  function hang(status, leaseMs = LEASE_MS) {
+    let transfers = 0;
+    const transferLeadership = () => (transfers++, Promise.reject(new Error("no successor")));
+    const watchdog = new LogWatchdog({ status, transferLeadership }, leaseMs, 0);
+    for (let nowMs = 0; nowMs <= 20_000; nowMs += LEASE_MS / 4) {
+      if (watchdog.check(nowMs)) return { nowMs, transfers };
+    }
+  }
+  const follower = { role: "follower", durableIndex: 5, commitIndex: 5, lastIndex: 6 };
+
+  it("hangs after five seconds or a lease, whichever is longer", () => {
+    assertEquals(hang(follower), { nowMs: 5_000, transfers: 0 });
+    assertEquals(hang(follower, 8_000), { nowMs: 8_000, transfers: 0 });
+    assertEquals(hang({ ...follower, durableIndex: 6 }), undefined);
+  });
+
+  it("costs a leader its role only if the others commit without it", () => {
+    const leading = { ...follower, role: "leader" };
+    assertEquals(hang(leading), undefined);
+    assertEquals(hang({ ...leading, commitIndex: 6 }), { nowMs: 5_000, transfers: 1 });
+  });
+});
