@@ -292,6 +292,20 @@ describe("removal", () => {
   });
 });
 
+describe("a learner", () => {
+  it("does not campaign while a change of the voters is uncommitted", () => {
+    const cluster = withLeader(["a", "b", "c"], ["l"]);
+    change(cluster, "~l");
+    cluster.drain();
+    cluster.partition(["a", "l"], ["b", "c"]);
+    change(cluster, "-c");
+    cluster.drain();
+    const { core } = cluster.at("l");
+    assertEquals(core.status.isConfigCommitted, false);
+    assertEquals(of(cluster.step("l", { type: "campaign" }), "send"), []);
+  });
+});
+
 describe("a promoted learner", () => {
   it("can become leader", () => {
     const cluster = withLeader(["a", "b"], ["l"]);

@@ -283,6 +283,18 @@ describe("two pre-candidates at once", () => {
     assertEquals(rolesAfterRace(true, "b"), ["leader", "follower"]);
     assertEquals(rolesAfterRace(true, "c"), ["follower", "leader"]);
   });
+
+  it("yield to a higher id only if its log is ahead, and not once they are candidates", () => {
+    const roleAfter = (lastIndex, lastTerm, preVote = true) => {
+      const solo = new Solo({ options: { breaksTies: true, preVote } });
+      solo.step({ type: "campaign" });
+      solo.receive({ type: "vote", term: 5, lastIndex, lastTerm, preVote: true, transfer: false });
+      return solo.core.status.role;
+    };
+    assertEquals(roleAfter(1, 1), "preCandidate");
+    assertEquals([roleAfter(2, 1), roleAfter(1, 2)], ["follower", "follower"]);
+    assertEquals(roleAfter(2, 1, false), "candidate");
+  });
 });
 
 describe("quorumGraceMs", () => {
