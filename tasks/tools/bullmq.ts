@@ -50,6 +50,7 @@ export async function nestBullmq(project: Project): Promise<void> {
     class App {}
     const app = await NestFactory.create(App, { logger: ["error"] });
     await app.enableShutdownHooks().listen(process.env.PORT!, "127.0.0.1");
+    await app.get(Events).queueEvents.waitUntilReady();
     ${READY}`,
   );
   await compile(project, "main.ts");

@@ -8,7 +8,7 @@ import { ClusterError } from "../../../coordination/errors.ts";
 import { detached } from "../../../kit/context.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
-import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import { pause, pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { CommandResponse } from "../core/partition.ts";
 import type { Link } from "./link.ts";
 import { closedError, isMistake, isStopped, mayHaveRun, NoHostError } from "./request_errors.ts";
@@ -138,6 +138,7 @@ export class Channel {
     const sender = this.#sender ??= first.uniqueName();
     for (let isOpen = false;; failures++) {
       const link = this.#link();
+      const startEnded = link.startEnded?.aborted === false ? link.startEnded : undefined;
       const text = `[${batch.map(({ text, isSettled }) => isSettled ? NO_COMMAND : text)}]`;
       try {
         const request = { kind: "batch", text, isRead, sender, sequence } as const;
@@ -147,7 +148,12 @@ export class Channel {
         isOpen ||= !isRead && mayHaveRun(error);
         this.#fail(batch, error, isOpen);
         if (batch.every(({ isSettled }) => isSettled)) return [];
-        await link.waiting(pause(link.clock, Math.min(10 * 2 ** failures, MAX_BACKOFF_MS)));
+        const backoffMs = Math.min(10 * 2 ** failures, MAX_BACKOFF_MS);
+        await link.waiting(
+          startEnded
+            ? pauseAtMost(link.clock, backoffMs, startEnded)
+            : pause(link.clock, backoffMs),
+        );
         // The monotonic clock stands still while a machine sleeps.
         const ageMs = Math.max(link.clock.now() - startedMs, link.wallMs() - startedWallMs);
         if (isOpen && ageMs >= MAX_RETRY_AGE_MS) this.#fail(batch, error, true, true);

@@ -9,7 +9,7 @@ import { Pacer } from "../../../kit/scheduling/pacer.ts";
 import { Channels, Connection } from "./connection.ts";
 
 /** A worker and a producer that share a channel, whose requests go to `respond`. */
-function setUp(respond) {
+function setUp(respond, startEnded) {
   const time = new VirtualTime(), sim = new SimProcess(time), { clock } = sim, requests = [];
   const defer = (act) => time.defer(act);
   const link = {
@@ -18,6 +18,7 @@ function setUp(respond) {
     wallMs: () => sim.wallMs(),
     pacer: new Pacer({ clock, defer }),
     waiting: (promise) => promise,
+    startEnded,
     uniqueName: () => "sender",
     send: (_, request) => (requests.push(request), respond(request, clock)),
   };
@@ -51,6 +52,22 @@ describe("a channel of BullMQ's backend", () => {
       ["addJobs", "addLog"],
       [undefined, "addLog"],
     ]);
+  });
+
+  it("stops backing off when the member's start ends, but only once", async () => {
+    const start = new AbortController();
+    const { time, requests, worker } = setUp(
+      () => Promise.reject(new ClusterError("timeout", "not yet")),
+      start.signal,
+    );
+    worker.call("q", "announce", "id", "name", "host");
+    await time.advance(5_500);
+    const before = requests.length;
+    start.abort();
+    await time.advance(1);
+    assertEquals(requests.length, before + 1);
+    await time.advance(900);
+    assertEquals(requests.length, before + 1);
   });
 
   it("sends no write in the batch of an earlier announcement", async () => {

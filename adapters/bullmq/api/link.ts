@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { setMaxListeners } from "node:events";
 import process from "node:process";
 import type { ClusterClient } from "../../../client/client.ts";
 import type { ClientData } from "../../../client/data/open.ts";
@@ -36,6 +37,8 @@ export interface Link {
   readonly host: string;
   /** Lets virtual time pass while a promise is pending. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+  /** Aborts when the member's start ends, so that the calls that it refused need not back off. */
+  readonly startEnded?: AbortSignal | undefined;
   /** A name that nothing else in the cluster has. */
   uniqueName(): string;
   /** @param placement The key whose partition the request is for. */
@@ -49,19 +52,25 @@ export interface Link {
  */
 export function linkTo(host: BullmqHost): () => Link {
   let member: Cluster | undefined;
+  const start = new AbortController();
+  setMaxListeners(0, start.signal);
   let link = systemLink(() => {
     if (member !== undefined) assertNotClosed(internalsOf(member, ACTION), ACTION);
     throw new ClusterError("timeout", `Cannot ${ACTION} as the member has not started`);
-  });
+  }, start.signal);
   const fail = (cause: Error | undefined): void => {
     const error = new NoHostError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
     link = systemLink(() => Promise.reject(error));
+    start.abort();
   };
   const attach = (ready: Cluster | ClusterClient): void => {
     const send = senderOf(ready, ACTION);
-    if (send !== undefined) return void (link = clientLink(ready as ClusterClient, send));
+    if (send !== undefined) {
+      link = clientLink(ready as ClusterClient, send);
+      return start.abort();
+    }
     internalsOf(member = ready as Cluster, ACTION).assertConsensus(ACTION);
-    const use = () => whenStarted(member!, (started) => link = started);
+    const use = () => whenStarted(member!, start, (started) => link = started);
     // Virtual time would not wait for the import.
     const loading = preloadService();
     if (loading === undefined) use();
@@ -73,7 +82,7 @@ export function linkTo(host: BullmqHost): () => Link {
   return () => link;
 }
 
-function systemLink(send: Link["send"]): Link {
+function systemLink(send: Link["send"], startEnded?: AbortSignal): Link {
   const clock = systemClockOf(undefined, REAL_TIMERS);
   return {
     clock,
@@ -82,6 +91,7 @@ function systemLink(send: Link["send"]): Link {
     pacer: new Pacer({ clock, defer: nextTurn }),
     host: `client-${process.pid}`,
     waiting: (promise) => promise,
+    startEnded,
     uniqueName: () => crypto.randomUUID(),
     send,
   };
@@ -94,9 +104,9 @@ function clientLink(client: ClusterClient, send: ClientData["send"]): Link {
   });
 }
 
-function whenStarted(cluster: Cluster, use: (link: Link) => void): void {
-  const { onStart, running, waiting } = internalsOf(cluster, ACTION);
-  onStart((engine: Engine) =>
+function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link) => void): void {
+  const { early, onStart, running, waiting } = internalsOf(cluster, ACTION);
+  onStart((engine: Engine) => {
     use({
       clock: engine.clock,
       wallMs: engine.wallMs,
@@ -106,6 +116,7 @@ function whenStarted(cluster: Cluster, use: (link: Link) => void): void {
         return cluster.self.addr;
       },
       waiting,
+      startEnded: start.signal,
       uniqueName: () => engine.uniqueName(),
       send(placement, request) {
         if (running(ACTION).state.partitions.length === 0) {
@@ -113,6 +124,9 @@ function whenStarted(cluster: Cluster, use: (link: Link) => void): void {
         }
         return engine.connect(BULLMQ_CALLS).send(cluster.partition(placement), request);
       },
-    })
-  );
+    });
+    const end = () => start.abort();
+    if (early.isHolding) early.hold(end, undefined, Infinity).catch(end);
+    else end();
+  });
 }

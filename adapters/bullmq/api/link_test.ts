@@ -3,10 +3,11 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Queue, QueueEvents, Worker } from "bullmq";
 import { once } from "node:events";
 import { describe, it } from "node:test";
-import { Cluster } from "../../../cluster/mod.ts";
+import { Cluster, memory } from "../../../cluster/mod.ts";
 import { needs } from "../../../tests/_needs.ts";
 import { socketMonitor } from "../../../transport/liveness/socket_monitor.ts";
 import { bullmqBackend } from "../../bullmq.ts";
+import { preloadService } from "../engine/endpoint.ts";
 import { linkTo } from "./link.ts";
 
 const OPTIONS = { timeout: 10_000 };
@@ -34,6 +35,25 @@ describe("BullMQ on a member that never starts", needs("net", "env", "read", "sy
     await cluster.close();
     assertEquals((await added).code, "ECONNREFUSED");
     await Promise.all([worker.close(), queue.close()]);
+  });
+});
+
+describe("the end of a member's start", needs("net", "env", "read", "sys"), () => {
+  it("is signalled once it can serve a call, not when its engine starts", OPTIONS, async () => {
+    await preloadService();
+    await using cluster = new Cluster({ coordination: memory(), logger: false });
+    const joined = Promise.withResolvers();
+    const [direct, promised] = [cluster, joined.promise].map((host) => linkTo(host)().startEnded);
+    let partitions;
+    direct.addEventListener("abort", () => partitions = cluster.partitions.length);
+    await cluster.start();
+    assertEquals([partitions, promised.aborted], [64, false]);
+    joined.resolve(cluster);
+    await once(promised, "abort");
+  });
+
+  it("is signalled when a join fails", OPTIONS, async () => {
+    await once(linkTo(Promise.reject(new Error("no seeds")))().startEnded, "abort");
   });
 });
 
