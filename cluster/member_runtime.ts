@@ -65,7 +65,13 @@ export interface MemberRuntimeOptions extends Environment {
   readonly strategy: (
     calls: Pick<
       StrategyOptions,
-      "changed" | "sessionChanged" | "unreachable" | "fault" | "isOverloaded" | "handleRequest"
+      | "changed"
+      | "sessionChanged"
+      | "unreachable"
+      | "suspect"
+      | "fault"
+      | "isOverloaded"
+      | "handleRequest"
     >,
   ) => Strategy;
   /** A unique ID of this process, used to deduplicate store writes. */
@@ -148,6 +154,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       changed: (state) => this.#changed(state),
       sessionChanged: () => this.#sessionChanged(),
       unreachable: () => this.monitor.unreachable,
+      suspect: (member) => this.monitor.suspect(member),
       fault: () => application?.fault,
       isOverloaded: () => this.pacer.hasBacklog,
       handleRequest: (request) =>

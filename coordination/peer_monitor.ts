@@ -115,6 +115,11 @@ export class PeerMonitor {
     return this.#lasting;
   }
 
+  /** Sends a member large probes until it responds to one. */
+  suspect(member: MemberId): void {
+    this.#probes.suspect(member);
+  }
+
   /** A live member's latest report. Members of protocol level 1 send none. */
   reportOf(member: MemberId): MemberReport | undefined {
     return member === this.#context.local.member ? this.#own : this.#reports.get(member);

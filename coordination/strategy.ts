@@ -58,6 +58,8 @@ export interface StrategyOptions extends Environment {
   readonly hasSlowHops?: boolean;
   /** The live members that do not respond to this one. */
   readonly unreachable?: () => readonly MemberId[];
+  /** Makes a member count as unreachable unless it responds to a large probe. */
+  readonly suspect?: (member: MemberId) => void;
   /** Handles another member's {@link Strategy.request}. */
   readonly handleRequest: (request: unknown) => Promise<unknown>;
 }

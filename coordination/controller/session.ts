@@ -327,11 +327,12 @@ export class MemberSession {
   /** @returns Whether its disk hangs. */
   #checkLog(node: RaftNode<Outcome> | undefined): boolean {
     if (node === undefined) return false;
-    const { clock, leaseMs, unreachable, logger } = this.#options;
+    const { clock, leaseMs, unreachable, suspect, logger } = this.#options;
     if (this.#watchdog?.node !== node) this.#watchdog = new LogWatchdog(node, leaseMs, clock.now());
     if (this.#watchdog.checkCommits(unreachable?.() ?? [], this.holdsLease, clock.now())) {
       logger.warn(NO_COMMITS);
     }
+    for (const voter of this.#watchdog.suspects(clock.now())) suspect?.(voter);
     return this.#watchdog.check(clock.now());
   }
 

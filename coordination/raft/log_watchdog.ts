@@ -50,6 +50,16 @@ export class LogWatchdog {
     return true;
   }
 
+  /**
+   * The voters, if {@link checkCommits} has seen no commit for half a lease. Only Raft may have lost
+   * large packets to them, and their small probes would then keep them reachable.
+   */
+  suspects(nowMs: number): readonly MemberId[] {
+    const { commitIndex, config: { voters } } = this.node.status;
+    const sinceMs = this.#uncommitted.lastContactMs(commitIndex) ?? nowMs;
+    return nowMs - sinceMs >= this.#leaseMs / 2 ? voters.map(memberOfRaftId) : [];
+  }
+
   /** Whether the log hangs. If so, this node gives up the Raft leadership. Call it several times per lease. */
   check(nowMs: number): boolean {
     const { role, durableIndex, lastIndex, commitIndex } = this.node.status;

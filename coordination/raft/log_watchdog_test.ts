@@ -23,7 +23,7 @@ function leader(names = "abc") {
       if (check()) return status.role === "follower" && checks / 4;
     }
   }
-  return { status, lead };
+  return { status, lead, suspects: () => watchdog.suspects(nowMs) };
 }
 
 describe("a leader whose commits have stopped", () => {
@@ -43,6 +43,15 @@ describe("a leader whose commits have stopped", () => {
     assertEquals([lead("", false), lead("", false), lead("", false)], [2, 4, 8]);
     status.commitIndex++;
     assertEquals(lead("", false), 2);
+  });
+
+  it("suspects the voters from half a lease on, until it commits", () => {
+    const { status, lead, suspects } = leader(), seen = [];
+    lead("", true, () => {
+      seen.push(suspects().join());
+      if (seen.length === 4) status.commitIndex = status.lastIndex;
+    });
+    assertEquals(seen.slice(0, 6), ["", "", "a~1,b~1,c~1", "a~1,b~1,c~1", "", ""]);
   });
 
   it("is not one that commits slowly, or has nothing to commit", () => {

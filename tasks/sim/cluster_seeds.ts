@@ -12,7 +12,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   lasting: [5013, 5029],
   limits: [11020071],
   members: [1276, 2611],
-  network: [8210058, 8210164, 9203235, 9203239],
+  network: [8210058, 8210164, 9203235, 9203239, 880643122],
   overload: [16, 11001019, 11008035],
   postgres: [424416, 424621],
   rollback: [413767, 1018980698],
@@ -23,7 +23,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
-  network: { "backoff-too-long": 9203239 },
+  network: { "backoff-too-long": 9203239, "stuck-controller-trusts-small-probes": 880643122 },
   rollback: {
     "restored-leader-truncates": 413767,
     "rewound-leader-wins": 153,

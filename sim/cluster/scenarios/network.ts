@@ -46,6 +46,14 @@ const bugs: readonly ClusterBug[] = [
     trips: "large packets",
   },
   {
+    ...bug(
+      "stuck-controller-trusts-small-probes",
+      "A controller whose entries are lost sends the voters no large probes.",
+      ["coordination/controller/session.ts", "suspect?.(voter);", "void voter;"],
+    ),
+    trips: "large packets",
+  },
+  {
     ...bug("renewal-hint-dropped", "A rebooted member renews only once the leader reaches it.", [
       "coordination/raft/controller_client.ts",
       "isRenewedByHint ? hint : undefined",
