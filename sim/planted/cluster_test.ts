@@ -1,12 +1,22 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { readdir, readFile } from "node:fs/promises";
+import module from "node:module";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { scenarioNamed } from "../cluster/scenario.ts";
 import { clusterBugs } from "./cluster.ts";
 import { plantInCluster } from "./load.ts";
 import { patched } from "./patch.ts";
+
+function assertParses(source, name) {
+  try {
+    if (globalThis.Bun) new Bun.Transpiler({ loader: "ts" }).transformSync(source);
+    else module.stripTypeScriptTypes(source);
+  } catch (cause) {
+    throw new SyntaxError(`the patches of ${name} break the syntax`, { cause });
+  }
+}
 
 describe("planted bugs of clusters", needs("read", "write"), () => {
   it("apply to the source and have unique names in every scenario", async () => {
@@ -15,9 +25,15 @@ describe("planted bugs of clusters", needs("read", "write"), () => {
       if (file.endsWith("_test.ts")) continue;
       const { bugs = [] } = await scenarioNamed(file.replace(".ts", ""));
       assert(bugs.length > 0, file);
-      for (const patch of bugs.flatMap(({ patches }) => patches)) {
-        const source = await readFile(new URL(patch.file, root), "utf8");
-        assertNotEquals(patched(source, patch), source);
+      for (const { name, patches } of bugs) {
+        const sources = new Map();
+        for (const patch of patches) {
+          const source = sources.get(patch.file) ??
+            await readFile(new URL(patch.file, root), "utf8");
+          sources.set(patch.file, patched(source, patch));
+          assertNotEquals(sources.get(patch.file), source);
+        }
+        for (const source of sources.values()) assertParses(source, name);
       }
       assertEquals(new Set(bugs.map(({ name }) => name)).size, bugs.length);
     }

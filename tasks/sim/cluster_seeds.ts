@@ -23,7 +23,11 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
-  network: { "backoff-too-long": 9203239, "stuck-controller-trusts-small-probes": 880643122 },
+  network: {
+    "backoff-too-long": 9203239,
+    "stuck-controller-trusts-small-probes": 880643122,
+    "wrong-end-stays-quarantined": 427,
+  },
   rollback: {
     "restored-leader-truncates": 413767,
     "rewound-leader-wins": 153,

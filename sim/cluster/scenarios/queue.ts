@@ -108,7 +108,11 @@ export const scenario: Scenario = {
     bug(
       "failure-not-counted",
       "A failure on a member that is not closing returns the task without counting the attempt.",
-      [WORKER, "if (this.#isShuttingDown ||", "if (number === 1 && token % 2 === 0) return"],
+      [
+        WORKER,
+        "if (this.#isShuttingDown ||",
+        "if ((number === 1 && token % 2 === 0) || this.#isShuttingDown ||",
+      ],
     ),
     bug(
       "failure-taken-for-crash",
