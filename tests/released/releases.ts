@@ -15,6 +15,7 @@ export const RELEASES: readonly Release[] = [
   { name: "0.2.0", commit: "7b41f67c6d4c37c699b2ed0ba976c2b3873bb81d", protocol: 2 },
   { name: "0.3.0", commit: "faa91c39971514e47f059ac67a6c9065b2b60d81", protocol: 3 },
   { name: "0.4.0", commit: "10ed04e139972176d50ae3f1f35421427ccfe457", protocol: 4 },
+  { name: "0.5.0", commit: "6f430764b4362729aeee89ffb87dab903af44609", protocol: 5 },
 ];
 
 /** The fixtures in `stored/`, each with the lowest protocol that can write it. */
