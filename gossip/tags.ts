@@ -5,7 +5,7 @@
  */
 import { shown } from "../kit/pure/words.ts";
 import type { Tags } from "../shard/peer.ts";
-import { utf8Length } from "./scuttlebutt/wire/lengths.ts";
+import { utf8Length } from "../kit/pure/utf8_length.ts";
 
 /** Maximum size of a node's tags as JSON, in bytes of UTF-8. Serf has the same limit. */
 export const MAX_TAGS_BYTES = 512;

@@ -1,7 +1,7 @@
 import type { GossipContext } from "../strategy.ts";
 import { parseAddress } from "../swim/members/address.ts";
 import { MAX_LABEL_BYTES } from "./wire/codec.ts";
-import { utf8Length } from "./wire/lengths.ts";
+import { utf8Length } from "../../kit/pure/utf8_length.ts";
 
 /** @throws {RangeError} When a field of the context is invalid; the message names it. */
 export function checkContext({ name, address, clusterName, generation }: GossipContext): void {

@@ -3,6 +3,10 @@
  *
  * @module
  */
+import { utf8Length } from "../../kit/pure/utf8_length.ts";
+
+/** The largest encoded change. With its headers it fits the largest message that any release accepts. */
+export const MAX_CHANGE_BYTES: number = 160 * 1024 * 1024 - 64 * 1024;
 
 /** In place of a value: the write changes only the expiry time. */
 export const KEEP_VALUE = 0;
@@ -50,6 +54,28 @@ export function bytesOfChange({ writes, result }: Pick<Change, "writes" | "resul
   let bytes = 160 + (result?.length ?? 0);
   for (const write of writes) bytes += 64 + write[0].length + (write[1] || "").length;
   return bytes;
+}
+
+/** Whether the writes and the result of a change take at most `maxBytes` in a message. */
+export function fitsMessage(
+  change: Pick<Change, "writes" | "result">,
+  maxBytes: number = MAX_CHANGE_BYTES,
+): boolean {
+  // No character takes more than three bytes, so only a large change is measured.
+  if (3 * bytesOfChange(change) <= maxBytes) return true;
+  let bytes = encodedBytesOf(change.result);
+  for (const [key, text, expiresAtMs] of change.writes) {
+    bytes += encodedBytesOf(key) + encodedBytesOf(text) + (expiresAtMs === undefined ? 1 : 8);
+    if (bytes > maxBytes) return false;
+  }
+  return bytes <= maxBytes;
+}
+
+/** Short ASCII has a header of one byte, and a string with a lone surrogate is sent as UTF-16. */
+function encodedBytesOf(text: unknown): number {
+  if (typeof text !== "string") return 1;
+  const bytes = text.isWellFormed() ? utf8Length(text) : 2 * text.length;
+  return bytes + (bytes === text.length && bytes <= 40 ? 1 : 5);
 }
 
 /** Negative when `a` comes before `b`. */

@@ -1,4 +1,4 @@
-import { bytesOfChange, type Change, type RequestId, resultOf } from "./change.ts";
+import { bytesOfChange, type Change, fitsMessage, type RequestId, resultOf } from "./change.ts";
 import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
 import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
@@ -34,6 +34,8 @@ export interface Limits {
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
   /** Why the data of this key's namespace must not grow. */
   refuseGrowth(key: string): Refused | undefined;
+  /** Of an encoded change. @default {MAX_CHANGE_BYTES} */
+  readonly maxChangeBytes?: number;
   readonly hasDiskFailed: boolean;
   /** False at protocol level 1, whose changes have no `result`. */
   readonly storesResults: boolean;
@@ -235,7 +237,7 @@ export class Executor<Caller> {
     return index > this.#tail.replica.log.commitIndex ? index : 0;
   }
 
-  /** Checks the limits first, since a procedure cannot undo its evaluation. */
+  /** The one path of procedures into the log. They cannot undo an evaluation, so all limits but its size come first. */
   #call({ operation, caller }: ClientRequest<Caller>, now: Now): void {
     const { limits } = this.#options;
     const { key, text, argument, request, stamp } = operation;
@@ -249,11 +251,18 @@ export class Executor<Caller> {
       procedure.refused?.(operation);
       return this.#respond(caller, refusal, 0);
     }
-    const { writes, result = null } = procedure.call(operation, now, full !== undefined);
+    let outcome = procedure.call(operation, now, full !== undefined);
+    if (!fitsMessage(outcome, limits.maxChangeBytes)) {
+      this.procedures.delete(namespaceOf(key));
+      // The failure is logged, or a delayed attempt could succeed after its sender has moved on.
+      outcome = { writes: [], result: procedure.abort(operation) };
+    }
+    const { writes, result = null } = outcome;
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
     this.#lastCallIndex = position;
     if (stamp !== undefined) this.#order.markAppended(stamp);
-    this.#respond(caller, done(this.#responseTo(operation, result), position, epoch), position);
+    const response = result === null ? null : procedure.respond(operation, result);
+    this.#respond(caller, done(response, position, epoch), position);
   }
 
   #responseTo(operation: Operation, result: string | null): string | null {

@@ -12,8 +12,16 @@ export const NEEDS_BUDGET = 1;
 
 /** Evaluates `call` and `query` on one leader, against the end of its log. */
 export interface Procedure {
-  /** The outcome is always appended, so the procedure may update its own indexes. */
+  /** The procedure may update its own indexes: the outcome is appended, or {@link abort} follows. */
   call(operation: Operation, now: Now, isFull: boolean): Outcome;
+  /**
+   * The outcome of the last call is too large to replicate. None of its writes is appended, and the
+   * executor has removed the procedure, whose indexes are now wrong. Its owner must load another, as
+   * a new leader does.
+   *
+   * @returns The result that is logged instead. It must lead the sender to an end, not to the same call.
+   */
+  abort(operation: Operation): string;
   /** Reports a call that a limit has refused. */
   refused?(operation: Operation): void;
   /** Whether a call with {@link NEEDS_BUDGET} would take more memory. If not, a full member accepts it. */

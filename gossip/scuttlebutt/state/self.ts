@@ -13,7 +13,7 @@ import { maxTombstones, type ScuttlebuttSettings } from "../options.ts";
 import { NodeRecord } from "./record.ts";
 import type { Turn } from "../turn.ts";
 import { MAX_KEY_BYTES } from "../wire/body.ts";
-import { utf8Length } from "../wire/lengths.ts";
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 
 /** Maximum generation increases per {@link RAISES_MS}. */
 const MAX_RAISES = 3;

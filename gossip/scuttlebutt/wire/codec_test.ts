@@ -15,7 +15,8 @@ import {
 import { crc32c } from "./crc32c.ts";
 import { DecodeError } from "./decode_error.ts";
 import { clusterTag, writeHeader } from "./frame.ts";
-import { encodedLength, HEADER_BYTES, utf8Length, varintLength } from "./lengths.ts";
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
+import { encodedLength, HEADER_BYTES, varintLength } from "./lengths.ts";
 import { StreamReader } from "./stream_reader.ts";
 import { packetArbitrary, streamArbitrary } from "../tests/_harness_arbitraries.ts";
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { Block, DigestEntry, Packet, Prefix, StreamMessage } from "../messages.ts";
 import type { Entry } from "../state/model.ts";
 
@@ -14,21 +15,6 @@ export function varintLength(value: number): number {
   let length = 1;
   for (let beyond = 0x80; value >= beyond; beyond *= 0x80) length++;
   return length;
-}
-
-/** Returns the UTF-8 size of a string. A lone surrogate counts as its replacement, U+FFFD. */
-export function utf8Length(text: string): number {
-  let bytes = text.length;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit < 0x80) continue;
-    if (unit < 0x800) bytes += 1;
-    else if (unit >= 0xd800 && unit <= 0xdbff && isLow(text.charCodeAt(i + 1))) {
-      bytes += 2; // two units, four bytes
-      i++;
-    } else bytes += 2;
-  }
-  return bytes;
 }
 
 /** Returns the size of a length-prefixed string. */
@@ -113,8 +99,4 @@ export function deltaLength(delta: readonly Block[]): number {
 function sectionLength(digest: readonly DigestEntry[]): number {
   const bytes = digestLength(digest);
   return varintLength(bytes) + bytes;
-}
-
-function isLow(unit: number): boolean {
-  return unit >= 0xdc00 && unit <= 0xdfff;
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Outcome } from "../../../store/core/evaluate.ts";
@@ -365,8 +366,4 @@ function retryDelayMs(backoffMs: number, attempt: number, token: number): number
   const limitMs = Math.max(MAX_BACKOFF_MS, backoffMs);
   const jitter = (Math.imul(token, 0x9e3779b1) >>> 0) / 2 ** 33;
   return Math.ceil(Math.min(backoffMs * 2 ** Math.min(attempt - 1, 32), limitMs) * (1 - jitter));
-}
-
-function utf8Length(text: string): number {
-  return /^[\0-\x7f]*$/.test(text) ? text.length : new TextEncoder().encode(text).length;
 }

@@ -11,8 +11,8 @@ function tripping(trips: string, ...planted: Parameters<typeof bug>): ClusterBug
 export const bullmqBugs: readonly ClusterBug[] = [
   tripping("was lost", "batch-acknowledged-early", "A leader responds before the commit.", [
     "store/core/executor.ts",
-    "result), position, epoch), position);",
-    "result), position, epoch), 0);",
+    "done(response, position, epoch), position);",
+    "done(response, position, epoch), 0);",
   ]),
   tripping("exists in part", "refused-flow-kept", "The jobs before a refused one are added.", [
     "adapters/bullmq/core/add.ts",

@@ -17,8 +17,8 @@ export const scenario: Scenario = {
       "A leader responds to a queue's command before it is committed.",
       [
         "store/core/executor.ts",
-        "result), position, epoch), position);",
-        "result), position, epoch), 0);",
+        "done(response, position, epoch), position);",
+        "done(response, position, epoch), 0);",
       ],
     ),
     bug(

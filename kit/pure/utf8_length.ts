@@ -1,0 +1,15 @@
+/** A search skips ASCII many times faster than a loop. */
+const NOT_ASCII = /[\x80-\uffff]/;
+
+/** Returns the UTF-8 size of a string. A lone surrogate counts as its replacement, U+FFFD. */
+export function utf8Length(text: string): number {
+  let bytes = text.length;
+  for (let i = text.search(NOT_ASCII); i >= 0 && i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit < 0x80) continue;
+    bytes += unit < 0x800 ? 1 : 2;
+    // A surrogate pair has two units and four bytes.
+    if ((unit & 0xfc00) === 0xd800 && (text.charCodeAt(i + 1) & 0xfc00) === 0xdc00) i++;
+  }
+  return bytes;
+}
