@@ -204,6 +204,7 @@ import "../messaging/channel/engine/outbox_test.ts";
 import "../messaging/channel/engine/wire_test.ts";
 import "../messaging/queue/api/keys_test.ts";
 import "../messaging/queue/api/lookup_test.ts";
+import "../messaging/queue/api/oversized_test.ts";
 import "../messaging/queue/api/queue_test.ts";
 import "../messaging/queue/core/claim_leases_test.ts";
 import "../messaging/queue/core/commands_test.ts";

@@ -60,6 +60,8 @@ export interface Step {
   /** From protocol level 5. */
   readonly acceptsFinalReports: boolean;
   readonly isFull: boolean;
+  /** Limits the tasks that `claim`, `expire` and `recover` change. @default {Infinity} */
+  readonly maxTasks?: number;
   /** Selects the claims that `recover` ends. @default {all} */
   readonly isAbandoned?: (claim: Claim) => boolean;
 }
@@ -125,10 +127,7 @@ export class PartitionQueues {
         for (const report of command.reports) this.#report(index, report, step);
         return;
       case "expire":
-        for (let left = MAX_EXPIRED; left > 0 && index.nextExpiryMs <= step.wallMs; left--) {
-          this.#delete(index, index.oldestFailed!);
-        }
-        return;
+        return this.#expire(index, step);
       case "cancel":
         for (const task of index.active.get(command.session) ?? []) {
           if (task.claim![1] === command.id) this.#release(index, task);
@@ -215,7 +214,8 @@ export class PartitionQueues {
     const { rate, keepResultMs } = index.policy;
     const limited = rate && new Set<KeyLine>();
     index.promote(step.wallMs, MAX_CLAIM);
-    for (let bytes = 0; tasks.length < Math.min(limit, MAX_CLAIM) && bytes < MAX_CLAIM_BYTES;) {
+    const maxTasks = Math.min(limit, MAX_CLAIM, step.maxTasks ?? Infinity);
+    for (let bytes = 0; tasks.length < maxTasks && bytes < MAX_CLAIM_BYTES;) {
       const task = index.next(scope);
       if (task === undefined) break;
       bytes += task.bytes;
@@ -265,11 +265,16 @@ export class PartitionQueues {
     this.#save(index, task);
   }
 
+  #expire(index: TaskIndex, { wallMs, maxTasks = Infinity }: Step): void {
+    let left = Math.min(MAX_EXPIRED, maxTasks);
+    while (left-- > 0 && index.nextExpiryMs <= wallMs) this.#delete(index, index.oldestFailed!);
+  }
+
   #recover(index: TaskIndex, session: number, step: Step): void {
     const abandoned = index.active.get(session)?.values().filter(({ claim }) =>
       step.isAbandoned?.(claim!) ?? true
     );
-    for (const task of abandoned?.take(MAX_RECOVERED) ?? []) {
+    for (const task of abandoned?.take(Math.min(MAX_RECOVERED, step.maxTasks ?? Infinity)) ?? []) {
       this.#crash(index, task, session >= MIN_CLIENT_SESSION ? STALLED : CRASHED, step);
     }
   }

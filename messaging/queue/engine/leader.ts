@@ -14,8 +14,9 @@ import { namespaceOf, TASKS } from "../../../store/core/keys.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { type Loads, loadsOf } from "../../../jobs/engine/loads.ts";
-import { type Command, decodeCommand, type Query } from "../core/commands.ts";
+import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";
 import { loadTasks } from "../core/load.ts";
+import { abortedResultOf, smallerReports } from "../core/oversized.ts";
 import { PartitionQueues } from "../core/partition_queues.ts";
 import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
 import { stateKey, taskKey, type TaskState } from "../core/records.ts";
@@ -24,6 +25,7 @@ import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
 import { ENDED, ResultWaiters, type TaskAddress } from "./results.ts";
+import { isOutage } from "./responses.ts";
 import { sendCommand } from "./send.ts";
 import { traceOf, withoutMessage } from "./trace.ts";
 import { Watches } from "./watches.ts";
@@ -41,6 +43,8 @@ interface Led {
   queues: PartitionQueues | undefined;
   /** The queues with an `expire` in flight. */
   readonly expiring: Set<string>;
+  /** 1 once a step that takes as many tasks as it can was too large to replicate. */
+  readonly maxTasks: number;
 }
 
 /** For `queueLeaderOf`. */
@@ -112,8 +116,11 @@ class Leader implements QueueLeader {
 
   update(partition: number): void {
     const leader = this.#context.data.leaderOf(partition);
+    if (this.#led.get(partition)?.leader !== leader) this.#reload(partition, leader, Infinity);
+  }
+
+  #reload(partition: number, leader: PartitionLeader | undefined, maxTasks: number): void {
     const before = this.#led.get(partition);
-    if (before?.leader === leader) return;
     this.#led.delete(partition);
     this.#recovery.delete(partition);
     for (const queue of before?.queues?.indexes.keys() ?? []) {
@@ -121,22 +128,28 @@ class Leader implements QueueLeader {
     }
     if (before?.queues?.indexes.size) this.#waiters.checkAll();
     if (leader === undefined) return;
-    const led = { partition, leader, queues: undefined, expiring: new Set<string>() };
+    const led = { partition, leader, queues: undefined, expiring: new Set<string>(), maxTasks };
     this.#led.set(partition, led);
-    detached(() => this.#load(led)).catch((error) =>
+    // After an abort, the same leader may have commands that are not committed yet.
+    const lastIndex = before?.leader === leader ? leader.replica.log.lastIndex : 0;
+    detached(() => this.#load(led, lastIndex)).catch((error) =>
       this.#context.logger.error("a partition's tasks could not be loaded", { partition, error })
     );
   }
 
-  #isCurrent({ leader }: Led): boolean {
-    return !leader.core.isClosed && !this.#closed.signal.aborted;
+  #isCurrent(led: Led): boolean {
+    return this.#led.get(led.partition) === led && !led.leader.core.isClosed &&
+      !this.#closed.signal.aborted;
   }
 
   /** Until this ends the partition refuses commands, so its committed entries show the end of its log. */
-  async #load(led: Led): Promise<void> {
+  async #load(led: Led, lastIndex: number): Promise<void> {
     const { partition, leader } = led;
     const context = this.#context;
-    while (await context.data.lead(partition, leader.epoch) !== leader) {
+    const { log } = leader.replica;
+    while (
+      await context.data.lead(partition, leader.epoch) !== leader || log.commitIndex < lastIndex
+    ) {
       if (!this.#isCurrent(led)) return;
       await pauseAtMost(context.clock, RETRY_MS, this.#closed.signal);
     }
@@ -146,7 +159,7 @@ class Leader implements QueueLeader {
       policiesOf(context).recordOf,
     );
     await this.#loads.run(loadTasks(leader.replica.entries, queues), () => this.#isCurrent(led));
-    if (!this.#isCurrent(led) || this.#led.get(partition) !== led) return;
+    if (!this.#isCurrent(led)) return;
     led.queues = queues;
     leader.core.executor.procedures.set(namespaceOf(TASKS), this.#procedureOf(led, queues));
     for (const queue of queues.indexes.keys()) this.#publish(led, queue);
@@ -170,6 +183,7 @@ class Leader implements QueueLeader {
           marksSuspects: hasFeature(data, "suspectTasks"),
           acceptsFinalReports: hasFeature(data, "unrecoverableErrors"),
           isFull,
+          maxTasks: led.maxTasks,
           isAbandoned,
         });
         this.#publish(led, command.queue);
@@ -177,6 +191,7 @@ class Leader implements QueueLeader {
         this.#waiters.written(outcome.writes);
         return outcome;
       },
+      abort: ({ text }) => this.#abort(led, decodeCommand(text!) as Command),
       grows({ text }) {
         const command = decodeCommand(text ?? "");
         return command?.type === "add" ? queues.grows(command) : command?.type === "addBatch";
@@ -202,6 +217,25 @@ class Leader implements QueueLeader {
         return index && isQuery(query) ? JSON.stringify(evaluateQuery(tail, index, query)) : null;
       },
     };
+  }
+
+  #abort({ partition, leader, maxTasks }: Led, command: Command): string {
+    const { type, queue } = command;
+    this.#context.logger.warn("a queue's command was too large to replicate", { queue, type });
+    const isDivisible = type === "claim" || type === "expire" || type === "recover";
+    this.#reload(partition, leader, isDivisible ? 1 : maxTasks);
+    for (const report of type === "report" ? smallerReports(command.reports) : []) {
+      void detached(() => this.#repeat(partition, queue, report));
+    }
+    return JSON.stringify(abortedResultOf(command));
+  }
+
+  /** If this member stops first, the next leader finds that no worker holds the claim. */
+  async #repeat(partition: number, queue: string, report: Report): Promise<void> {
+    const command = { type: "report", queue, reports: [report] } as const;
+    do await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal); while (
+      await sendCommand(this.#context, partition, command).then(() => false, isOutage)
+    );
   }
 
   #ended(task: TaskAddress): boolean | Promise<boolean> {
