@@ -63,12 +63,13 @@ export class ChangeLog {
     return position >= this.#trimmedIndex;
   }
 
-  /** The changes after a position, until they exceed `maxBytes`. */
+  /** The changes after a position, until they exceed `maxBytes`. A larger one comes alone, as it may fill a message. */
   after(position: number, maxBytes: number): readonly Change[] {
     assert(this.reaches(position), "the requested changes are retained");
     const start = position - this.#trimmedIndex;
     let end = start;
     for (let bytes = 0; end < this.#sizes.size && bytes < maxBytes;) {
+      if (end > start && this.#sizes.at(end)! > maxBytes) break;
       bytes += this.#sizes.at(end++)!;
     }
     const changes = this.#changes.slice(start, end);

@@ -27,6 +27,7 @@ export class Entries {
   readonly #groups = new Map<string, Set<string>>();
   readonly #usage: Usage;
   readonly #queueBytes: QueueBytes;
+  readonly #bullmqBytes: QueueBytes;
   readonly #hash: KeyHash;
   readonly #views = new Set<PointInTime>();
   #lastTable: Table | undefined;
@@ -35,7 +36,8 @@ export class Entries {
 
   constructor(usage: Usage, hash: KeyHash) {
     this.#usage = usage;
-    this.#queueBytes = new QueueBytes(usage);
+    this.#queueBytes = new QueueBytes(usage.queues);
+    this.#bullmqBytes = new QueueBytes(usage.bullmqQueues);
     this.prefixIndexes = new PrefixIndexes(usage, hash);
     this.#hash = hash;
   }
@@ -136,10 +138,14 @@ export class Entries {
       this.#queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       return this.#addIndexBytes(indexBytes);
     }
-    if (table.size !== size) {
-      if (!isGrouped(key)) this.prefixIndexes.update(table, key, table.size > size);
-      else if (table.prefix !== BULLMQ_NAMESPACE) this.#index(key, table.size - size);
-      else this.#usage.add(table.prefix, (table.size - size) * BULLMQ_INDEX_BYTES);
+    if (isGrouped(key) && table.prefix === BULLMQ_NAMESPACE) {
+      const indexBytes = (table.size - size) * BULLMQ_INDEX_BYTES;
+      this.#usage.add(table.prefix, indexBytes);
+      this.#bullmqBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
+      this.#usage.bullmqReplicas += Math.sign(table.size) - Math.sign(size);
+    } else if (table.size !== size) {
+      if (isGrouped(key)) this.#index(key, table.size - size);
+      else this.prefixIndexes.update(table, key, table.size > size);
     }
     if (table.size > 0) return;
     this.tables.delete(table.prefix);
@@ -151,6 +157,8 @@ export class Entries {
     for (const table of this.tables.values()) this.#usage.add(table.prefix, -bytesOf(table));
     this.#addIndexBytes(-this.#indexBytes);
     this.#queueBytes.clear();
+    this.#bullmqBytes.clear();
+    if (this.tables.has(BULLMQ_NAMESPACE)) this.#usage.bullmqReplicas--;
     this.prefixIndexes.clear();
     this.tables.clear();
     this.#groups.clear();

@@ -1,5 +1,5 @@
 import { queueOf } from "./keys.ts";
-import type { SharedBytes, Usage } from "./usage.ts";
+import type { QueueUsage, SharedBytes } from "./usage.ts";
 
 interface Counter {
   readonly queue: string;
@@ -9,12 +9,12 @@ interface Counter {
 
 /** Counts the memory of each queue in one replica. Consecutive writes of a queue need no lookup. */
 export class QueueBytes {
-  readonly #usage: Usage;
+  readonly #usage: QueueUsage;
   readonly #counters = new Map<string, Counter>();
   /** The only counter that is kept at 0. */
   #last: Counter | undefined;
 
-  constructor(usage: Usage) {
+  constructor(usage: QueueUsage) {
     this.#usage = usage;
   }
 
@@ -36,7 +36,7 @@ export class QueueBytes {
   #select(queue: string): Counter {
     if (this.#last?.bytes === 0) this.#close(this.#last);
     this.#last = this.#counters.get(queue) ??
-      { queue, shared: this.#usage.openQueue(queue), bytes: 0 };
+      { queue, shared: this.#usage.open(queue), bytes: 0 };
     this.#counters.set(queue, this.#last);
     return this.#last;
   }
@@ -44,6 +44,6 @@ export class QueueBytes {
   #close({ queue, shared, bytes }: Counter): void {
     shared.bytes -= bytes;
     this.#counters.delete(queue);
-    this.#usage.closeQueue(queue);
+    this.#usage.close(queue);
   }
 }

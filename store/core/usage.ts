@@ -12,6 +12,26 @@ export interface SharedBytes {
   replicas: number;
 }
 
+/** The memory of each queue of one kind, over all replicas of a member. */
+export class QueueUsage {
+  readonly #queues = new Map<string, SharedBytes>();
+
+  get all(): ReadonlyMap<string, Readonly<SharedBytes>> {
+    return this.#queues;
+  }
+
+  /** The counter that a replica adds a queue's bytes to, until {@link close}. */
+  open(queue: string): SharedBytes {
+    const shared = this.#queues.get(queue) ?? { bytes: 0, replicas: 0 };
+    if (shared.replicas++ === 0) this.#queues.set(queue, shared);
+    return shared;
+  }
+
+  close(queue: string): void {
+    if (--this.#queues.get(queue)!.replicas === 0) this.#queues.delete(queue);
+  }
+}
+
 /** Counts the memory of a member's replicas as it changes. */
 export class Usage {
   /** A cache of local reads. It learns of each change before that is acknowledged or committed. */
@@ -31,8 +51,11 @@ export class Usage {
   tick: number = 0;
   /** With a database: which changes it must have. */
   persistence: { covers(change: Change): boolean } | undefined;
+  readonly queues: QueueUsage = new QueueUsage();
+  readonly bullmqQueues: QueueUsage = new QueueUsage();
+  /** The replicas that have entries of BullMQ. */
+  bullmqReplicas: number = 0;
   readonly #namespaces = new Map<string, NamespaceUsage>();
-  readonly #queues = new Map<string, SharedBytes>();
   #evictable: ReadonlySet<string> = new Set();
 
   /** Entries, deduplication records and prefix indexes. */
@@ -49,28 +72,13 @@ export class Usage {
     return this.#namespaces;
   }
 
-  get queues(): ReadonlyMap<string, Readonly<SharedBytes>> {
-    return this.#queues;
-  }
-
   bytesOf(namespace: string): number {
     return this.#namespaces.get(namespace)?.bytes ?? 0;
   }
 
   /** A queue's part of `entryBytes`. */
   bytesOfQueue(queue: string): number {
-    return this.#queues.get(queue)?.bytes ?? 0;
-  }
-
-  /** The counter that a replica adds a queue's bytes to, until {@link closeQueue}. */
-  openQueue(queue: string): SharedBytes {
-    const shared = this.#queues.get(queue) ?? { bytes: 0, replicas: 0 };
-    if (shared.replicas++ === 0) this.#queues.set(queue, shared);
-    return shared;
-  }
-
-  closeQueue(queue: string): void {
-    if (--this.#queues.get(queue)!.replicas === 0) this.#queues.delete(queue);
+    return this.queues.all.get(queue)?.bytes ?? 0;
   }
 
   isEvictable(namespace: string): boolean {

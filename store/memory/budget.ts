@@ -1,11 +1,18 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { flag, listOf, number, record, text } from "../../kit/pure/shapes.ts";
 import { BULLMQ_NAMESPACE, storeNamespace } from "../core/keys.ts";
-import { describeConsumer, largeConsumers, RESERVE_SHARE } from "../core/reserve.ts";
+import { bullmqPressureOf, largeConsumers, RESERVE_SHARE } from "../core/reserve.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
-import { defaultMaxCacheBytes, defaultMaxDataBytes } from "./default_budget.ts";
+import { defaultMaxCacheBytes, defaultMaxDataBytes, processLimitBytes } from "./default_budget.ts";
+import {
+  fullMemberReason,
+  fullStoreReason,
+  nearlyFullReason,
+  waitingReplicasReason,
+} from "./health.ts";
 
 const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
@@ -17,11 +24,18 @@ const BULLMQ_SHARE = 0.25;
 const OVERSHOOT_SHARE = 1.1;
 /** A full member's successor must take its reserve too. */
 const NEW_REPLICA_SHARE = 1 + RESERVE_SHARE;
-/** Not even a repair takes a member above this. */
+/** Only a repair takes a member above this. */
 const HARD_LIMIT_SHARE = 1.5;
+/** Of the process's memory limit. Release 0.5.0 let BullMQ's data grow without a bound, and it must still move. */
+const REPAIR_LIMIT_SHARE = 0.5;
 /** At protocol level 1 only objects and jobs have a limit by default. */
 const LEVEL_1_MAX_BYTES = 1024 * MIB;
 const NO_PRESSURE: Pressure = { full: [], throttled: [] };
+const IS_BULLMQ_PRESSURE = /* @__PURE__ */ record({
+  share: number,
+  large: /* @__PURE__ */ listOf(text),
+  isCrowded: flag,
+});
 
 /** Tracks the memory pressure of this member, and what its peers report of theirs. */
 export class MemoryBudget {
@@ -33,6 +47,10 @@ export class MemoryBudget {
   /** Limits all stores with eviction together. Only the default budget has it. */
   maxCacheBytes: number = Infinity;
   level: number = 1;
+  /** Called with each report that concerns BullMQ, so at least once in each heartbeat while it lasts. */
+  onBullmqPressure: (() => void) | undefined;
+  /** The memory that the process may use. */
+  processLimitBytes: () => number = processLimitBytes;
   readonly #context: MemberContext;
   readonly #configuredBytes: number | undefined;
   #policies: State["stores"];
@@ -40,6 +58,7 @@ export class MemoryBudget {
   /** The sizes of the snapshots that are being received. */
   readonly #incomingBytes = new Map<number, number>();
   #refusedUntilMs = -Infinity;
+  #repairRefusedUntilMs = -Infinity;
   /** The size of the prefix indexes when they were last dropped. */
   #droppedIndexBytes = 0;
 
@@ -57,31 +76,21 @@ export class MemoryBudget {
   /** What an operator should know, with the remedy. */
   get healthReasons(): readonly string[] {
     const { usage, usage: { pinnedBytes }, maxBytes } = this.replicas;
-    const remedy = `${
-      usage.bytesOf(BULLMQ_NAMESPACE) > BULLMQ_SHARE * maxBytes
-        ? "set removeOnComplete and removeOnFail, since BullMQ keeps finished jobs by default, or "
-        : ""
-    }delete data, add members or raise maxDataBytes`;
-    const reasons = [...this.pressures].flatMap(([member, { full, large }]) =>
-      full.map((namespace) =>
+    const reasons = [...this.pressures].flatMap(([member, pressure]) =>
+      pressure.full.map((namespace) =>
         namespace === ALL_DATA
-          ? `the memory budget of ${nameOf(member)} is full, so ${consequenceOf(large)}: ${remedy}`
-          : `the store ${JSON.stringify(namespace.slice(0, -1))} is full on ${
-            nameOf(member)
-          }: delete entries or raise its maxBytes`
+          ? fullMemberReason(nameOf(member), pressure)
+          : fullStoreReason(nameOf(member), namespace)
       )
     );
     if (pinnedBytes >= WARNING_SHARE * maxBytes && pinnedBytes < maxBytes) {
-      reasons.push(
-        `data takes ${Math.floor(100 * pinnedBytes / maxBytes)} % of the memory budget of ${
-          Math.round(maxBytes / MIB)
-        } MiB: ${remedy}`,
-      );
+      const isBullmq = usage.bytesOf(BULLMQ_NAMESPACE) > BULLMQ_SHARE * maxBytes;
+      const bullmq = isBullmq ? bullmqPressureOf(usage, maxBytes) : undefined;
+      reasons.push(nearlyFullReason(pinnedBytes, maxBytes, bullmq));
     }
-    if (this.#context.clock.now() < this.#refusedUntilMs) {
-      reasons.push(
-        `new replicas wait, as they do not fit into this member's memory budget: ${remedy}`,
-      );
+    const nowMs = this.#context.clock.now();
+    if (nowMs < this.#refusedUntilMs) {
+      reasons.push(waitingReplicasReason(nowMs < this.#repairRefusedUntilMs));
     }
     return reasons;
   }
@@ -106,9 +115,9 @@ export class MemoryBudget {
     const fullBytes = !hasFeature(this, "memoryBudget")
       ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES
       : maxBytes;
-    if (this.#own === NO_PRESSURE && usage.dataBytes < fullBytes && this.storeLimits.size === 0) {
-      return;
-    }
+    const bullmq = bullmqPressureOf(usage, maxBytes);
+    const isRelaxed = bullmq === undefined && usage.dataBytes < fullBytes;
+    if (this.#own === NO_PRESSURE && isRelaxed && this.storeLimits.size === 0) return;
     const full: string[] = [], throttled: string[] = [];
     if (usage.pinnedBytes >= fullBytes) full.push(ALL_DATA);
     else if (usage.dataBytes > maxBytes * OVERSHOOT_SHARE + MIB) throttled.push(ALL_DATA);
@@ -121,9 +130,9 @@ export class MemoryBudget {
     const large = full[0] === ALL_DATA && hasFeature(this, "memoryReserve")
       ? largeConsumers(usage, maxBytes)
       : undefined;
-    const pressure = full.length + throttled.length === 0
+    const pressure = full.length + throttled.length === 0 && bullmq === undefined
       ? NO_PRESSURE
-      : { full, throttled, large };
+      : { full, throttled, large, bullmq };
     if (pressure === this.#own || JSON.stringify(pressure) === JSON.stringify(this.#own)) return;
     this.#own = pressure;
     this.#report();
@@ -137,19 +146,22 @@ export class MemoryBudget {
     }
   }
 
-  record(member: MemberId, { full, throttled, large }: Pressure): void {
+  record(member: MemberId, { full, throttled, large, bullmq }: Pressure): void {
     const { clock, local } = this.#context;
-    if (full.length + throttled.length === 0) this.pressures.delete(member);
-    else {this.pressures.set(member, {
-        full,
-        throttled,
-        large,
-        untilMs: clock.now() + local.leaseMs,
-      });}
+    if (!IS_BULLMQ_PRESSURE(bullmq)) bullmq = undefined;
+    if (full.length + throttled.length === 0 && !bullmq) return void this.pressures.delete(member);
+    const untilMs = clock.now() + local.leaseMs;
+    this.pressures.set(member, { full, throttled, large, bullmq, untilMs });
+    if (bullmq !== undefined) this.onBullmqPressure?.();
+  }
+
+  /** Whether a member's last report says that its budget is full. */
+  isFull(member: MemberId): boolean {
+    return this.pressures.get(member)?.full.includes(ALL_DATA) === true;
   }
 
   /** Whether a snapshot may be received. A rolling upgrade keeps everything. */
-  admitSnapshot(partition: number, bytes: number, isUrgent: boolean): boolean {
+  admitSnapshot(partition: number, bytes: number, isRepair: boolean): boolean {
     if (!hasFeature(this, "memoryBudget")) return true;
     this.#applyDefault();
     const { replicas } = this;
@@ -163,17 +175,27 @@ export class MemoryBudget {
     }
     // Deletes reach an outdated replica only by a snapshot, so one that adds nothing always fits.
     const fits = bytes <= replacedBytes ||
-      (otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
-        (isUrgent || otherBytes < replicas.maxBytes * NEW_REPLICA_SHARE));
+      (isRepair
+        ? this.#fitsRepair(otherBytes + bytes)
+        : otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
+          otherBytes < replicas.maxBytes * NEW_REPLICA_SHARE);
     if (fits) this.#incomingBytes.set(partition, bytes);
-    else this.#refusedUntilMs = this.#context.clock.now() + this.#context.local.leaseMs;
+    else {
+      this.#refusedUntilMs = this.#context.clock.now() + this.#context.local.leaseMs;
+      if (isRepair) this.#repairRefusedUntilMs = this.#refusedUntilMs;
+    }
     return fits;
   }
 
   /** Whether a load from the database may add this much. */
   admitsLoad(bytes: number): boolean {
     this.#applyDefault();
-    return this.replicas.usage.pinnedBytes + bytes <= this.replicas.maxBytes * HARD_LIMIT_SHARE;
+    return this.#fitsRepair(this.replicas.usage.pinnedBytes + bytes);
+  }
+
+  #fitsRepair(totalBytes: number): boolean {
+    return totalBytes <= this.replicas.maxBytes * HARD_LIMIT_SHARE ||
+      totalBytes <= this.processLimitBytes() * REPAIR_LIMIT_SHARE;
   }
 
   /** Dropped indexes are not built again until there is clearly more room, or each call would try. */
@@ -203,11 +225,4 @@ export class MemoryBudget {
       }
     }
   }
-}
-
-function consequenceOf(large: Pressure["large"]): string {
-  if (!Array.isArray(large)) return "writes that add data fail";
-  if (large.length === 0) return "writes that add data fail once its reserve is used up";
-  const names = large.map((consumer) => describeConsumer(String(consumer)));
-  return `writes that add data fail for ${names.join(", ")}`;
 }

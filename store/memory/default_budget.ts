@@ -32,12 +32,17 @@ export function processMemory(): ProcessMemory {
 }
 
 /**
- * A quarter of the heap limit or of the container's memory, whichever is less. The rest is for the
- * application, repairs above the budget, and garbage that is not collected yet.
+ * A quarter of the process's limit. The rest is for the application, repairs above the budget, and
+ * garbage that is not collected yet.
  */
 export function defaultMaxDataBytes(): number {
+  return Math.floor(processLimitBytes() / 4);
+}
+
+/** The heap limit or the container's memory, whichever is less. */
+export function processLimitBytes(): number {
   const { heapLimitBytes, containerLimitBytes } = processMemory();
-  return Math.floor(Math.min(heapLimitBytes, containerLimitBytes) / 4);
+  return Math.min(heapLimitBytes, containerLimitBytes);
 }
 
 /**

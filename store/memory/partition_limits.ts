@@ -1,6 +1,6 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
-import type { RequestId } from "../core/change.ts";
+import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
 import { isNamed } from "../core/deduplication.ts";
 import type { Limits } from "../core/executor.ts";
 import { groupOf, isGrouped, namespaceOf } from "../core/keys.ts";
@@ -22,6 +22,7 @@ const SMALL_CHANGE_BYTES = 4 * 1024;
 
 /** What the memory of a partition's replicas allows its leader to accept. */
 export class PartitionLimits implements Limits {
+  maxChangeBytes: number = MAX_CHANGE_BYTES;
   readonly #budget: MemoryBudget;
   readonly #replica: Replica;
   readonly #record: () => PartitionRecord;
@@ -38,6 +39,13 @@ export class PartitionLimits implements Limits {
 
   get storesResults(): boolean {
     return hasFeature(this.#budget, "storedResults");
+  }
+
+  /** Of the members with an in-sync replica that are under pressure. */
+  get reports(): readonly Pressure[] {
+    const { pressures } = this.#budget;
+    if (pressures.size === 0) return [];
+    return this.#record().inSync.flatMap(({ member }) => pressures.get(member) ?? []);
   }
 
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined {
@@ -68,7 +76,7 @@ export class PartitionLimits implements Limits {
     const throttles = ({ throttled }: Pressure) =>
       throttled.includes(namespace) || throttled.includes(ALL_DATA);
     if (refuses(own)) return REFUSED.full;
-    const reports = this.#record().inSync.flatMap(({ member }) => pressures.get(member) ?? []);
+    const { reports } = this;
     if (reports.some(refuses)) return REFUSED.followerFull;
     return !isGrouped(key) && reports.some(throttles) ? REFUSED.busy : undefined;
   }

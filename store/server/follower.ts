@@ -113,7 +113,7 @@ export class Follower {
     const isAssigned = storeGeneration !== undefined && own !== undefined &&
       replicaId(own) === start.to;
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
-    if (!budget.admitSnapshot(partition, start.bytes, this.#isUrgent(partition))) return undefined;
+    if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {
       replicas.apply(["make", partition, start.to, storeGeneration!, false]);
     }
@@ -124,13 +124,17 @@ export class Follower {
     return response;
   }
 
-  /** Whether a new replica repairs `minReplicas`, or replaces one on a member that is leaving. */
-  #isUrgent(partition: number): boolean {
-    const { assignments } = this.#options;
+  /**
+   * Whether a new replica repairs `minReplicas`, replaces one on a member that is leaving, or restores
+   * the replication factor beside a full member. Any other could make writes fail that work without it.
+   */
+  #isRepair(partition: number): boolean {
+    const { assignments, budget } = this.#options;
     const live = this.#record(partition).inSync.map(({ member }) => assignments.member(member)!)
       .filter((member) => member?.session !== undefined);
-    return live.some(({ leaving, weight, minReplicas }) =>
-      leaving || weight === 0 || live.length < minReplicas
+    return live.some(({ id, leaving, weight, minReplicas, replicas }) =>
+      leaving || weight === 0 || live.length < minReplicas ||
+      (live.length < replicas && budget.isFull(id))
     );
   }
 

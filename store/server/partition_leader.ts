@@ -32,7 +32,7 @@ import type { TransferLinks } from "./transfer_links.ts";
 import type { TransferShare } from "./transfer_share.ts";
 
 /** 16 MiB of bytes fit, in Base64. */
-const MAX_CHANGE_BYTES = 24 * 1024 * 1024;
+const MAX_APPENDED_BYTES = 24 * 1024 * 1024;
 
 type Caller = Pick<Callback<Result>, "resolve">;
 
@@ -66,10 +66,10 @@ export class PartitionLeader implements PartitionData {
   readonly core: Leader<Caller>;
   readonly replica: Replica;
   readonly epoch: number;
+  readonly limits: PartitionLimits;
   readonly #host: LeaderHost;
   readonly #partition: number;
   readonly #local: LocalReplica;
-  readonly #limits: PartitionLimits;
   #addresses: ReadonlyMap<ReplicaId, string | undefined> = new Map();
   #isFlushDue = false;
   #isHeld = false;
@@ -78,7 +78,7 @@ export class PartitionLeader implements PartitionData {
     const { context, assignments, budget } = host;
     const assignment = assignmentOf(host, partition);
     const replica = this.replica = local.replica;
-    const limits = this.#limits = new PartitionLimits(
+    const limits = this.limits = new PartitionLimits(
       budget,
       replica,
       () => assignments.state.partitions[partition]!,
@@ -98,7 +98,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   isFull(group: string): boolean {
-    return this.#limits.refuseGrowth(group) !== undefined;
+    return this.limits.refuseGrowth(group) !== undefined;
   }
 
   get(key: string): string | undefined {
@@ -112,7 +112,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   append(writes: readonly Write[]): Promise<boolean> | Refusal {
-    if (bytesOfChange({ writes, result: null }) - 64 * writes.length > MAX_CHANGE_BYTES) {
+    if (bytesOfChange({ writes, result: null }) - 64 * writes.length > MAX_APPENDED_BYTES) {
       return "tooLarge";
     }
     let refused: Result | undefined;

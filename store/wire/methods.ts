@@ -8,6 +8,7 @@ import type { Codec } from "../../transport/rpc/encoding.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import type { Operation, Result } from "../core/operation.ts";
+import type { BullmqPressure } from "../core/reserve.ts";
 import { operationCodec, resultCodec } from "./operation_codec.ts";
 import { replicaRequestCodec, replicaResponseCodec } from "./replication_codec.ts";
 
@@ -57,6 +58,8 @@ export interface Pressure {
   readonly throttled: readonly string[];
   /** From protocol level 3, while a full member has a reserve left: the consumers that may not use it. */
   readonly large?: readonly string[] | undefined;
+  /** For BullMQ's queues it replaces `large`, which counts them as one. Releases up to 0.5.0 ignore it. */
+  readonly bullmq?: BullmqPressure | undefined;
 }
 
 /** From a member to all leaders, when its pressure changes and for as long as it lasts. */

@@ -9,13 +9,14 @@ import type {
   RetryOptions,
 } from "bullmq";
 import type { NewJob } from "../core/add.ts";
+import { numberOf } from "../core/options.ts";
 import type { FinishedState, JobState } from "../core/records.ts";
 import type { CleanCursor, DrainCursor } from "../core/removal.ts";
 import type { Iteration } from "../core/schedulers.ts";
 import { BackendAttempts } from "./backend_attempts.ts";
 import { listOf } from "./backend_reads.ts";
 import { checked, errorOf } from "./errors.ts";
-import { assertTogether, newJobOf, numberOf } from "./jobs.ts";
+import { assertTogether, newJobOf } from "./jobs.ts";
 
 /** `addBulk` is sent in commands of this size, so that none blocks its leader. */
 const MAX_BULK_JOBS = 128;

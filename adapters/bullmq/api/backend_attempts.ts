@@ -5,17 +5,23 @@ import type {
   MoveToWaitingChildrenOpts,
   RetryJobOpts,
 } from "bullmq";
+import type { ClusterError } from "../../../coordination/errors.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { Attempt } from "../core/attempts.ts";
 import type { Claim, Claimed } from "../core/claims.ts";
+import { shortened, shortenedTraces } from "../core/memory.ts";
+import { numberOf, retentionOf } from "../core/options.ts";
 import { type FinishedState, NO_TOKEN } from "../core/records.ts";
 import { BackendReads } from "./backend_reads.ts";
 import { checked, errorOf } from "./errors.ts";
-import { jobJsonOf, numberOf, retentionOf } from "./jobs.ts";
+import { jobJsonOf } from "./jobs.ts";
 
 const DEFAULT_LOCK_MS = 30_000;
 /** A worker repeats a failed claim at once. */
 const FAILED_CLAIM_PAUSE_MS = 1_000;
+/** Three texts of this length fit a command, even if each character is escaped twice. */
+const FITTING_LENGTH = 256 * 1024;
+const TOO_LONG = "[shortened: the errors exceed 8 MiB]";
 
 type Removal = boolean | number | KeepJobs;
 type Failed = Readonly<Record<string, unknown>> | undefined;
@@ -40,7 +46,7 @@ export class BackendAttempts extends BackendReads {
       if (claimed.id !== undefined) await waiting(new Promise<void>((resolve) => defer(resolve)));
       return await this.#nextJobOf(claimed);
     } catch (error) {
-      if (error instanceof TypeError) {
+      if (error instanceof TypeError || (error as ClusterError).reason === "tooLarge") {
         await pause(this.connection.link().clock, FAILED_CLAIM_PAUSE_MS);
       }
       throw error;
@@ -66,8 +72,11 @@ export class BackendAttempts extends BackendReads {
     fetchNext: boolean,
     fieldsToUpdate?: Failed,
   ): Promise<Finished> {
-    const text = String(failedReason ?? null);
-    return this.#finish(job, "failed", text, removeOnFail, token, fetchNext, fieldsToUpdate);
+    const finish = (failed: Failed, shorten: (reason: string) => string) => {
+      const text = shorten(String(failedReason ?? null));
+      return this.#finish(job, "failed", text, removeOnFail, token, fetchNext, failed);
+    };
+    return fitting(fieldsToUpdate, finish);
   }
 
   async moveToDelayed(
@@ -77,9 +86,11 @@ export class BackendAttempts extends BackendReads {
     token?: string,
     { skipAttempt, fieldsToUpdate, fetchNext }: MoveToDelayedOpts = {},
   ): Promise<NextJob> {
-    const attempt = attemptOf(jobId, token, fieldsToUpdate, timestamp);
-    const next = fetchNext && !this.closing ? this.#claim(attempt.token) : null;
-    const result = await this.call("postpone", attempt, Number(delay), !skipAttempt, next);
+    const result = await fitting(fieldsToUpdate, (failed) => {
+      const attempt = attemptOf(jobId, token, failed, timestamp);
+      const next = fetchNext && !this.closing ? this.#claim(attempt.token) : null;
+      return this.call("postpone", attempt, Number(delay), !skipAttempt, next);
+    });
     if (typeof result !== "number") {
       return await this.#nextJobOf(result?.id === undefined ? null : result);
     }
@@ -102,15 +113,23 @@ export class BackendAttempts extends BackendReads {
   }
 
   async retryJob(jobId: string, lifo: boolean, token?: string, opts?: RetryJobOpts): Promise<void> {
-    const attempt = attemptOf(jobId, token, opts?.fieldsToUpdate);
-    const result = await this.call("retryNow", attempt, Boolean(lifo));
+    const result = await fitting(
+      opts?.fieldsToUpdate,
+      (failed) => this.call("retryNow", attemptOf(jobId, token, failed), Boolean(lifo)),
+    );
     checked(result, { command: "retryJob", jobId, state: "active" });
   }
 
-  moveStalledJobsToWait(): Promise<string[]> {
+  /** The leader returns after a page, and with nothing once the check is over. */
+  async moveStalledJobsToWait(): Promise<string[]> {
     const { maxStalledCount, stalledInterval } = this.opts;
     const maxStalls = numberOf(maxStalledCount) ?? Number.MAX_SAFE_INTEGER;
-    return this.call("recoverStalled", maxStalls, numberOf(stalledInterval) ?? 0);
+    for (const ids = new Set<string>();;) {
+      const { size } = ids;
+      const page = await this.call("recoverStalled", maxStalls, numberOf(stalledInterval) ?? 0);
+      for (const id of page) ids.add(id);
+      if (ids.size === size || this.closing) return [...ids];
+    }
   }
 
   extendLock(jobId: string, token: string, duration: number): Promise<number> {
@@ -151,11 +170,12 @@ export class BackendAttempts extends BackendReads {
     if (typeof result === "number") {
       throw errorOf(result, { command: "moveToFinished", jobId, state: "active" });
     }
+    this.hasMissedJob = result?.hasMissed === true;
     return { result: await this.#nextJobOf(result), finishedOn: attempt.nowMs };
   }
 
   #claim(token: string, name: string | undefined = this.opts.name): Claim {
-    const { lockDuration, limiter } = this.opts;
+    const { lockDuration, limiter, removeOnComplete, removeOnFail } = this.opts;
     this.knownDueMs = Number.MAX_VALUE;
     this.hasMissedJob = false;
     return {
@@ -165,6 +185,10 @@ export class BackendAttempts extends BackendReads {
       name: name ? String(name) : undefined,
       max: numberOf(limiter?.max),
       durationMs: numberOf(limiter?.duration),
+      retention: {
+        completed: retentionOf(undefined, removeOnComplete),
+        failed: retentionOf(undefined, removeOnFail),
+      },
     };
   }
 
@@ -173,6 +197,24 @@ export class BackendAttempts extends BackendReads {
     const { id, limitedMs = 0, dueMs = 0 } = claimed;
     const job = id === undefined ? null : claimed.job ?? await this.call("job", id, true);
     return job === null ? [null, 0, limitedMs, dueMs] : [jobJsonOf(id!, job), id, 0, 0];
+  }
+}
+
+/** Reports a failure, with shorter texts if they exceed a command. Refused, the job would stall and fail forever. */
+async function fitting<T>(
+  failed: Failed,
+  report: (failed: Failed, shorten: (reason: string) => string) => Promise<T>,
+): Promise<T> {
+  try {
+    return await report(failed, String);
+  } catch (error) {
+    if ((error as ClusterError).reason !== "tooLarge") throw error;
+    const shorten = (reason: string) => shortened(reason, FITTING_LENGTH, TOO_LONG);
+    const { failedReason, stacktrace } = failed ?? {};
+    return await report({
+      failedReason: failedReason === undefined ? undefined : shorten(String(failedReason)),
+      stacktrace: stacktrace && shortenedTraces(String(stacktrace), FITTING_LENGTH, TOO_LONG),
+    }, shorten);
   }
 }
 

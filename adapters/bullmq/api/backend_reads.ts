@@ -2,7 +2,8 @@ import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from
 import type { Children } from "../core/reads.ts";
 import { CHILD_STATES, type ChildState, type FinishedState, JOB_STATES } from "../core/records.ts";
 import { BackendBase } from "./backend_base.ts";
-import { indexOf, jobJsonOf, numberOf } from "./jobs.ts";
+import { numberOf } from "../core/options.ts";
+import { indexOf, jobJsonOf } from "./jobs.ts";
 
 const DEFAULT_PAGE_SIZE = 20;
 const CURSOR_NAMES = {

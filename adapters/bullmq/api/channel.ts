@@ -9,6 +9,7 @@ import { detached } from "../../../kit/context.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import { pause, pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
+import { TOO_LARGE } from "../core/failures.ts";
 import type { CommandResponse } from "../core/partition.ts";
 import type { Link } from "./link.ts";
 import { closedError, isMistake, isStopped, mayHaveRun, NoHostError } from "./request_errors.ts";
@@ -163,7 +164,7 @@ export class Channel {
     }
   }
 
-  /** @returns The reads that must be repeated. */
+  /** @returns The commands that must be repeated: reads, and all that a full step has left. */
   #settle(batch: readonly Pending[], responses: readonly CommandResponse[]): Pending[] {
     const repeated = batch.filter(({ isSettled }, i) => !isSettled && responses[i] === null);
     this.#isOverlapping = repeated.length === 0 && this.#waiting.size >= MIN_OVERLAP_COMMANDS;
@@ -205,8 +206,13 @@ function deliver(batch: readonly Pending[], responses: readonly CommandResponse[
   batch.forEach((pending, i) => {
     const response = responses[i];
     if (Array.isArray(response)) pending.resolve(response[0]);
-    else if (response !== null) pending.reject(new TypeError(`Cannot use BullMQ as ${response}`));
+    else if (response !== null) pending.reject(refusalOf(response as string));
   });
+}
+
+function refusalOf(why: string): Error {
+  const message = `Cannot use BullMQ as ${why}`;
+  return why === TOO_LARGE ? new ClusterError("tooLarge", message) : new TypeError(message);
 }
 
 function withOutcome(cause: unknown, isOpen: boolean): unknown {

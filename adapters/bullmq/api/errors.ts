@@ -25,7 +25,7 @@ export function errorOf(code: number, failed: FailedCommand): Error {
   if (code === FAILURE.full) {
     return new ClusterError(
       "full",
-      "Cannot add to a BullMQ queue as the memory budget is full (see cluster.health): set removeOnComplete and removeOnFail, clean the queue, or raise maxDataBytes",
+      "Cannot add to a BullMQ queue as the memory budget is full (see cluster.health): remove jobs with queue.clean(), set removeOnComplete and removeOnFail, or raise maxDataBytes",
     );
   }
   // Applications match these messages. BullMQ exports them only as this method, which uses no connection.

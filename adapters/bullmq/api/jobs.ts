@@ -3,11 +3,10 @@
  *
  * @module
  */
-import type { JobJson, KeepJobs, ParentKeyOpts } from "bullmq";
+import type { JobJson, ParentKeyOpts } from "bullmq";
 import type { NewJob } from "../core/add.ts";
 import type { JobText } from "../core/reads.ts";
 import { decodeBody, encodeBody, placementOf } from "../core/records.ts";
-import type { Retention } from "../core/removal.ts";
 
 /** @throws {TypeError} When the job's parent is in another partition. */
 export function newJobOf(
@@ -74,23 +73,6 @@ export function jobJsonOf(id: string, { fields, body }: JobText): JobJson {
     parent,
     parentKey: parent && `${parent.queueKey}:${parent.id}`,
   } as JobJson;
-}
-
-/** A job's own `removeOnComplete` or `removeOnFail` overrides its worker's. */
-export function retentionOf(
-  own: boolean | number | KeepJobs | undefined,
-  workers: KeepJobs | undefined,
-): Retention {
-  const option = own ?? workers ?? false;
-  if (typeof option !== "object") return { count: option === true ? 0 : numberOf(option) };
-  const { count, age, limit } = option as Retention;
-  return { count: numberOf(count), age: numberOf(age), limit: numberOf(limit) };
-}
-
-/** `undefined` for all that is no finite number, as JSON has none such. */
-export function numberOf(value: unknown): number | undefined {
-  const number = typeof value === "string" || typeof value === "number" ? Number(value) : NaN;
-  return Number.isFinite(number) ? number : undefined;
 }
 
 /** An end of a range. BullMQ passes on what its caller gave. */

@@ -18,10 +18,19 @@ export const newJob = (more: object = {}): object => ({
   ...more,
 });
 
+/** A member at a share of its budget, on which all queues but `small` are large. */
+export const memoryAt = (share: number, budgetBytes = 2 ** 30): object => ({
+  budgetBytes,
+  partitions: 1,
+  share,
+  isFull: (queue) => share >= 1.45 || (share >= 1 && queue !== "small"),
+  isLarge: (queue) => share >= 1 && queue !== "small",
+});
+
 /** One partition's entries with their leader. Commands go to the queue `q`. */
 export class TestPartition {
   entries = newReplica().entries;
-  now = { wallMs: 1_000, lockMs: 0, isFull: false };
+  now = { wallMs: 1_000, lockMs: 0, memory: memoryAt(0) };
   core;
   /** The last step. */
   step;
@@ -43,8 +52,11 @@ export class TestPartition {
   /** @returns The responses. */
   batch(commands: string | unknown[], mayWrite = true): unknown[] {
     const text = typeof commands === "string" ? commands : JSON.stringify(commands);
-    this.step = this.core.step(text, this.now, mayWrite, (error) => {
-      throw error;
+    this.step = this.core.step(text, this.now, {
+      mayWrite,
+      onError: (error) => {
+        throw error;
+      },
     });
     for (const [key, value, expiresAtMs] of this.step.writes) {
       this.entries.apply(key, value, 1, expiresAtMs);

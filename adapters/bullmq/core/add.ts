@@ -128,7 +128,7 @@ function refusalOfAdd(
 ): Failure | undefined {
   const { transaction } = queue;
   const existing = id === undefined ? undefined : queue.job(id);
-  if (transaction.now.isFull && existing === undefined) return FAILURE.full;
+  if (queue.isFull && existing === undefined) return FAILURE.full;
   if (parent === undefined) return undefined;
   const parentJob = transaction.queue(parent.queueKey).job(parent.id);
   if (parentJob === undefined && !isParentPlanned) return FAILURE.noParent;

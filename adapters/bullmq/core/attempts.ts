@@ -8,10 +8,15 @@ import { countChildren, type JobAddress, linkOf, reportToParent } from "./childr
 import { type Claim, claim, type Claimed, isHeld, limitedMsOf } from "./claims.ts";
 import { freeAfterFinish } from "./deduplication.ts";
 import { FAILURE, type Failure } from "./failures.ts";
+import { pace } from "./full_claims.ts";
+import { trimLogs } from "./logs.ts";
+import { allowanceOf, isRestricted, shortened, shortenedTraces, storedJson } from "./memory.ts";
+import type { Retention } from "./options.ts";
 import { countFinish } from "./metrics.ts";
 import type { Job, Queue } from "./queue.ts";
 import type { FinishedState } from "./records.ts";
-import { discard, retain, type Retention } from "./removal.ts";
+import { discard, fitsOneStep, retain } from "./removal.ts";
+import { UNFINISHED } from "./transaction.ts";
 import { delayUntil, enqueue, promoteDue, refusalOf } from "./transitions.ts";
 
 /** The attempt that ends. */
@@ -40,7 +45,7 @@ export function finish(
   attempt: Attempt,
   { state, text, retention, maxAttempts, maxPoints }: Finish,
   next: Claim | null,
-): Claimed | Failure | null {
+): Claimed | Failure | null | typeof UNFINISHED {
   const { id, nowMs } = attempt;
   const job = queue.job(id);
   if (job === undefined) return FAILURE.noJob;
@@ -50,14 +55,21 @@ export function finish(
   }
   const refusal = refusalOf(job, attempt.token);
   if (refusal !== undefined) return refusal;
+  const { memory } = queue.transaction.now;
+  // A scheduler goes on adding jobs, and still has their data.
+  const isSurplus = job.fields.repeatJobKey !== undefined && isRestricted(memory, queue.name);
+  const isKept = !((retention.count === 0 || isSurplus) && fitsOneStep(job));
+  if (!isKept && !trimLogs(job, 0)) return UNFINISHED;
+  const stored = state === "completed" ? storedJson(memory, text) : storedReason(queue, text);
   const duplicate = freeAfterFinish(job) as NewJob | undefined;
   if (duplicate !== undefined) addJob(queue, { ...duplicate, timestamp: nowMs });
-  reportToParent(job, state === "failed", text, nowMs);
+  reportToParent(job, state === "failed", stored, nowMs);
   const attemptsMade = countAttempt(job, attempt);
   const field = state === "completed" ? "returnvalue" : "failedReason";
-  if (retention.count === 0) discard(job);
+  pace(queue, state === "failed" && isKept);
+  if (!isKept) discard(job);
   else {
-    job.fields[field] = text;
+    job.fields[field] = stored;
     job.fields.finishedOn = nowMs;
     if (state === "failed") job.fields.deferredFailure = undefined;
     queue.move(job, state, nowMs);
@@ -86,7 +98,7 @@ export function postpone(
 ): Claimed | Failure | null {
   const job = heldJob(queue, attempt);
   if (typeof job === "number") return job;
-  if (isCounted) countAttempt(job, attempt);
+  if (isCounted) countFailure(job, attempt);
   job.fields.delay = delayMs;
   delayUntil(job, attempt.nowMs + delayMs);
   return next && claim(queue, next);
@@ -94,10 +106,10 @@ export function postpone(
 
 /** Puts a failed job in line again at once, behind the delayed jobs that are due. */
 export function retryNow(queue: Queue, attempt: Attempt, isFirst: boolean): Failure | null {
-  promoteDue(queue, attempt.nowMs);
   const job = heldJob(queue, attempt);
+  promoteDue(queue, attempt.nowMs);
   if (typeof job === "number") return job;
-  countAttempt(job, attempt);
+  countFailure(job, attempt);
   enqueue(job, "active", isFirst);
   return null;
 }
@@ -134,8 +146,20 @@ function heldJob(queue: Queue, { id, token }: Attempt): Job | Failure {
   return job === undefined ? FAILURE.noJob : refusalOf(job, token) ?? job;
 }
 
-function countAttempt({ fields }: Job, { failedReason, stacktrace }: Attempt): number {
-  fields.failedReason = failedReason ?? fields.failedReason;
-  fields.stacktrace = stacktrace ?? fields.stacktrace;
+function countFailure(job: Job, attempt: Attempt): void {
+  pace(job.queue, true);
+  countAttempt(job, attempt);
+}
+
+function countAttempt({ queue, fields }: Job, { failedReason, stacktrace }: Attempt): number {
+  if (failedReason !== undefined) fields.failedReason = storedReason(queue, failedReason);
+  if (stacktrace !== undefined) {
+    const allowance = allowanceOf(queue.transaction.now.memory, queue.name);
+    fields.stacktrace = allowance ? shortenedTraces(stacktrace, allowance.traceLength) : stacktrace;
+  }
   return fields.attemptsMade = (fields.attemptsMade ?? 0) + 1;
+}
+
+function storedReason({ name, transaction }: Queue, reason: string): string {
+  return shortened(reason, allowanceOf(transaction.now.memory, name)?.textLength ?? Infinity);
 }

@@ -3,13 +3,12 @@
  *
  * @module
  */
+import { nextJobOf, retainOnFull } from "./full_claims.ts";
+import type { Retentions } from "./options.ts";
 import type { Queue } from "./queue.ts";
 import { type JobText, readJob } from "./reads.ts";
 import { KIND, NO_TOKEN } from "./records.ts";
 import { enqueueFirst, holderOf, lock, promoteDue } from "./transitions.ts";
-
-/** On a full member the first delayed job may have to wait, so workers look again only this often. */
-const FULL_POLL_MS = 1_000;
 
 /** A worker's request for a job. */
 export interface Claim {
@@ -21,16 +20,18 @@ export interface Claim {
   /** The worker's limiter, which the queue's own overrides. */
   readonly max?: number | undefined;
   readonly durationMs?: number | undefined;
+  /** Release 0.5.0 sends none, and ignores it. */
+  readonly retention?: Retentions | undefined;
 }
 
-/** A job, or else how long the limiter lasts, or when the next delayed job is due. */
+/** A job, or else how long the limiter or a full member holds the jobs back, or when the next delayed job is due. */
 export interface Claimed {
   readonly id?: string;
   /** The log omits it, so the response to a retry does too. */
   readonly job?: JobText | null;
   readonly limitedMs?: number;
   readonly dueMs?: number | undefined;
-  /** Whether a later command of its batch has made a job ready. */
+  /** Whether the worker should ask again at once, as when a later command of its batch has made a job ready. */
   readonly hasMissed?: boolean;
 }
 
@@ -38,20 +39,25 @@ export interface Claimed {
 type Limiter = readonly [count: number, untilMs: number];
 
 export function claim(queue: Queue, request: Claim): Claimed {
-  const { token, nowMs, name } = request;
+  const { token, nowMs, name, retention } = request;
+  const hasDeleted = retainOnFull(queue, retention, nowMs);
   promoteDue(queue, nowMs);
   const max = Number(queue.meta.max) || request.max;
   const limitedMs = max ? limitedMsOf(queue, max) : 0;
   if (limitedMs > 0) return { limitedMs };
   if (isHeld(queue)) return {};
-  const next = queue.list("waiting").first ?? queue.list("prioritized").first;
-  if (next === undefined) return { dueMs: nextDueMs(queue, nowMs) };
+  if (!queue.transaction.fitsJob) return { hasMissed: true };
+  if (countClaimable(queue) === 0) {
+    return hasDeleted ? { hasMissed: true } : { dueMs: nextDueMs(queue) };
+  }
+  const next = nextJobOf(queue, retention);
+  if (typeof next === "number") return hasDeleted ? { limitedMs: 1 } : { limitedMs: next };
   if (max) {
     const durationMs = Math.abs(request.durationMs ?? Number(queue.meta.duration)) || 0;
     const [count, untilMs] = limiterOf(queue) ?? [0, queue.transaction.now.wallMs + durationMs];
     queue.setSetting("limiter", [count + 1, untilMs]);
   }
-  const job = queue.job(next.id)!;
+  const job = queue.job(next)!;
   const { fields } = job;
   queue.move(job, "active");
   if (token !== NO_TOKEN) lock(job, token, request.lockMs);
@@ -76,10 +82,8 @@ export function countClaimable(queue: Queue): number {
   return isHeld(queue) ? 0 : queue.list("waiting").size + queue.list("prioritized").size;
 }
 
-export function nextDueMs(queue: Queue, nowMs: number): number | undefined {
-  const dueMs = queue.list("delayed").first?.score;
-  const mayWait = dueMs !== undefined && dueMs <= nowMs && queue.transaction.now.isFull;
-  return mayWait ? nowMs + FULL_POLL_MS : dueMs;
+export function nextDueMs(queue: Queue): number | undefined {
+  return queue.list("delayed").first?.score;
 }
 
 /** As `Queue.getRateLimitTtl`: without any maximum, -2 stands for no window. */
@@ -131,9 +135,10 @@ export function recoverStalled(queue: Queue, maxStalls: number, intervalMs: numb
   for (const { id, order } of queue.list("active").from()) {
     if (order > index.stallCheckOrder) break;
     if ((index.lockedUntilMs.get(id) ?? 0) > transaction.now.lockMs) continue;
+    // The check is not over, so its worker repeats it at once.
+    if (ids.length > 0 && !transaction.mayVisit()) return ids;
     const job = queue.job(id)!;
     if (holderOf(job) !== undefined) continue;
-    if (!transaction.mayVisit()) break;
     const { fields } = job;
     fields.stalledCounter = (fields.stalledCounter ?? 0) + 1;
     const isScheduled = fields.repeatJobKey !== undefined &&

@@ -56,6 +56,11 @@ const NEW_JOB = record({
   deduplication: optional(record({ id: name, ttl: optional(number) })),
   repeatJobKey: optional(name),
 });
+const RETENTION = record({
+  count: optional(number),
+  age: optional(number),
+  limit: optional(number),
+});
 const CLAIM = record({
   token: text,
   nowMs: number,
@@ -63,6 +68,7 @@ const CLAIM = record({
   name: optional(text),
   max: optional(number),
   durationMs: optional(number),
+  retention: optional(record({ completed: optional(RETENTION), failed: optional(RETENTION) })),
 });
 const ATTEMPT = record({
   id: name,
@@ -74,7 +80,7 @@ const ATTEMPT = record({
 const FINISH = record({
   state: FINISHED,
   text,
-  retention: record({ count: optional(number), age: optional(number), limit: optional(number) }),
+  retention: RETENTION,
   maxAttempts: number,
   maxPoints: count,
 });
@@ -174,5 +180,6 @@ function announce(queue: Queue, id: string, name: string, host: string): string 
 export type Reads = typeof READS;
 export type Writes = typeof WRITES;
 export type ArgumentsOf<T> = T extends Command<infer Args, unknown> ? Args : never;
-export type ResultOf<T> = T extends { readonly run: (...args: never) => infer Result } ? Result
+export type ResultOf<T> = T extends { readonly run: (...args: never) => infer Result }
+  ? Exclude<Result, symbol>
   : never;

@@ -3,11 +3,16 @@
  *
  * @module
  */
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import { link, linkOf, parentOf } from "./children.ts";
 import { FAILURE, type Failure } from "./failures.ts";
+import { isExhausted, storedJson } from "./memory.ts";
 import type { Job, Queue } from "./queue.ts";
 import { type FinishedState, type JobState, KIND, withData } from "./records.ts";
 import { delayUntil, enqueue, promote } from "./transitions.ts";
+
+/** A full member takes this much for any job. */
+const SMALL_PROGRESS_LENGTH = 32;
 
 /** Options of {@link retryFinished}. */
 export interface Retry {
@@ -16,14 +21,13 @@ export interface Retry {
   readonly resetsAttemptsStarted: boolean;
 }
 
-/** A full member still lets an active job's data grow, or the job would fail. */
 export function setData(queue: Queue, id: string, data: string): Failure | null {
   const job = queue.job(id);
   if (job === undefined) return FAILURE.noJob;
   const old = queue.read(KIND.body, id)!;
   const body = withData(old, data);
-  const mayGrow = !queue.transaction.now.isFull || job.place!.list === "active";
-  if (body.length > old.length && !mayGrow) return FAILURE.full;
+  const isRefused = !mayGrow(job) || isExhausted(queue.transaction.now.memory);
+  if (isRefused && utf8Length(body) > utf8Length(old)) return FAILURE.full;
   queue.write(KIND.body, id, body);
   return null;
 }
@@ -31,7 +35,11 @@ export function setData(queue: Queue, id: string, data: string): Failure | null 
 export function setProgress(queue: Queue, id: string, progress: string): Failure | null {
   const job = queue.job(id);
   if (job === undefined) return FAILURE.noJob;
-  job.fields.progress = progress;
+  const old = job.fields.progress;
+  if (!mayGrow(job) && progress.length > Math.max(old?.length ?? 0, SMALL_PROGRESS_LENGTH)) {
+    return FAILURE.full;
+  }
+  job.fields.progress = storedJson(queue.transaction.now.memory, progress, old);
   queue.save(job);
   queue.events.emit("progress", "jobId", id, "data", progress);
   return null;
@@ -115,7 +123,7 @@ export function setMeta(
   const { size } = meta;
   if (fields.every(([name, value]) => (meta.get(name) ?? null) === value)) return 0;
   // A queue with jobs must still be paused and obliterated.
-  if (queue.transaction.now.isFull && size === 0 && queue.index.isEmpty) return FAILURE.full;
+  if (queue.isFull && size === 0 && queue.index.isEmpty) return FAILURE.full;
   for (const [name, value] of fields) {
     if (value === null) meta.delete(name);
     else meta.set(name, value);
@@ -131,10 +139,15 @@ export function publish(
   fields: readonly string[],
   maxEvents: number,
 ): string | Failure {
-  if (queue.transaction.now.isFull) return FAILURE.full;
+  if (queue.isFull) return FAILURE.full;
   queue.events.emit(event, ...fields);
   queue.events.limit(maxEvents);
   return queue.events.lastId;
+}
+
+/** A full member still lets an active job grow, which would fail otherwise. */
+function mayGrow({ queue, place }: Job): boolean {
+  return !queue.isFull || place!.list === "active";
 }
 
 function jobIn(queue: Queue, id: string, state: JobState): Job | Failure {

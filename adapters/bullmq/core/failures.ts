@@ -14,4 +14,8 @@ export const FAILURE = {
   full: -100,
 } as const;
 
+/** Why a command is refused whose change no message can carry. */
+export const TOO_LARGE =
+  "one step would write more than 160 MiB: add or remove a flow in parts, and store large data elsewhere";
+
 export type Failure = typeof FAILURE[keyof typeof FAILURE];

@@ -9,9 +9,13 @@ import type { Entries, Table } from "../../../store/core/entries.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
 import { type Claimed, countClaimable } from "./claims.ts";
 import { type Command, READS, WRITES } from "./commands.ts";
+import { dropSurplusEvents, maxEventBytes } from "./event_budget.ts";
+import { countEvents, isPlaceholder } from "./event_stream.ts";
+import { TOO_LARGE } from "./failures.ts";
 import { Listeners } from "./listeners.ts";
 import type { Queue } from "./queue.ts";
 import { QueueIndex } from "./queue_index.ts";
+import { MAX_RESULT_LENGTH } from "./reads.ts";
 import {
   decodeListed,
   isListed,
@@ -21,7 +25,7 @@ import {
   MAX_NAME_LENGTH,
   parseEntryKey,
 } from "./records.ts";
-import { type LeaderState, type Moment, Transaction } from "./transaction.ts";
+import { type LeaderState, type Moment, Transaction, UNFINISHED } from "./transaction.ts";
 
 /** In units of reading one entry. */
 const SLICE_WORK = 1_024;
@@ -29,16 +33,20 @@ const SLICE_WORK = 1_024;
 const INDEX_WORK = 6;
 /** From this length on, a response leaves out what its caller can ask for again. */
 const FULL_RESPONSE_LENGTH = 4 * 1024 * 1024;
-const MAX_RESULT_LENGTH = 32 * 1024 * 1024;
+/** How often a step trims the events of all queues, and not only of its own. */
+const SWEEP_INTERVAL_MS = 250;
 const ASK_AGAIN = "null";
 const NOTHING_CLAIMED = "[{}]";
 const JUST_MISSED = '[{"hasMissed":true}]';
 
 /**
- * A command's part of a response: its result, or why it is invalid. `null`: the read must be repeated.
+ * A command's part of a response: its result, or why it is invalid. `null`: it must be repeated.
  * A response is the JSON of these, in the order of the batch.
  */
 export type CommandResponse = readonly [result: unknown] | string | null;
+
+/** A command's part of the response, and of the stored one. */
+type Responses = readonly [full: string, brief: string];
 
 /** What a batch did. */
 export interface Step {
@@ -47,6 +55,25 @@ export interface Step {
   /** The response to a retry, which the log stores. It has no reads, and no data of claimed jobs. */
   readonly storedResponse: string;
   readonly queues: readonly string[];
+  /** The commands in the batch, and how many of them have run. */
+  readonly commands: number;
+  readonly executed: number;
+}
+
+/** Options of {@link BullmqPartition.step}. */
+export interface StepOptions {
+  readonly mayWrite: boolean;
+  /** Whether only the first command runs. */
+  readonly isSingle?: boolean;
+  /** Gets what a command threw, which is a bug. The indexes still match the writes. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** The response to a step whose writes were too large. A command fails only if it has run alone. */
+export function abortedResponse({ commands, executed }: Step): string {
+  return JSON.stringify(
+    Array.from({ length: commands }, (_, i) => i === 0 && executed === 1 ? TOO_LARGE : null),
+  );
 }
 
 /** See the module. */
@@ -56,6 +83,8 @@ export class BullmqPartition implements LeaderState {
   readonly listeners: Listeners = new Listeners();
   lastOrder: number = 0;
   lastEventMs: number = 0;
+  eventBytes: number = 0;
+  #sweepDueMs = -Infinity;
 
   constructor(read: LeaderState["read"]) {
     this.read = read;
@@ -81,27 +110,43 @@ export class BullmqPartition implements LeaderState {
     return new Transaction(this, now).queue(queue);
   }
 
+  /** Whether a step without commands may free memory. */
+  hasSurplusEvents({ memory }: Moment): boolean {
+    return this.eventBytes > maxEventBytes(memory);
+  }
+
   /**
-   * Executes the commands of a batch in order. The writes must be appended.
-   *
-   * @param onError Gets what a command threw, which is a bug. The indexes still match the writes.
+   * Executes the commands of a batch in order, until the step is full. Their sender repeats the rest.
+   * Unless the writes are appended, this object is of no further use.
    */
-  step(batch: string, now: Moment, mayWrite: boolean, onError: (error: unknown) => void): Step {
+  step(batch: string, now: Moment, { mayWrite, isSingle, onError }: StepOptions): Step {
     const transaction = new Transaction(this, now);
     const commands = commandsOf(batch);
     const responses: string[] = [], stored: string[] = [];
-    let length = 0;
+    let length = 0, executed = 0;
     for (const sent of commands) {
-      let full: string, brief: string;
+      let response: Responses | undefined;
       try {
-        [full, brief] = execute(transaction, sent, mayWrite, length >= FULL_RESPONSE_LENGTH);
+        executed++;
+        response = execute(transaction, sent, mayWrite, length >= FULL_RESPONSE_LENGTH);
       } catch (error) {
         onError(error);
-        full = brief = JSON.stringify(`it failed in its leader: ${wordOf(error)}`);
+        response = refuse(`it failed in its leader: ${wordOf(error)}`);
       }
-      length += full.length;
-      responses.push(full);
-      stored.push(brief);
+      if (response === undefined) break;
+      length += response[0].length;
+      responses.push(response[0]);
+      stored.push(response[1]);
+      if (isSingle || !transaction.hasRoom) break;
+    }
+    while (responses.length < commands.length) {
+      responses.push(ASK_AGAIN);
+      stored.push(ASK_AGAIN);
+    }
+    if (mayWrite && this.hasSurplusEvents(now)) {
+      const isSweep = commands.length === 0 || now.lockMs >= this.#sweepDueMs;
+      if (isSweep) this.#sweepDueMs = now.lockMs + SWEEP_INTERVAL_MS;
+      dropSurplusEvents(transaction, (isSweep ? this.indexes : transaction.queues).keys());
     }
     for (let at = 0; (at = responses.indexOf(NOTHING_CLAIMED, at)) >= 0; at++) {
       const [type, queue] = commands[at] as [string, string];
@@ -114,6 +159,8 @@ export class BullmqPartition implements LeaderState {
       response: `[${responses}]`,
       storedResponse: `[${stored}]`,
       queues: [...transaction.queues.keys()],
+      commands: commands.length,
+      executed,
     };
   }
 
@@ -126,7 +173,9 @@ export class BullmqPartition implements LeaderState {
     if (index === undefined) this.indexes.set(queue, index = new QueueIndex());
     index.load(kind, name, entry);
     this.lastOrder = Math.max(this.lastOrder, Math.abs(entry.order));
-    if (kind === KIND.events) this.lastEventMs = Math.max(this.lastEventMs, entry.score);
+    if (kind !== KIND.events) return true;
+    this.lastEventMs = Math.max(this.lastEventMs, entry.score);
+    if (!isPlaceholder({ id: name, ...entry })) countEvents(this, index, name, table.bytesAt(slot));
     return true;
   }
 }
@@ -140,12 +189,13 @@ function commandsOf(batch: string): readonly unknown[] {
   }
 }
 
+/** `undefined`: the command is unfinished. */
 function execute(
   transaction: Transaction,
   sent: unknown,
   mayWrite: boolean,
   isResponseFull: boolean,
-): [full: string, brief: string] {
+): Responses | undefined {
   const [type, queue, ...args] = Array.isArray(sent) ? sent : [];
   const read = find(READS, type);
   const command = read ?? (mayWrite ? find(WRITES, type) : undefined);
@@ -157,6 +207,7 @@ function execute(
   }
   if (read !== undefined && isResponseFull) return [ASK_AGAIN, ASK_AGAIN];
   const result = command.run(transaction.queue(queue), ...args as never);
+  if (result === UNFINISHED) return undefined;
   if (read === undefined && (result as Claimed | null)?.job !== undefined) {
     const brief = JSON.stringify([{ id: (result as Claimed).id }]);
     return [isResponseFull ? brief : JSON.stringify([result]), brief];
@@ -172,6 +223,6 @@ function find(commands: Readonly<Record<string, Command>>, type: unknown): Comma
   return typeof type === "string" && Object.hasOwn(commands, type) ? commands[type] : undefined;
 }
 
-function refuse(why: string): [string, string] {
+function refuse(why: string): Responses {
   return [JSON.stringify(why), JSON.stringify(why)];
 }

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { newJob, randomOf, TestPartition } from "./_harness.ts";
+import { memoryAt, newJob, randomOf, TestPartition } from "./_harness.ts";
 import { READS, WRITES } from "./commands.ts";
 import { FAILURE } from "./failures.ts";
 import { BullmqPartition } from "./partition.ts";
@@ -45,7 +45,7 @@ function randomCommand(int, nowMs) {
       }),
     });
   const attempt = () => ({ id: id(), token: pick("t", "t", "0"), nowMs });
-  const claim = () => ({ token: "t", nowMs, lockMs: 300 });
+  const claim = () => ({ token: "t", nowMs, lockMs: 300, retention: { failed: { count: 1 } } });
   const state = pick("completed", "failed");
   const retention = pick({}, { count: 0 }, { count: 2 }, { age: 0.1 });
   const finish = { state, text: "1", retention, maxAttempts: 1, maxPoints: 2 };
@@ -93,6 +93,8 @@ describe("BullmqPartition", () => {
       try {
         for (let step = 0; step < 100; step++) {
           partition.advance(int(20));
+          // Half of the seeds have a budget that trims events, and often is full.
+          if (seed % 2) partition.now.memory = memoryAt([0, 0, 0.9, 1, 1.2, 1.45][int(6)], 64_000);
           const commands = Array.from(
             { length: 1 + int(4) },
             () => randomCommand(int, partition.now.wallMs),
@@ -103,6 +105,7 @@ describe("BullmqPartition", () => {
           partition.failOver();
           assertEquals([listsOf(partition), partition.events()], before);
         }
+        partition.now.memory = memoryAt(0);
         partition.batch(
           QUEUES.flatMap((queue) => [["setPaused", queue, true], ["obliterate", queue, true]]),
         );
@@ -305,12 +308,12 @@ describe("BullmqPartition", () => {
     assertEquals([add(50, { replace: true, extend: true }), add(99)], ["10", "10"]);
   });
 
-  it("on a full member refuses adds and holds schedulers, but completes jobs", () => {
+  it("on a full member refuses adds, but completes jobs and runs schedulers", () => {
     const partition = new TestPartition();
     partition.add(2);
     partition.run("upsertScheduler", "s", { every: 10, startDate: 1_010 }, iteration(1_000));
     partition.add(1, { delay: 20, id: "later" });
-    partition.now.isFull = true;
+    partition.now.memory = memoryAt(1);
     assertEquals([...partition.add(1), ...partition.add(1, { id: "later" })], [
       FAILURE.full,
       "later",
@@ -330,10 +333,7 @@ describe("BullmqPartition", () => {
     ) => [partition.run("addLog", id, "row", 0), partition.run("setData", id, "[1,2]")];
     assertEquals([grow("1"), grow("2")], [[1, null], [FAILURE.full, FAILURE.full]]);
     assertEquals([partition.run("setData", "2", "[]"), partition.finish("1")], [null, null]);
-    assertEquals([partition.claim().id, partition.claim().id], ["2", "later"]);
-    assertEquals(partition.claim(), { dueMs: 2_020 });
-    partition.now.isFull = false;
-    assertEquals(partition.claim().id, "repeat:s:1010");
+    assertEquals([1, 2, 3].map(() => partition.claim().id), ["2", "repeat:s:1010", "later"]);
   });
 
   it("visits at most a page of jobs in each bulk command, and reaches them all", () => {

@@ -46,6 +46,11 @@ export class Queue {
     return this.setting("meta") ?? {};
   }
 
+  /** Whether the memory budget refuses its new jobs. */
+  get isFull(): boolean {
+    return this.transaction.now.memory.isFull(this.name);
+  }
+
   list(name: string): List {
     return this.index.list(name);
   }
@@ -57,6 +62,12 @@ export class Queue {
   }
 
   write(kind: Kind, name: string, text: string | null, expiresAtMs: number = Infinity): void {
+    this.#spend(name, text ?? "");
+    this.put(kind, name, text, expiresAtMs);
+  }
+
+  /** Like {@link write}, for text that the transaction has counted already. */
+  put(kind: Kind, name: string, text: string | null, expiresAtMs: number = Infinity): void {
     let writes = this.#writes.get(kind);
     if (writes === undefined) this.#writes.set(kind, writes = new Map());
     const key = entryKey(this.name, kind, name);
@@ -104,9 +115,16 @@ export class Queue {
     if (!this.#jobs.has(id)) {
       const entry = this.readListed(KIND.job, id);
       const place = entry as Job["place"];
+      // Any change of a job writes all its fields and its key again.
+      if (entry !== undefined) this.#spend(id, entry.text);
       this.#jobs.set(id, entry && { queue: this, id, fields: JSON.parse(entry.text), place });
     }
     return this.#jobs.get(id);
+  }
+
+  /** Whether the transaction has looked for a job. */
+  hasLoaded(id: string): boolean {
+    return this.#jobs.has(id);
   }
 
   /** The caller moves the job to its first state. */
@@ -145,12 +163,18 @@ export class Queue {
       assert(place !== undefined, "a stored job is in one state");
       assert(!(fields.lock && place.list !== "active"), "only an active job has a lock");
       const { list, score, order } = place;
-      this.write(KIND.job, id, encodeListed({ list, score, order, text: JSON.stringify(fields) }));
+      this.put(KIND.job, id, encodeListed({ list, score, order, text: JSON.stringify(fields) }));
     }
     this.events.flush();
     for (const writes of this.#writes.values()) {
       for (const write of writes.values()) change.push(write);
     }
+  }
+
+  #spend(name: string, text: string): void {
+    this.transaction.spend(this.name);
+    this.transaction.spend(name);
+    this.transaction.spend(text);
   }
 
   #unlist(job: Job): void {

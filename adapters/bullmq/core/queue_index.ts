@@ -15,6 +15,15 @@ export class QueueIndex {
   stallCheckDueMs: number = -Infinity;
   /** The jobs up to this order were active at the last check. */
   stallCheckOrder: number = -Infinity;
+  /** The memory of each entry of events, by name, and their sum. */
+  readonly eventSizes: Map<string, number> = new Map();
+  eventBytes: number = 0;
+  /** On a full member, no claim applies the retention before this time. */
+  retentionDueMs: number = -Infinity;
+  /** Set while attempts fail on a member near the end of its reserve: no claim gets a job before this time. */
+  pacedUntilMs: number | undefined;
+  /** For each list, and each kind of worker: no job up to this place can free memory. */
+  readonly passedOver: Map<string, Map<boolean, Place>> = new Map();
   readonly #lists = new Map<string, OrderedSet>();
   /** By state and parent. Each finish looks here, and a joined name would have to be hashed each time. */
   readonly #children = new Map<string, Map<string, OrderedSet>>();
@@ -35,6 +44,11 @@ export class QueueIndex {
 
   add(kind: Kind, name: string, entry: Place & { readonly list: string }): void {
     assert(this.load(kind, name, entry), "no two entries of a list share a place");
+    const places = this.passedOver.size === 0 ? undefined : this.passedOver.get(entry.list);
+    for (const [worker, { score, order }] of places ?? []) {
+      if ((entry.score - score || entry.order - order) > 0) continue;
+      places!.set(worker, { score: entry.score, order: entry.order - 1 });
+    }
   }
 
   /** Adds an entry that may be there already. @returns Whether it is new. */

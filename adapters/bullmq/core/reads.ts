@@ -7,6 +7,9 @@ import { childOf, type JobAddress } from "./children.ts";
 import type { Queue } from "./queue.ts";
 import { type ChildState, type JobFields, type JobState, KIND } from "./records.ts";
 
+/** A longer result of a read is refused. */
+export const MAX_RESULT_LENGTH: number = 32 * 1024 * 1024;
+
 /** A job as its caller gets it. */
 export interface JobText {
   readonly state: JobState;
@@ -67,9 +70,17 @@ export function readChildren(
   end: number,
 ): Children {
   const list = queue.index.children(id, state);
-  const children = list.range(start, end, true).map(({ id: name }) => ({
-    ...childOf(name),
-    text: queue.readListed(KIND.child, name)!.text,
-  }));
+  const names = list.range(start, end, true).map((member) => member.id);
+  const children = readAtMost(names.length, (i) => queue.readListed(KIND.child, names[i]!)!.text)
+    .map((text, i) => ({ ...childOf(names[i]!), text }));
   return { total: list.size, children };
+}
+
+/** Stops once the result is too long to be sent, before it could fill the heap. */
+export function readAtMost(count: number, textAt: (i: number) => string): string[] {
+  const texts: string[] = [];
+  for (let length = 0; texts.length < count && length <= MAX_RESULT_LENGTH;) {
+    length += texts[texts.push(textAt(texts.length)) - 1]!.length;
+  }
+  return texts;
 }

@@ -3,24 +3,24 @@
  *
  * @module
  */
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import { childrenOf, countChildren, link, linkOf, parentOf } from "./children.ts";
 import { freeId } from "./deduplication.ts";
 import { FAILURE } from "./failures.ts";
 import { trimLogs } from "./logs.ts";
+import type { Retention } from "./options.ts";
 import type { Place } from "./ordered_set.ts";
 import type { Job, Queue } from "./queue.ts";
-import { CHILD_STATES, JOB_STATES, type JobState, KIND } from "./records.ts";
+import { CHILD_STATES, JOB_STATES, type JobState, KIND, type Parent } from "./records.ts";
+import { UNFINISHED } from "./transaction.ts";
 import { enqueueFirst, holderOf } from "./transitions.ts";
 
 const SETTINGS = ["id", "limiter", "completed", "failed", "completed points", "failed points"];
-
-/** How many finished jobs of a state stay, and for how many seconds. */
-export interface Retention {
-  readonly count?: number | undefined;
-  readonly age?: number | undefined;
-  /** The most jobs that one finish deletes for their age. */
-  readonly limit?: number | undefined;
-}
+/** A step deletes at least this many of a parent's links. */
+const MIN_PAGE_LINKS = 1_000;
+/** Of a link's deletion, beside the names in its key. */
+const LINK_KEY_BYTES = 24;
+const MAX_LINK_BYTES = 128 * 1024 * 1024;
 
 /** Where a `clean` goes on. */
 export interface CleanCursor extends Place {
@@ -50,12 +50,17 @@ export function isNextIteration({ queue, id, fields: { repeatJobKey } }: Job): b
 }
 
 /** @returns 0 if the job or one of its descendants is locked. */
-export function removeJob(queue: Queue, id: string, removesChildren: boolean): number {
+export function removeJob(
+  queue: Queue,
+  id: string,
+  removesChildren: boolean,
+): number | typeof UNFINISHED {
   const job = queue.job(id);
   if (job === undefined) return 1;
   if (isNextIteration(job)) return FAILURE.isScheduled;
   const tree = removesChildren ? treeOf(job, (parent) => CHILD_STATES.flatMap(of(parent))) : [job];
   if (tree.some((one) => holderOf(one) !== undefined)) return 0;
+  if (!trimLogs(job, 0)) return UNFINISHED;
   removeTree(tree);
   return 1;
 }
@@ -83,8 +88,8 @@ export function removeParent(queue: Queue, id: string): number {
   return 1;
 }
 
-/** Applies a retention after a job has finished. Each finish deletes at least two, so a backlog shrinks. */
-export function retain(queue: Queue, state: JobState, retention: Retention, nowMs: number): void {
+/** Applies a retention after a job has finished. Each finish deletes at least two, so a backlog shrinks. @returns How many. */
+export function retain(queue: Queue, state: JobState, retention: Retention, nowMs: number): number {
   const { count = -1, age, limit = 1_000 } = retention;
   const list = queue.list(state);
   const ids: string[] = [];
@@ -92,9 +97,11 @@ export function retain(queue: Queue, state: JobState, retention: Retention, nowM
     const isOld = age !== undefined && ids.length < limit && score <= nowMs - age * 1_000;
     const isSurplus = count > 0 && list.size - ids.length > count;
     if (!(isOld || isSurplus) || (ids.length >= 2 && !queue.transaction.mayVisit())) break;
+    if (!prepare(queue.job(id)!, true)) break;
     ids.push(id);
   }
   for (const id of ids.reverse()) discard(queue.job(id)!);
+  return ids.length;
 }
 
 /** Deletes a page of the jobs in a state that are not newer than `beforeMs`. */
@@ -113,11 +120,14 @@ export function clean(
     if (limit > 0 && removed + jobs.length >= limit) break;
     if (isFinished && member.score > beforeMs) break;
     if ((hasMore = !queue.transaction.mayVisit())) break;
-    last = member;
     const job = queue.job(member.id)!;
     const { finishedOn, processedOn, timestamp } = job.fields;
-    if ((finishedOn ?? processedOn ?? timestamp) > beforeMs) continue;
-    if (holderOf(job) === undefined && (isFinished || !isNextIteration(job))) jobs.push(job);
+    const isOld = (finishedOn ?? processedOn ?? timestamp) <= beforeMs;
+    if (isOld && holderOf(job) === undefined && (isFinished || !isNextIteration(job))) {
+      if ((hasMore = !prepare(job, isFinished))) break;
+      jobs.push(job);
+    }
+    last = member;
   }
   const ids = purgePage(state, jobs);
   removed += ids.length;
@@ -146,9 +156,12 @@ export function drain(
     let hasMore = false;
     for (const member of queue.list(states[list]!).from(last)) {
       if ((hasMore = !queue.transaction.mayVisit())) break;
-      last = member;
       const job = queue.job(member.id)!;
-      if (Math.abs(member.order) <= lastOrder && !isNextIteration(job)) jobs.push(job);
+      if (Math.abs(member.order) <= lastOrder && !isNextIteration(job)) {
+        if ((hasMore = !prepare(job, false))) break;
+        jobs.push(job);
+      }
+      last = member;
     }
     purgePage(states[list]!, jobs);
     if (hasMore) return { score: last.score, order: last.order, list, lastOrder };
@@ -166,7 +179,7 @@ export function obliterate(
   if (!isForced && queue.list("active").size > 0) return "active";
   for (const state of JOB_STATES) {
     for (const { id } of queue.list(state).from()) {
-      if (!transaction.mayVisit()) return "more";
+      if (!transaction.mayVisit() || !prepare(queue.job(id)!, true)) return "more";
       purge(queue.job(id)!);
     }
   }
@@ -177,6 +190,41 @@ export function obliterate(
   if (queue.events.trim(0).hasMore) return "more";
   for (const name of [...SETTINGS, "meta"]) queue.setSetting(name, undefined);
   return "done";
+}
+
+/** Whether one step can delete a job's links to its children. That of a parent of millions cannot. */
+export function fitsOneStep({ queue, id }: Job): boolean {
+  let bytes = 0;
+  for (const state of CHILD_STATES) {
+    const links = queue.index.children(id, state);
+    if (links.size === 0) continue;
+    for (const link of links.from()) bytes += LINK_KEY_BYTES + utf8Length(queue.name + link.id);
+  }
+  return bytes <= MAX_LINK_BYTES;
+}
+
+/**
+ * Prepares a job's deletion, so that the step counts all that this may write: it deletes the job's
+ * log, and loads the parents that it may release.
+ *
+ * @param dropsLinks Whether the links to its children may go in pages too, since it will not run.
+ * @returns False if it needs another step.
+ */
+function prepare(job: Job, dropsLinks: boolean): boolean {
+  const { queue, queue: { transaction } } = job;
+  let minLinks = MIN_PAGE_LINKS;
+  for (const state of CHILD_STATES) {
+    for (const { id } of queue.index.children(job.id, state).from()) {
+      if (!dropsLinks) transaction.spend(queue.name + id);
+      else if (minLinks-- <= 0 && !transaction.hasRoom) return false;
+      else queue.writeListed(KIND.child, id, undefined);
+    }
+  }
+  for (let child: Job | undefined = job; child?.fields.parent !== undefined;) {
+    const { queueKey, id }: Parent = child.fields.parent;
+    child = transaction.queue(queueKey).hasLoaded(id) ? undefined : parentOf(child);
+  }
+  return trimLogs(job, 0);
 }
 
 /**
@@ -215,7 +263,7 @@ function erase(job: Job): void {
       queue.writeListed(KIND.child, id, undefined);
     }
   }
-  trimLogs(job, 0);
+  trimLogs(job, 0, Infinity);
   queue.delete(job);
 }
 

@@ -49,7 +49,9 @@ export function upsertScheduler(
   iteration: Iteration,
 ): [jobId: string, delayMs: number] | Failure {
   const old = readScheduler(queue, id);
-  if (old === null && queue.transaction.now.isFull) return FAILURE.full;
+  if (queue.isFull && (old === null || templateKib(schedule) > templateKib(old.schedule))) {
+    return FAILURE.full;
+  }
   const { every } = schedule;
   const pending = old && queue.job(old.schedule.jobId!);
   // As with Redis, a job that waits in a paused queue stays.
@@ -144,8 +146,7 @@ function addIteration(
 ): string {
   const { name = "" } = schedule;
   const jobId = jobIdOf(id, idMs);
-  // On a full member it must wait among the delayed jobs.
-  const delay = Math.max(dueMs - nowMs, queue.transaction.now.isFull ? 1 : 0);
+  const delay = Math.max(dueMs - nowMs, 0);
   const text = JSON.stringify({ ...schedule, jobId });
   queue.writeListed(KIND.scheduler, id, {
     list: LIST,
@@ -163,6 +164,11 @@ function addIteration(
     lifo: opts.lifo,
     repeatJobKey: id,
   });
+}
+
+/** Rounded, so that a full member lets a deploy make small changes. */
+function templateKib({ data = "", opts = "" }: Schedule): number {
+  return Math.floor((data.length + opts.length) / 1_024);
 }
 
 function jobIdOf(schedulerId: string, dueMs: number): string {

@@ -1,10 +1,21 @@
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Listeners } from "./listeners.ts";
+import type { Memory } from "./memory.ts";
 import { Queue } from "./queue.ts";
 import { QueueIndex } from "./queue_index.ts";
 
 /** The jobs that bulk commands may visit in one transaction. */
 const MAX_VISITS = 1_000;
+/** A step ends at this share of the budget, so that those in flight overshoot it only a little. */
+const STEP_SHARE = 1 / 32;
+const MIN_STEP_BYTES = 64 * 1024;
+const MAX_STEP_BYTES = 4 * 1024 * 1024;
+/** Up to this size, a change still fits a message with any one job more. */
+const MAX_BYTES_BEFORE_JOB = 32 * 1024 * 1024;
+
+/** The result of a command that has only prepared its work. Its sender repeats it, and all later commands. */
+export const UNFINISHED: unique symbol = Symbol("unfinished");
 
 /** The leader's circumstances in one step. */
 export interface Moment {
@@ -12,8 +23,7 @@ export interface Moment {
   readonly wallMs: number;
   /** For locks. It starts at 0 with each leader, and stands still while nothing commits. */
   readonly lockMs: number;
-  /** Whether the memory budget refuses new jobs. */
-  readonly isFull: boolean;
+  readonly memory: Memory;
 }
 
 /** What outlasts a transaction on the leader. */
@@ -26,6 +36,8 @@ export interface LeaderState {
   lastOrder: number;
   /** No event has a later time in its id. */
   lastEventMs: number;
+  /** The memory of all queues' events. */
+  eventBytes: number;
 }
 
 /** The commands of one batch. They change the indexes at once, and their writes form one change. */
@@ -33,11 +45,25 @@ export class Transaction {
   readonly leader: LeaderState;
   readonly now: Moment;
   readonly queues: Map<string, Queue> = new Map();
+  readonly #maxBytes: number;
+  #bytes = 0;
   #visits = 0;
 
   constructor(leader: LeaderState, now: Moment) {
     this.leader = leader;
     this.now = now;
+    const shareBytes = STEP_SHARE * now.memory.budgetBytes;
+    this.#maxBytes = Math.max(MIN_STEP_BYTES, Math.min(shareBytes, MAX_STEP_BYTES));
+  }
+
+  /** Whether further work belongs into this step. */
+  get hasRoom(): boolean {
+    return this.#bytes < this.#maxBytes;
+  }
+
+  /** Whether a command that must make progress may change one job more. */
+  get fitsJob(): boolean {
+    return this.#bytes <= MAX_BYTES_BEFORE_JOB;
   }
 
   queue(name: string): Queue {
@@ -49,9 +75,14 @@ export class Transaction {
     return queue;
   }
 
+  /** Counts text that the step writes, or has read and may write. */
+  spend(text: string): void {
+    this.#bytes += utf8Length(text);
+  }
+
   /** Whether a bulk command may visit another job. If not, its caller continues in a later batch. */
   mayVisit(): boolean {
-    return this.#visits++ < MAX_VISITS;
+    return this.#visits++ < MAX_VISITS && this.hasRoom;
   }
 
   commit(): Write[] {

@@ -32,14 +32,13 @@ export function promote(job: Job): void {
   enqueue(job, "delayed");
 }
 
-/** Promotes the delayed jobs that are due. A scheduler's job adds the next, so on a full member it waits. */
+/** Promotes the delayed jobs that are due. The rest of a long list follows with later claims. */
 export function promoteDue(queue: Queue, nowMs: number): void {
   const { transaction } = queue;
   let hasPromoted = false;
   for (const { id, score } of queue.list("delayed").from()) {
     if (score > nowMs) return;
-    if (transaction.now.isFull && id.startsWith("repeat:")) continue;
-    if (hasPromoted && !transaction.mayVisit()) return;
+    if (!(hasPromoted ? transaction.mayVisit() : transaction.fitsJob)) return;
     promote(queue.job(id)!);
     hasPromoted = true;
   }

@@ -5,23 +5,28 @@
  * @module
  */
 import { loadsOf } from "../../../jobs/engine/loads.ts";
+import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
-import type { Operation } from "../../../store/core/operation.ts";
+import { type Operation, operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
-import { BullmqPartition } from "../core/partition.ts";
+import { abortedResponse, BullmqPartition, type Step } from "../core/partition.ts";
 import type { Queue } from "../core/queue.ts";
 import { JOB_STATES } from "../core/records.ts";
+import type { Moment } from "../core/transaction.ts";
 import { LockClock } from "./lock_clock.ts";
 import type { BullmqQueueStatus } from "../../../kit/pure/bullmq_status.ts";
+import { memoryOf } from "./memory.ts";
 import type { Wait, Wakeup } from "./method.ts";
 import { Waiters } from "./waiters.ts";
 
 const RETRY_MS = 50;
+const MAX_SINGLE_SENDERS = 1_024;
 
 interface Loaded {
+  readonly core: BullmqPartition;
   readonly lockClock: LockClock;
   readonly waiters: Waiters;
 }
@@ -30,24 +35,26 @@ interface Loaded {
 export class BullmqLeader {
   readonly store: PartitionLeader;
   readonly #context: StoreContext;
-  readonly #core: BullmqPartition;
+  readonly #partition: number;
   readonly #closed = new AbortController();
+  /** For each sender of an aborted step, how many of its next steps run only one command. */
+  readonly #singleSteps = new Map<string, number>();
   #loaded: Loaded | undefined;
+  #isTrimming = false;
 
   constructor(context: StoreContext, partition: number, store: PartitionLeader) {
     this.store = store;
     this.#context = context;
-    this.#core = new BullmqPartition((key) => store.core.tail.get(key).text);
-    this.#load(partition).catch((error) =>
-      context.logger.error("BullMQ's jobs could not be loaded", { partition, error })
-    );
+    this.#partition = partition;
+    this.#startLoad();
   }
 
   get queues(): BullmqQueueStatus[] {
     if (this.#loaded === undefined || !this.#isCurrent()) return [];
-    const workers = this.#core.listeners.countWorkers(this.#loaded.lockClock.nowMs);
-    return [...this.#core.indexes.keys()].map((name) => {
-      const queue = this.#view(name);
+    const { core, lockClock } = this.#loaded;
+    const workers = core.listeners.countWorkers(lockClock.nowMs), now = this.#now(lockClock);
+    return [...core.indexes.keys()].map((name) => {
+      const queue = core.view(name, now);
       const counts = Object.fromEntries(JOB_STATES.map((state) => [state, queue.list(state).size]));
       return {
         name,
@@ -65,6 +72,23 @@ export class BullmqLeader {
     return this.#isCurrent() && (!Array.isArray(wakeup) || await this.store.settled()) && wakeup;
   }
 
+  /** Trims surplus events, which steps do anyway. A partition without any must still make room for others. */
+  trimEvents(): void {
+    const loaded = this.#loaded;
+    if (loaded === undefined || this.#isTrimming || !this.#isCurrent()) return;
+    const { core, lockClock } = loaded, { eventBytes } = core;
+    if (!core.hasSurplusEvents(this.#now(lockClock))) return;
+    this.#isTrimming = true;
+    const sweep = operation("call", BULLMQ, "[]");
+    // The caller may be within a step. After a failure, the next report of pressure calls again.
+    void Promise.resolve()
+      .then(() => this.#context.requests.run(this.#partition, sweep, {}, () => {}))
+      .catch(() => {}).then(() => {
+        this.#isTrimming = false;
+        if (core.eventBytes < eventBytes) this.trimEvents();
+      });
+  }
+
   close(): void {
     this.#closed.abort();
     this.#loaded?.waiters.close();
@@ -72,44 +96,69 @@ export class BullmqLeader {
 
   readonly #isCurrent = (): boolean => !this.store.core.isClosed && !this.#closed.signal.aborted;
 
+  #startLoad(): void {
+    const partition = this.#partition;
+    this.#load().catch((error) =>
+      this.#context.logger.error("BullMQ's jobs could not be loaded", { partition, error })
+    );
+  }
+
   /** Until this ends the partition refuses batches, so its committed entries show the end of its log. */
-  async #load(partition: number): Promise<void> {
+  async #load(): Promise<void> {
     const { store } = this;
     const { clock, data } = this.#context;
-    while (await data.lead(partition, store.epoch) !== store) {
+    while (await data.lead(this.#partition, store.epoch) !== store) {
       if (!this.#isCurrent()) return;
       await pauseAtMost(clock, RETRY_MS, this.#closed.signal);
     }
-    await loadsOf(this.#context).run(this.#core.load(store.replica.entries), this.#isCurrent);
+    const core = new BullmqPartition((key) => store.core.tail.get(key).text);
+    await loadsOf(this.#context).run(core.load(store.replica.entries), this.#isCurrent);
     if (!this.#isCurrent()) return;
-    const waiters = new Waiters(clock, (name) => this.#view(name));
-    this.#loaded = { lockClock: new LockClock(clock), waiters };
+    const lockClock = new LockClock(clock);
+    const waiters = new Waiters(clock, (name): Queue => core.view(name, this.#now(lockClock)));
+    this.#loaded = { core, lockClock, waiters };
     store.core.executor.procedures.set(BULLMQ_NAMESPACE, this.#procedureOf(this.#loaded));
+    this.trimEvents();
   }
 
-  #procedureOf({ lockClock, waiters }: Loaded): Procedure {
+  #procedureOf({ core, lockClock, waiters }: Loaded): Procedure {
+    const { logger, defer } = this.#context;
     const onError = (error: unknown) =>
-      this.#context.logger.error("a command of BullMQ failed in its leader", { error });
-    const step = ({ type, text }: Operation, wallMs: number, isFull: boolean) => {
-      const now = { wallMs: Math.floor(wallMs), lockMs: lockClock.nowMs, isFull };
-      return this.#core.step(text ?? "", now, type === "call", onError);
+      logger.error("a command of BullMQ failed in its leader", { error });
+    const step = ({ type, text }: Operation, wallMs: number, isSingle: boolean) => {
+      const options = { mayWrite: type === "call", isSingle, onError };
+      return core.step(text ?? "", this.#now(lockClock, wallMs), options);
     };
     // The executor asks for the response right after the call. At any other time it is a retry's.
-    let response: string | undefined;
+    let last: Step | undefined;
     return {
-      call: (operation, { wallMs }, isFull) => {
-        lockClock.admit(operation.request![0]);
-        const done = step(operation, wallMs, isFull);
-        response = done.response;
+      call: (operation, { wallMs }) => {
+        const sender = operation.request![0];
+        lockClock.admit(sender);
+        last = step(operation, wallMs, this.#takeSingleStep(sender));
         lockClock.observe(() => this.store.settled());
-        waiters.changed(done.queues);
-        return { writes: done.writes, result: done.storedResponse };
+        waiters.changed(last.queues);
+        return { writes: last.writes, result: last.storedResponse };
+      },
+      abort: ({ request }) => {
+        const aborted = last!;
+        last = this.#loaded = undefined;
+        waiters.close();
+        if (aborted.executed > 1) {
+          trimOldest(this.#singleSteps.set(request![0], aborted.executed), MAX_SINGLE_SENDERS);
+        }
+        logger.warn("a step of BullMQ was too large to replicate, so its leader reloads", {
+          partition: this.#partition,
+          queues: aborted.queues,
+        });
+        defer(() => this.#startLoad());
+        return abortedResponse(aborted);
       },
       refused: ({ request }) => lockClock.refuse(request![0]),
       respond(_, storedResponse) {
-        const first = response;
-        response = undefined;
-        return first ?? storedResponse;
+        const response = last?.response ?? storedResponse;
+        last = undefined;
+        return response;
       },
       query: (operation, { wallMs }) => step(operation, wallMs, false).response,
       // The core refuses single commands, so that a batch with an add still completes its jobs.
@@ -118,11 +167,17 @@ export class BullmqLeader {
     };
   }
 
-  #view(name: string): Queue {
-    return this.#core.view(name, {
-      wallMs: Math.floor(this.#context.wallMs()),
-      lockMs: this.#loaded!.lockClock.nowMs,
-      isFull: this.store.isFull(BULLMQ),
-    });
+  /** The leader counts this, so that a sender of release 0.5.0 also comes to an end. */
+  #takeSingleStep(sender: string): boolean {
+    const left = this.#singleSteps.size === 0 ? undefined : this.#singleSteps.get(sender);
+    if (left === undefined) return false;
+    if (left > 1) this.#singleSteps.set(sender, left - 1);
+    else this.#singleSteps.delete(sender);
+    return true;
+  }
+
+  #now({ nowMs: lockMs }: LockClock, wallMs: number = this.#context.wallMs()): Moment {
+    const memory = memoryOf(this.#context.data.replicas, this.store.limits.reports);
+    return { wallMs: Math.floor(wallMs), lockMs, memory };
   }
 }

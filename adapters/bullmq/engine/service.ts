@@ -14,6 +14,7 @@ export function createService(context: StoreContext): BullmqService {
     isClosed = true;
     for (const leader of leaders.values()) leader.close();
   });
+  data.budget.onBullmqPressure = () => leaders.forEach((leader) => leader.trimEvents());
   return {
     get queues() {
       return [...leaders.values()].flatMap(({ queues }) => queues);

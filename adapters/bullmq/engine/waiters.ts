@@ -96,6 +96,6 @@ function wakeupOf(queue: Queue, after: Wait["after"]): Wakeup {
     return events.length > 0 ? events : null;
   }
   if (countClaimable(queue) > 0) return 0;
-  const dueMs = nextDueMs(queue, queue.transaction.now.wallMs);
+  const dueMs = nextDueMs(queue);
   return dueMs !== undefined && dueMs < after ? dueMs : null;
 }

@@ -19,8 +19,8 @@ import type { ClusterWorld } from "../world.ts";
 /** The smallest `maxDataBytes`. Half of the members have 1.5 times as much. */
 const BUDGET_BYTES = 65_536;
 const VALUE_BYTES = 4_000;
-/** Repairs may take a member to 150 % of its budget, and writes in flight add to that. */
-const REPAIR_SHARE = 1.5;
+/** Repairs may take a member to half of its process's memory, and writes in flight add to that. */
+const REPAIR_SHARE = 1.6;
 const IN_FLIGHT_SHARE = 0.5;
 const SKEW_MS = 2_000;
 
@@ -52,7 +52,9 @@ export class Budget implements Workload {
     return { maxDataBytes: BUDGET_BYTES * (this.#world.chance(0.5) ? 1 : 1.5) };
   }
 
-  committed(state: State): void {
+  committed(state: State, process: Process): void {
+    const { data } = runtimeOf(process) ?? {};
+    if (data) data.budget.processLimitBytes = () => 2 * REPAIR_SHARE * data.replicas.maxBytes;
     for (const partition of this.#losses.committed(state)) {
       this.#lossCounts[partition]!++;
       for (const key of this.#kept) if (partitionOf(key) === partition) this.#kept.delete(key);

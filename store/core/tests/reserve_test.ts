@@ -10,7 +10,7 @@ function largeOf(namespaces, queues = {}) {
   const usage = new Usage();
   for (const [namespace, bytes] of Object.entries(namespaces)) usage.add(namespace, bytes);
   for (const [queue, bytes] of Object.entries(queues)) {
-    usage.add(namespaceOf(TASKS), usage.openQueue(queue).bytes = bytes);
+    usage.add(namespaceOf(TASKS), usage.queues.open(queue).bytes = bytes);
   }
   return largeConsumers(usage, 1_000);
 }
