@@ -1,6 +1,5 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
-import { FlowProducer, Queue, QueueEvents, Worker } from "bullmq";
 import { once } from "node:events";
 import { describe, it } from "node:test";
 import { createClient } from "../client/mod.ts";
@@ -10,29 +9,10 @@ import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
 import { eventually } from "../tests/support/program.ts";
 import { bullmqBackend } from "./bullmq.ts";
+import { leaderOf, on, take } from "./bullmq/_harness.ts";
 
 const SLOW = { timeout: 120_000 };
 const secret = "a secret of this test";
-
-/** BullMQ's classes on one host. Disposal closes them. */
-function on(host) {
-  const factory = bullmqBackend(host), opened = [], errors = [];
-  const open = (one) => (opened.push(one), one.on("error", (error) => errors.push(error)));
-  const connection = {};
-  return {
-    errors,
-    queue: (name, options) => open(new Queue(name, { connection, ...options }, factory)),
-    events: (name) => open(new QueueEvents(name, { connection }, factory)),
-    flows: () => open(new FlowProducer({ connection }, factory)),
-    worker: (name, run, options) =>
-      open(new Worker(name, run, { connection, ...options }, factory)),
-    /** A worker whose jobs the test takes, so that BullMQ sets no real timers. */
-    manual(name, options) {
-      return this.worker(name, null, { autorun: false, ...options });
-    },
-    [Symbol.asyncDispose]: () => Promise.all(opened.map((one) => one.close(true))),
-  };
-}
 
 async function threeMembers(cleanup, options = {}) {
   const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
@@ -47,9 +27,6 @@ async function threeMembers(cleanup, options = {}) {
   const leader = members.find(({ self }) => self.name === members[0].leader("bullmq").name);
   return { seeds, leader, others: members.filter((member) => member !== leader) };
 }
-
-const leaderOf = (members) => members.find((one) => one.leader("bullmq").name === one.self.name);
-const take = (worker, token = "token") => worker.getNextJob(token, { block: false });
 
 describe("bullmqBackend() with real members", needs("net", "env", "read", "sys"), () => {
   for (const where of ["a member", "a member with a thread", "a client"]) {

@@ -4,8 +4,10 @@
 import { it } from "node:test";
 import "../adapters/better-auth_test.ts";
 import "../adapters/bullmq/api/channel_test.ts";
+import "../adapters/bullmq/core/memory_test.ts";
 import "../adapters/bullmq/core/ordered_set_test.ts";
 import "../adapters/bullmq/core/partition_test.ts";
+import "../adapters/bullmq/core/step_size_test.ts";
 import "../adapters/bullmq/engine/leader_test.ts";
 import "../adapters/bullmq/engine/lock_clock_test.ts";
 import "../adapters/bullmq/engine/waiters_test.ts";
@@ -317,6 +319,7 @@ import "../store/client/own_writes_test.ts";
 import "../store/client/read_pacer_test.ts";
 import "../store/client/unreplicated_writes_test.ts";
 import "../store/core/change_log_test.ts";
+import "../store/core/change_test.ts";
 import "../store/core/database/database_test.ts";
 import "../store/core/prefix_index_test.ts";
 import "../store/core/tests/catch_up_test.ts";
@@ -407,6 +410,7 @@ import "../transport/websocket/tls_test.ts";
 for (
   const file of [
     "adapters/bullmq/api/link_test.ts",
+    "adapters/bullmq/bounds_test.ts",
     "adapters/bullmq/monitoring_test.ts",
     "adapters/bullmq/parity_test.ts",
     "adapters/bullmq_test.ts",

@@ -12,8 +12,8 @@ const MAX_ENTRY_EVENTS = 100;
 const MAX_ENTRY_LENGTH = 64 * 1024;
 const MAX_PAGE_EVENTS = 1_000;
 const MAX_PAGE_LENGTH = 1024 * 1024;
-/** An estimate of an entry's memory beside its events. */
-const ENTRY_OVERHEAD_BYTES = 200;
+/** An estimate of an entry's memory beyond its write. */
+const ENTRY_OVERHEAD_BYTES = 160;
 
 /** An id like those of a Redis stream, and the names and values of the fields in turn. */
 export type QueueEvent = [id: string, fields: string[]];
@@ -66,7 +66,7 @@ export class EventStream {
     }
     leader.lastOrder = Math.max(leader.lastOrder, this.#firstPending + this.#pending.length);
     const text = JSON.stringify([event, ...fields]);
-    this.#queue.transaction.spend(text);
+    this.#queue.transaction.spend(utf8Length(text));
     this.#pending.push(text);
   }
 
@@ -156,7 +156,7 @@ export class EventStream {
     queue.index.add(KIND.events, name, entry);
     queue.put(KIND.events, name, encodeListed(entry));
     if (events.length === 0) return;
-    const bytes = ENTRY_OVERHEAD_BYTES + queue.name.length + utf8Length(text);
+    const bytes = ENTRY_OVERHEAD_BYTES + queue.bytesOf(name, text);
     countEvents(queue.transaction.leader, queue.index, name, bytes);
   }
 

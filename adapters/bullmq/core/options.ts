@@ -33,7 +33,7 @@ export function retentionOfJob(
   workers: Retentions | undefined,
 ): Retention {
   const body = queue.read(KIND.body, id)!;
-  queue.transaction.spend(body);
+  queue.transaction.spend(body.length);
   let own: unknown;
   try {
     const { removeOnComplete, removeOnFail } = decodeBody(body).opts as Record<string, unknown>;

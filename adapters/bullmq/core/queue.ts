@@ -1,4 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
+import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import { type Write, writeOf } from "../../../store/core/change.ts";
 import { EventStream } from "./event_stream.ts";
 import type { List, QueueIndex } from "./queue_index.ts";
@@ -13,6 +14,9 @@ import {
   type Listed,
 } from "./records.ts";
 import type { Transaction } from "./transaction.ts";
+
+/** The group in a write's key, and its headers in a message. */
+const WRITE_OVERHEAD_BYTES = 24;
 
 /** A job within a transaction, which has one such object for it. Call {@link Queue.save} after a change of its fields. */
 export interface Job {
@@ -29,6 +33,7 @@ export class Queue {
   readonly index: QueueIndex;
   readonly transaction: Transaction;
   readonly events: EventStream = new EventStream(this);
+  readonly #keyBytes: number;
   readonly #jobs = new Map<string, Job | undefined>();
   readonly #changed = new Set<Job>();
   readonly #settings = new Map<string, unknown>();
@@ -39,6 +44,7 @@ export class Queue {
     this.name = name;
     this.index = index;
     this.transaction = transaction;
+    this.#keyBytes = WRITE_OVERHEAD_BYTES + utf8Length(name);
   }
 
   /** BullMQ's metadata, such as `paused` and `concurrency`. */
@@ -55,6 +61,11 @@ export class Queue {
     return this.index.list(name);
   }
 
+  /** An estimate of an entry's write. */
+  bytesOf(name: string, text: string = ""): number {
+    return this.#keyBytes + utf8Length(name) + utf8Length(text);
+  }
+
   read(kind: Kind, name: string): string | null {
     const write = this.#writes.get(kind)?.get(name);
     if (write !== undefined) return write[1] as string | null;
@@ -62,7 +73,7 @@ export class Queue {
   }
 
   write(kind: Kind, name: string, text: string | null, expiresAtMs: number = Infinity): void {
-    this.#spend(name, text ?? "");
+    this.transaction.spend(this.bytesOf(name, text ?? ""));
     this.put(kind, name, text, expiresAtMs);
   }
 
@@ -116,7 +127,7 @@ export class Queue {
       const entry = this.readListed(KIND.job, id);
       const place = entry as Job["place"];
       // Any change of a job writes all its fields and its key again.
-      if (entry !== undefined) this.#spend(id, entry.text);
+      if (entry !== undefined) this.transaction.spend(this.bytesOf(id, entry.text));
       this.#jobs.set(id, entry && { queue: this, id, fields: JSON.parse(entry.text), place });
     }
     return this.#jobs.get(id);
@@ -169,12 +180,6 @@ export class Queue {
     for (const writes of this.#writes.values()) {
       for (const write of writes.values()) change.push(write);
     }
-  }
-
-  #spend(name: string, text: string): void {
-    this.transaction.spend(this.name);
-    this.transaction.spend(name);
-    this.transaction.spend(text);
   }
 
   #unlist(job: Job): void {

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import { childrenOf, countChildren, link, linkOf, parentOf } from "./children.ts";
 import { freeId } from "./deduplication.ts";
 import { FAILURE } from "./failures.ts";
@@ -18,8 +17,6 @@ import { enqueueFirst, holderOf } from "./transitions.ts";
 const SETTINGS = ["id", "limiter", "completed", "failed", "completed points", "failed points"];
 /** A step deletes at least this many of a parent's links. */
 const MIN_PAGE_LINKS = 1_000;
-/** Of a link's deletion, beside the names in its key. */
-const LINK_KEY_BYTES = 24;
 const MAX_LINK_BYTES = 128 * 1024 * 1024;
 
 /** Where a `clean` goes on. */
@@ -198,7 +195,7 @@ export function fitsOneStep({ queue, id }: Job): boolean {
   for (const state of CHILD_STATES) {
     const links = queue.index.children(id, state);
     if (links.size === 0) continue;
-    for (const link of links.from()) bytes += LINK_KEY_BYTES + utf8Length(queue.name + link.id);
+    for (const link of links.from()) bytes += queue.bytesOf(link.id);
   }
   return bytes <= MAX_LINK_BYTES;
 }
@@ -215,7 +212,7 @@ function prepare(job: Job, dropsLinks: boolean): boolean {
   let minLinks = MIN_PAGE_LINKS;
   for (const state of CHILD_STATES) {
     for (const { id } of queue.index.children(job.id, state).from()) {
-      if (!dropsLinks) transaction.spend(queue.name + id);
+      if (!dropsLinks) transaction.spend(queue.bytesOf(id));
       else if (minLinks-- <= 0 && !transaction.hasRoom) return false;
       else queue.writeListed(KIND.child, id, undefined);
     }

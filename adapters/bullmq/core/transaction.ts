@@ -1,4 +1,3 @@
-import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Memory } from "./memory.ts";
@@ -75,9 +74,9 @@ export class Transaction {
     return queue;
   }
 
-  /** Counts text that the step writes, or has read and may write. */
-  spend(text: string): void {
-    this.#bytes += utf8Length(text);
+  /** Counts what the step writes, or has read and may write. */
+  spend(bytes: number): void {
+    this.#bytes += bytes;
   }
 
   /** Whether a bulk command may visit another job. If not, its caller continues in a later batch. */

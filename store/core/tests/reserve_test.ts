@@ -1,8 +1,8 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { CLAIMS, groupOf, namespaceOf, TASK_RESULTS, TASKS } from "../keys.ts";
-import { describeConsumer, fitsReserve, largeConsumers } from "../reserve.ts";
+import { BULLMQ_NAMESPACE, CLAIMS, groupOf, namespaceOf, TASK_RESULTS, TASKS } from "../keys.ts";
+import { bullmqPressureOf, describeConsumer, fitsReserve, largeConsumers } from "../reserve.ts";
 import { Usage } from "../usage.ts";
 
 /** With a budget of 1,000 bytes. */
@@ -34,5 +34,42 @@ describe("the reserve", () => {
       const isOpen = (bytes) => largeOf({ "s\0": bytes }, { q }) !== undefined;
       assertEquals([isOpen(rest - 1), isOpen(rest)], [true, false], `${q}`);
     }
+  });
+
+  it("reaches to 145 % while BullMQ is large", () => {
+    const isOpen = (bullmq, total) =>
+      largeOf({ [BULLMQ_NAMESPACE]: bullmq, "a\0": 600, "b\0": total - 600 - bullmq }) !==
+        undefined;
+    assertEquals([isOpen(124, 1_200), isOpen(125, 1_449), isOpen(125, 1_450)], [
+      false,
+      true,
+      false,
+    ]);
+  });
+
+  it("excludes BullMQ's large queues, and its small ones once they crowd it together", () => {
+    const pressureOf = (totalBytes, queues) => {
+      const usage = Object.assign(new Usage(), { bullmqReplicas: 1 });
+      usage.add(BULLMQ_NAMESPACE, totalBytes);
+      for (const [queue, bytes] of Object.entries(queues)) {
+        usage.bullmqQueues.open(queue).bytes = bytes;
+      }
+      return bullmqPressureOf(usage, 1_000);
+    };
+    assertEquals([pressureOf(749, { a: 700 }), pressureOf(750, { a: 125, b: 124, c: 400 })], [
+      undefined,
+      { share: 0.75, large: ["c", "a"], isCrowded: false },
+    ]);
+    const small = { a: 100, b: 25 }, mixed = { ...small, large: 500 };
+    const cases = [[1_199, small], [1_200, small], [1_349, mixed], [1_350, mixed], [1_400, {
+      a: 124,
+    }]];
+    assertEquals(cases.map((one) => pressureOf(...one).isCrowded), [
+      false,
+      true,
+      false,
+      true,
+      false,
+    ]);
   });
 });
