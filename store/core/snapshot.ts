@@ -4,10 +4,13 @@
  *
  * @module
  */
-import { END_CURSOR } from "../table/table.ts";
+import { END_CURSOR, type Table } from "../table/table.ts";
 import type { ClientRecord, SnapshotChunk, SnapshotEntry } from "./messages.ts";
 import { packChange, type ReplicaRecord } from "./records.ts";
 import type { Replica } from "./replica.ts";
+
+/** A larger entry starts a chunk. A page ends only with a bucket, whose entries together could exceed a message. */
+const LARGE_ENTRY_BYTES = 2 * 1024 * 1024;
 
 /** Yields entries and deduplication records in chunks of about `chunkBytes()`. */
 export function* chunksOf(
@@ -23,16 +26,27 @@ export function* chunksOf(
     [entries, clients, freeBytes] = [[], [], chunkBytes()];
     return chunk;
   };
+  const add = (table: Table, slot: number) => {
+    const entry = [table.keyAt(slot), table.textAt(slot), table.positionAt(slot)] as const;
+    const expiresAtMs = table.expiry.get(slot);
+    entries.push(expiresAtMs === Infinity ? entry : [...entry, expiresAtMs]);
+    freeBytes -= table.bytesAt(slot);
+  };
   for (const table of [...replica.entries.tables.values()]) {
     if (!includes(table.prefix)) continue;
     for (let cursor = 0; cursor < END_CURSOR;) {
       const page = table.scan(cursor, freeBytes);
       cursor = page.cursor;
+      const largeKeys: string[] = [];
       for (const slot of page.slots) {
-        const entry = [table.keyAt(slot), table.textAt(slot), table.positionAt(slot)] as const;
-        const expiresAtMs = table.expiry.get(slot);
-        entries.push(expiresAtMs === Infinity ? entry : [...entry, expiresAtMs]);
-        freeBytes -= table.bytesAt(slot);
+        if (table.bytesAt(slot) > LARGE_ENTRY_BYTES) largeKeys.push(table.keyAt(slot));
+        else add(table, slot);
+      }
+      for (const key of largeKeys) {
+        if (entries.length > 0) yield take(false);
+        // The table may have changed meanwhile.
+        const slot = table.find(key);
+        if (slot >= 0) add(table, slot);
       }
       if (freeBytes <= 0) yield take(false);
     }

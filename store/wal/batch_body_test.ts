@@ -72,6 +72,12 @@ describe("the body of a batch", () => {
     });
   }
 
+  it("holds a change that fits a message, and would not as JSON", () => {
+    const change = [1, 1, 1, [["\ud800", "\0".repeat(27 << 20)]], null];
+    const [[, [, [, , , [[key, text]]]]]] = decode(encode([[1, ["change", change]]]));
+    assertEquals([key, text.length], ["\ud800", 27 << 20]);
+  });
+
   it("is decoded or refused, whichever byte is changed", () => {
     fc.assert(
       fc.property(list(record), fc.nat(), fc.nat(255), (records, at, byte) => {

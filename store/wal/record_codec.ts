@@ -5,10 +5,14 @@
  * @module
  */
 import type { Codec, Reader, Writer } from "../../transport/rpc/encoding.ts";
+import type { Write } from "../core/change.ts";
+import type { SnapshotEntry } from "../core/messages.ts";
 import type { PackedChange, WalRecord } from "../core/records.ts";
 import { entriesCodec, writesCodec } from "../wire/entry_codec.ts";
 
 const JSON_RECORD = 0, CHANGE = 1, COMMIT = 2, ENTRIES = 3;
+/** Leaves 64 MiB of a record to the results of requests. */
+const MAX_JSON_LENGTH = 16 * 1024 * 1024;
 
 export const recordCodec: Codec<WalRecord> = {
   write(writer, record) {
@@ -19,12 +23,12 @@ export const recordCodec: Codec<WalRecord> = {
         writer.uint(partition);
         return writer.uint(body[1]);
       }
-      if (body[0] === "change" && body[1][3].every((write) => fits(write[0], write[2]))) {
+      if (body[0] === "change" && isBinary(body[1][3], 2)) {
         writer.uint(CHANGE);
         writer.uint(partition);
         return writeChange(writer, body[1]);
       }
-      if (body[0] === "entries" && body[1].every((entry) => fits(entry[0], entry[3]))) {
+      if (body[0] === "entries" && isBinary(body[1], 3)) {
         writer.uint(ENTRIES);
         writer.uint(partition);
         entriesCodec.write(writer, body[1]);
@@ -50,9 +54,22 @@ export const recordCodec: Codec<WalRecord> = {
   },
 };
 
-/** A key with a lone surrogate would be written as UTF-16, which could imitate a batch. */
-function fits(key: string, expiresAtMs: number = 1): boolean {
-  return key.isWellFormed() && Number.isSafeInteger(expiresAtMs) && expiresAtMs > 0;
+/**
+ * A key with a lone surrogate would be written as UTF-16, which could imitate a batch. That is
+ * accepted only where JSON, with up to six bytes for a character, could exceed the size of a record.
+ *
+ * @param expiry The index of an item's expiry time.
+ */
+function isBinary(items: readonly (Write | SnapshotEntry)[], expiry: 2 | 3): boolean {
+  let isWellFormed = true;
+  for (const item of items) {
+    const expiresAtMs = item[expiry] ?? 1;
+    if (!Number.isSafeInteger(expiresAtMs) || expiresAtMs <= 0) return false;
+    isWellFormed &&= item[0].isWellFormed();
+  }
+  if (isWellFormed) return true;
+  const length = items.reduce((sum, [key, text]) => sum + 8 + key.length + (text || "").length, 0);
+  return length > MAX_JSON_LENGTH;
 }
 
 function writeChange(writer: Writer, change: PackedChange): void {
