@@ -14,6 +14,7 @@ import type { Conn } from "../../transport/transport.ts";
 const PING_INTERVAL_MS = 1_000;
 /** Counted in intervals, so that a pause of this process is not held against the member. */
 const MAX_SILENT_INTERVALS = 5;
+const SLICE_BYTES = 1024 * 1024;
 
 /** A stream to one member. It closes when the member stops responding, however long its calls take. */
 export class Link {
@@ -22,7 +23,8 @@ export class Link {
 
   /** @param timeoutMs After twice this long, a call that was given up is forgotten. */
   constructor(conn: Conn, timeoutMs: number, onClose: () => void) {
-    this.#connection = new Connection(Promise.resolve(conn), conn.remoteAddr, {
+    const watched = withProgress(conn, () => this.#silentIntervals = 0);
+    this.#connection = new Connection(Promise.resolve(watched), conn.remoteAddr, {
       clock: systemClockOf(undefined, REAL_TIMERS),
       defer: (act) => queueMicrotask(act),
       timeoutMs: 2 * Math.max(timeoutMs, PING_INTERVAL_MS * MAX_SILENT_INTERVALS),
@@ -58,11 +60,30 @@ export class Link {
   #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
     return new Promise<Res>((resolve, reject) =>
       this.#connection.call(method, request, { resolve, reject })
-    ).then((response) => (this.#silentIntervals = 0, response));
+    );
   }
 
   #check(): void {
     if (++this.#silentIntervals <= MAX_SILENT_INTERVALS) this.ping().catch(() => {});
     else this.close(new Error(`it sent nothing for ${MAX_SILENT_INTERVALS * PING_INTERVAL_MS} ms`));
   }
+}
+
+/** Reports signs of the peer's life. Pings are none while they wait behind a large message, in either direction. */
+function withProgress(conn: Conn, onProgress: () => void): Conn {
+  const writeSlices = async (bytes: Uint8Array) => {
+    for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
+      await conn.write(bytes.subarray(at, at + SLICE_BYTES));
+      onProgress();
+    }
+  };
+  return {
+    remoteAddr: conn.remoteAddr,
+    read: () => conn.read().then((chunk) => (onProgress(), chunk)),
+    write: (bytes) => bytes.length > SLICE_BYTES ? writeSlices(bytes) : conn.write(bytes),
+    setReadDeadline: (afterMs) => conn.setReadDeadline(afterMs),
+    close: () => conn.close(),
+    abort: (reason) => conn.abort(reason),
+    [Symbol.asyncDispose]: () => conn[Symbol.asyncDispose](),
+  };
 }

@@ -35,6 +35,8 @@ const INDEX_WORK = 6;
 const FULL_RESPONSE_LENGTH = 4 * 1024 * 1024;
 /** How often a step trims the events of all queues, and not only of its own. */
 const SWEEP_INTERVAL_MS = 250;
+/** A job joins fields of several commands. At three bytes a character, a full response with it fits a message. */
+const MAX_JOB_LENGTH = 48 * 1024 * 1024;
 const ASK_AGAIN = "null";
 const NOTHING_CLAIMED = "[{}]";
 const JUST_MISSED = '[{"hasMissed":true}]';
@@ -214,7 +216,7 @@ function execute(
   }
   const full = JSON.stringify([result]);
   if (read === undefined) return [full, full];
-  return full.length > MAX_RESULT_LENGTH
+  return full.length > (type === "job" ? MAX_JOB_LENGTH : MAX_RESULT_LENGTH)
     ? [refuse("its result exceeds 32 MiB: read a smaller range")[0], ASK_AGAIN]
     : [full, ASK_AGAIN];
 }
