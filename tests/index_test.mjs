@@ -21,6 +21,7 @@ import "../bench/raft/results_test.ts";
 import "../bench/slices_test.ts";
 import "../cli/help_test.ts";
 import "../cli/reading_test.ts";
+import "../client/data/link_test.ts";
 import "../client/data/queue_calls_test.ts";
 import "../client/data/worker_test.ts";
 import "../cluster/acceptance/assertions_test.ts";
@@ -29,6 +30,7 @@ import "../cluster/acceptance/exits_test.ts";
 import "../cluster/acceptance/hooks_test.ts";
 import "../cluster/acceptance/overload_test.ts";
 import "../cluster/backup/gzip_test.ts";
+import "../cluster/backup/pages_test.ts";
 import "../cluster/backup/serve_test.ts";
 import "../cluster/cluster_test.ts";
 import "../cluster/core/hook_queue_test.ts";
@@ -334,6 +336,7 @@ import "../store/core/tests/replica_test.ts";
 import "../store/core/tests/replicator_test.ts";
 import "../store/core/tests/reserve_test.ts";
 import "../store/core/tests/sequence_set_test.ts";
+import "../store/core/tests/snapshot_test.ts";
 import "../store/core/tests/write_order_test.ts";
 import "../store/full_disk_test.ts";
 import "../store/limits_test.ts";
@@ -455,6 +458,7 @@ for (
     "cluster/acceptance/survivors_test.ts",
     "cluster/backup/backup_test.ts",
     "cluster/backup/format_test.ts",
+    "cluster/backup/large_test.ts",
     "cluster/handoff/durable_test.ts",
     "cluster/handoff/provide_test.ts",
     "cluster/http/api_test.ts",

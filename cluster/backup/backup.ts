@@ -1,11 +1,14 @@
 import { decodeBase64 } from "@std/encoding";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { encodeFrame, writeBackup } from "./format.ts";
 import type { LeaderService, Page } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
+
+const MAX_ATTEMPTS = 10;
 
 /** The bytes of a backup. */
 export function backUp(
@@ -36,10 +39,16 @@ async function* framesOf(
   const read = async (partition: number) => {
     // Held back until the last page, as a new leader starts the partition again.
     const pages: Page[] = [];
-    while (pages.at(-1)?.isLast !== true) {
+    for (let attempts = 0; pages.at(-1)?.isLast !== true;) {
       if (context.state.restore !== undefined) throw restoring("back up");
       const { snapshot = "", index = -1 } = pages.at(-1) ?? {};
       const page = await leaders.call("read", partition, { after: { snapshot, index } }, signal);
+      if (page.index === 0 && ++attempts > MAX_ATTEMPTS) {
+        throw new ClusterError(
+          "noLeader",
+          `Cannot back up partition ${partition} as its leader was interrupted ${MAX_ATTEMPTS} times: see cluster.health, and raise leaseMs if large entries block the event loop`,
+        );
+      }
       pages.length = page.index;
       pages.push(page);
     }
@@ -55,7 +64,7 @@ async function* framesOf(
       token = Math.max(token, page.token);
       if (page.entries === 0) continue;
       const frame = decodeBase64(page.frame);
-      [entries, bytes] = [entries + page.entries, bytes + frame.length];
+      [entries, bytes] = [entries + (page.isContinued ? 0 : page.entries), bytes + frame.length];
       yield frame;
       await onProgress?.(Object.freeze({ entries, bytes }));
     }

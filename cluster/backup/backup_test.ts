@@ -143,13 +143,14 @@ describe("backup() and restore()", () => {
   it("leave nothing behind after a wrong checksum, an abort, or a full budget", async () => {
     const bytes = await backupOf(300);
     const { members: [x] } = await clusterOf("x", { maxDataBytes: 4 * MIB });
+    runtimeOf(x).data.budget.processLimitBytes = () => 14 * MIB;
     const flipped = Buffer.from(bytes);
     flipped[flipped.length - 1] ^= 1;
     await assertRefused(x.restore(streamOf(flipped)), "badBackup", "checksum");
     const abort = new AbortController();
     const options = { signal: abort.signal, onProgress: () => abort.abort(new Error("enough")) };
     await assertRejects(() => x.restore(streamOf(bytes), options), Error, "enough");
-    await assertRefused(x.restore(streamOf(await backupOf(900))), "full");
+    await assertRefused(x.restore(streamOf(await backupOf(1_500))), "full", "half of its memory");
     assertEquals([(await listed(x.store("s"))).size, x.health.status], [0, "healthy"]);
   });
 

@@ -8,12 +8,14 @@
  *
  * @module
  */
-import { sha256 } from "@noble/hashes/sha2.js";
 import { Buffer } from "node:buffer";
-import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { StringDecoder } from "node:string_decoder";
+import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { nodeCrypto } from "../../kit/node_crypto.ts";
+import { defaultMaxDataBytes } from "../../store/memory/default_budget.ts";
 
 /** A key of the partitions' key space, its encoded value, and when it expires. */
 export type BackupEntry = readonly [key: string, text: string, expiresAtMs?: number];
@@ -45,8 +47,12 @@ const ARCHIVES: Readonly<Record<string, string>> = {
 /** The index is the type's byte. */
 const TYPES = ["checksum", "policies", "entries", "setting", "token", "queues"] as const;
 const HEADER_BYTES = 5;
-/** A page and one value of the largest size, escaped. */
-const MAX_FRAME_BYTES = 16 * 1024 * 1024;
+const CHECKSUM_BYTES = 32;
+const MIB = 1024 * 1024;
+/** A setting of the largest size, escaped. Releases up to 0.5.0 read no larger frame of any type. */
+const SMALL_FRAME_BYTES = 16 * MIB;
+/** Takes about 0.1 s to compress. */
+const STEP_LENGTH = MIB;
 
 const isString = (value: unknown) => typeof value === "string";
 const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0;
@@ -75,11 +81,61 @@ export function damaged(why: string): ClusterError {
   return new ClusterError("badBackup", `Cannot read the backup as ${why}`);
 }
 
+/**
+ * The most that a reader holds on its heap: a quarter of the process's memory. The format has no
+ * limit, as releases up to 0.5.0 put any number of large entries into one frame.
+ */
+export function maxHeldBytes(): number {
+  return Math.max(defaultMaxDataBytes(), 24 * MIB);
+}
+
+/** The error for a part of a backup that this process cannot hold. */
+export function exceedsMemory(what: string, maxBytes: number): ClusterError {
+  return new ClusterError(
+    "full",
+    `Cannot read the backup as ${what} more than ${
+      Math.floor(maxBytes / MIB)
+    } MiB, a quarter of this process's memory: raise its heap limit and its container's memory`,
+  );
+}
+
 /** Encodes one frame. */
-export function encodeFrame({ type, content }: Frame): Uint8Array {
-  const payload = deflateRawSync(JSON.stringify(content), { level: 1 });
+export function encodeFrame(frame: Frame): Uint8Array {
+  const steps = encodeFrameInSteps(frame);
+  let step = steps.next();
+  while (!step.done) step = steps.next();
   // Not a pooled `Buffer`, whose memory an encoder may try to detach.
-  return new Uint8Array(Buffer.concat([headerOf(type, payload.length), payload]));
+  return new Uint8Array(Buffer.concat(step.value));
+}
+
+/** Returns the pieces of one frame, and yields between them. A flush lets each continue the last one's DEFLATE stream. */
+export function* encodeFrameInSteps(frame: Frame): Generator<void, Uint8Array[]> {
+  const pieces: Uint8Array[] = [];
+  const json = jsonOf(frame);
+  for (;;) {
+    const { value, done } = json.next();
+    const finishFlush = done ? constants.Z_FINISH : constants.Z_SYNC_FLUSH;
+    pieces.push(deflateRawSync(value, { level: 1, finishFlush }));
+    if (done) break;
+    yield;
+  }
+  const header = headerOf(frame.type, pieces.reduce((sum, { length }) => sum + length, 0));
+  return pieces.with(0, Buffer.concat([header, pieces[0]!]));
+}
+
+/** Yields the JSON of a frame with one large entry in parts, and returns the rest. */
+function* jsonOf({ type, content }: Frame): Generator<string, string> {
+  if (type !== "entries" || content.length !== 1 || !(content[0]![1]?.length > STEP_LENGTH)) {
+    return JSON.stringify(content);
+  }
+  const [key, text, expiresAtMs] = content[0]!;
+  yield `[[${JSON.stringify(key)},"`;
+  for (let at = 0, end = 0; at < text.length; at = end) {
+    end = at + STEP_LENGTH;
+    if (text.codePointAt(end - 1)! > 0xffff) end++;
+    yield JSON.stringify(text.slice(at, end)).slice(1, -1);
+  }
+  return expiresAtMs === undefined ? '"]]' : `",${expiresAtMs}]]`;
 }
 
 function headerOf(type: typeof TYPES[number], length: number): Uint8Array {
@@ -90,25 +146,27 @@ function headerOf(type: typeof TYPES[number], length: number): Uint8Array {
 
 /** Adds the magic line and the checksum to encoded frames. */
 export async function* writeBackup(frames: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const hash = sha256.create().update(MAGIC);
+  const hash = nodeCrypto().createHash("sha256").update(MAGIC);
   yield Uint8Array.from(MAGIC);
   for await (const frame of frames) {
     hash.update(frame);
     yield frame;
   }
-  const header = headerOf("checksum", hash.outputLen);
+  const header = headerOf("checksum", CHECKSUM_BYTES);
   yield Buffer.concat([header, hash.update(header).digest()]);
 }
 
 /**
  * Yields the frames of a backup. They are proved intact only when it ends without an error.
  *
- * @throws {ClusterError} `badBackup`.
+ * @param maxFrameBytes Before and after decompression.
+ * @throws {ClusterError} `badBackup`, or `full` for a larger frame.
  */
 export async function* readBackup(
   read: ReadChunk,
+  maxFrameBytes: number = maxHeldBytes(),
 ): AsyncGenerator<Frame> {
-  const hash = sha256.create();
+  const hash = nodeCrypto().createHash("sha256");
   const take = exactly(read);
   const takeHashed = async (length: number) => {
     const bytes = await take(length);
@@ -122,12 +180,16 @@ export async function* readBackup(
   for (;;) {
     const header = await takeHashed(HEADER_BYTES);
     const [type, length] = [TYPES[header[0]!], header.readUInt32BE(1)];
-    if (type === undefined || length > MAX_FRAME_BYTES) throw damaged("a frame is corrupt");
+    if (type === undefined) throw damaged("a frame is corrupt");
     if (type !== "checksum") {
-      yield decodeFrame(type, await takeHashed(length));
+      const isSmall = type === "setting" || type === "token";
+      const maxBytes = isSmall ? SMALL_FRAME_BYTES : maxFrameBytes;
+      const json = await inflatePayload(takeHashed, length, maxBytes);
+      if (json !== undefined) yield decodeFrame(type, json);
+      else throw isSmall ? damaged("a frame is corrupt") : exceedsMemory("a frame takes", maxBytes);
       continue;
     }
-    if (length !== hash.outputLen) throw damaged("a frame is corrupt");
+    if (length !== CHECKSUM_BYTES) throw damaged("a frame is corrupt");
     const checksum = await take(length);
     if (checksum.length < length) throw damaged("it is truncated within its checksum");
     if (!checksum.equals(hash.digest())) throw damaged("its checksum is wrong");
@@ -156,11 +218,42 @@ function diagnose(start: string): string {
     : `it is compressed with ${archive}: decompress it first`;
 }
 
-function decodeFrame(type: Frame["type"], payload: Uint8Array): Frame {
+/**
+ * Reads a payload in growing steps, each only if the DEFLATE stream has not ended before it, so a
+ * damaged length allocates little more than the frame has. `undefined`: it exceeds `maxBytes`.
+ */
+async function inflatePayload(
+  take: (length: number) => Promise<Buffer>,
+  length: number,
+  maxBytes: number,
+): Promise<Buffer | undefined> {
+  let payload = await take(Math.min(length, SMALL_FRAME_BYTES));
+  for (;;) {
+    try {
+      const json = inflateRawSync(payload, { maxOutputLength: maxBytes });
+      if (payload.length === length) return json;
+      break;
+    } catch (error) {
+      const { code } = error as { readonly code?: string };
+      if (code === "ERR_BUFFER_TOO_LARGE") return undefined;
+      if (code !== "Z_BUF_ERROR" || payload.length === length) break;
+    }
+    if (payload.length >= maxBytes) return undefined;
+    const end = Math.min(length, 4 * payload.length, maxBytes);
+    payload = Buffer.concat([payload, await take(end - payload.length)]);
+  }
+  throw damaged("a frame is corrupt");
+}
+
+function decodeFrame(type: Frame["type"], json: Buffer): Frame {
   try {
-    const content = JSON.parse(
-      String(inflateRawSync(payload, { maxOutputLength: MAX_FRAME_BYTES })),
-    );
+    // In pieces, as V8 applies its limit on the characters of a string to the bytes of one call.
+    const decoder = new StringDecoder();
+    let text = "";
+    for (let at = 0; at < json.length; at += SMALL_FRAME_BYTES) {
+      text += decoder.write(json.subarray(at, at + SMALL_FRAME_BYTES));
+    }
+    const content = JSON.parse(text + decoder.end());
     if (VALIDATORS[type](content)) return { type, content };
   } catch {
     // Reported below.

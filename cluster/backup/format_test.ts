@@ -1,8 +1,10 @@
 // @ts-nocheck: test code
-import { assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
 import { describe, it } from "node:test";
+import { deflateRawSync } from "node:zlib";
 import { ClusterError } from "../../coordination/errors.ts";
 import { encodeFrame, readBackup, writeBackup } from "./format.ts";
 
@@ -13,11 +15,12 @@ async function encoded(frames) {
   return Buffer.concat(await Array.fromAsync(writeBackup(all)));
 }
 
-function decoded(bytes, chunkBytes = Infinity) {
+function decoded(bytes, chunkBytes = Infinity, maxFrameBytes = undefined) {
   let at = 0;
   return Array.fromAsync(
-    readBackup(() =>
-      Promise.resolve(at < bytes.length ? bytes.subarray(at, at += chunkBytes) : undefined)
+    readBackup(
+      () => Promise.resolve(at < bytes.length ? bytes.subarray(at, at += chunkBytes) : undefined),
+      maxFrameBytes,
     ),
   );
 }
@@ -72,6 +75,31 @@ describe("the format of backups", () => {
         ClusterError,
         "corrupt",
       );
+    }
+  });
+
+  it("reads a frame that exceeds 16 MiB when compressed, if the memory allows it", async () => {
+    const content = [["a", "汉".repeat(3 << 20)], ["b", "字".repeat(3 << 20)]];
+    const payload = deflateRawSync(JSON.stringify(content), { level: 0 });
+    const header = Buffer.of(2, 0, 0, 0, 0);
+    header.writeUInt32BE(payload.length, 1);
+    const bytes = Buffer.concat(await Array.fromAsync(writeBackup([header, payload])));
+    assert(String((await decoded(bytes))[0].content) === String(content));
+    const small = await encoded([{ type: "entries", content: [["a", "x".repeat(18 << 20)]] }]);
+    for (const backup of [bytes, small]) {
+      await assertRejects(() => decoded(backup, Infinity, 17 << 20), ClusterError, "heap limit");
+    }
+  });
+
+  it("does not follow a damaged length", async () => {
+    for (const highByte of [0x02, 0x10, 0xff]) {
+      const start = await encoded([{ type: "entries", content: [["a", "1"]] }]);
+      start[start.indexOf("\n") + 2] = highByte;
+      const rest = randomBytes(1 << 20);
+      let reads = 0;
+      const frames = readBackup(() => Promise.resolve(reads++ === 0 ? start : rest));
+      await assertRejects(() => frames.next(), ClusterError, "corrupt");
+      assert(reads <= 17, `${reads} MiB were read`);
     }
   });
 

@@ -4,7 +4,6 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { encodeBase64 } from "@std/encoding";
 import { APPLIED } from "../../coordination/applied.ts";
 import { memberOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -17,18 +16,14 @@ import type { PointInTime } from "../../store/core/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
 import type { Table } from "../../store/table/table.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
-import { type BackupEntry, encodeFrame } from "./format.ts";
-import { isJob, isUserData, mergedJob, placementKeyOf, portable, tokenOf } from "./keys.ts";
+import type { BackupEntry } from "./format.ts";
+import { isJob, isUserData, mergedJob } from "./keys.ts";
+import { EMPTY_PAGE, PAGE_BYTES, type PageContent, pagesOf } from "./pages.ts";
 
-/** A part of a partition's snapshot. After a failure the snapshot starts again, with page 0. */
-export interface Page {
+/** After a failure the snapshot starts again, with page 0. */
+export interface Page extends PageContent {
   readonly snapshot: string;
   readonly index: number;
-  readonly isLast: boolean;
-  /** In Base64; empty if there are no entries. */
-  readonly frame: string;
-  readonly entries: number;
-  readonly token: number;
 }
 
 /** Each request with its response. `restore` is the id in the state's marker. */
@@ -48,7 +43,6 @@ type LeaderRequest = {
 
 /** `null` means retry, perhaps at another member. */
 const BACKUP = jsonMethod<LeaderRequest, unknown>("backup", "bulk");
-const PAGE_BYTES = 256 * 1024;
 const MAX_NAMESPACES = 64;
 const MAX_SNAPSHOTS = 8;
 const SNAPSHOT_IDLE_MS = 10_000;
@@ -58,6 +52,7 @@ const RETRY_MS = 50;
 interface Snapshot {
   readonly leader: PartitionLeader;
   readonly view: PointInTime;
+  readonly pages: Iterator<PageContent, undefined>;
   index: number;
   cancelTimeout: () => void;
 }
@@ -138,7 +133,8 @@ export class LeaderService {
     if (epoch === undefined || !isCurrent()) return null;
     if (request.type !== "load" && !data.hasData(partition)) {
       if (request.type === "occupied") return [];
-      return request.type === "read" ? pageOf("", 0, [], true) : request.type === "clear";
+      if (request.type !== "read") return request.type === "clear";
+      return { ...EMPTY_PAGE, snapshot: "", index: 0, isLast: true } satisfies Page;
     }
     const leader = await data.settledLeader(partition, epoch);
     if (leader === undefined || !isCurrent() || this.#isClosed) return null;
@@ -176,14 +172,17 @@ export class LeaderService {
     const { requests, clock } = this.#context;
     let id = after?.snapshot ?? "";
     let snapshot = this.#snapshots.get(id);
-    if (snapshot?.leader !== leader || snapshot.index !== after!.index) {
+    // Within an epoch the view outlasts a lapse of the lease, which reading a large entry can cause.
+    const isOpen = snapshot?.leader.replica === leader.replica &&
+      snapshot.leader.epoch === leader.epoch;
+    if (snapshot === undefined || !isOpen || snapshot.index !== after!.index) {
       this.#endSnapshot(id);
       if (this.#snapshots.size >= MAX_SNAPSHOTS) return null;
-      snapshot = { leader, view: leader.replica.entries.openView(), index: -1, cancelTimeout() {} };
+      const view = leader.replica.entries.openView();
+      snapshot = { leader, view, pages: pagesOf(view), index: -1, cancelTimeout() {} };
       this.#snapshots.set(id = requests.uniqueName(), snapshot);
     }
-    const { view } = snapshot;
-    const page = pageOf(id, ++snapshot.index, view.next(PAGE_BYTES) as BackupEntry[], view.isDone);
+    const page = { ...snapshot.pages.next().value!, snapshot: id, index: ++snapshot.index };
     snapshot.cancelTimeout();
     if (page.isLast) this.#endSnapshot(id);
     else snapshot.cancelTimeout = clock.setTimer(SNAPSHOT_IDLE_MS, () => this.#endSnapshot(id));
@@ -198,28 +197,12 @@ export class LeaderService {
   }
 }
 
-function pageOf(
-  snapshot: string,
-  index: number,
-  all: readonly BackupEntry[],
-  isLast: boolean,
-): Page {
-  const content = all.filter(([key]) => placementKeyOf(key) !== undefined).map(portable);
-  return {
-    snapshot,
-    index,
-    isLast,
-    frame: content.length === 0 ? "" : encodeBase64(encodeFrame({ type: "entries", content })),
-    entries: content.length,
-    token: all.reduce((token, entry) => Math.max(token, tokenOf(entry)), 0),
-  };
-}
-
 async function append(
   leader: PartitionLeader,
   writes: readonly Write[],
 ): Promise<"done" | "full" | null> {
-  const outcome = await leader.append(writes);
+  // One of BullMQ's jobs can exceed the limit of objects. The restore has checked that it fits a message.
+  const outcome = await leader.append(writes, Infinity);
   return outcome === true ? "done" : outcome === "full" ? outcome : null;
 }
 

@@ -5,6 +5,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { Buffer } from "node:buffer";
 import type { SetRestore } from "../../coordination/core/commands.ts";
 import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
@@ -13,8 +14,18 @@ import { partitioner } from "../../coordination/placement/mod.ts";
 import { featureOfPolicy } from "../../coordination/core/reducer/queues.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { listed } from "../../kit/pure/words.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/client/member.ts";
-import { type BackupEntry, damaged, readBackup, type ReadChunk } from "./format.ts";
+import { fitsMessage, MAX_CHANGE_BYTES } from "../../store/core/change.ts";
+import { BATCH_BYTES, batchesOf, bytesOfEntry } from "./batches.ts";
+import {
+  type BackupEntry,
+  damaged,
+  exceedsMemory,
+  maxHeldBytes,
+  readBackup,
+  type ReadChunk,
+} from "./format.ts";
 import { gunzipIfNeeded } from "./gzip.ts";
 import { describeNamespace, isJob, placementKeyOf } from "./keys.ts";
 import type { LeaderService } from "./leader_service.ts";
@@ -22,7 +33,7 @@ import type { BackupOptions } from "./types.ts";
 
 const CONCURRENT_FRAMES = 4;
 const CONCURRENT_PARTITIONS = 16;
-const MAX_HELD_LENGTH = 24 * 1024 * 1024;
+const RENEWAL_MS = 50;
 
 interface Held {
   readonly jobs: BackupEntry[];
@@ -107,11 +118,12 @@ export class Restore {
   ): Promise<Held> {
     const held: Held = { jobs: [], settings: [], queues: [], token: 0 };
     const loading: Promise<void>[] = [];
-    let heldLength = 0;
+    const maxBytes = maxHeldBytes();
+    let heldBytes = 0;
     const hold = (list: BackupEntry[], entry: BackupEntry) => {
       list.push(entry);
-      heldLength += entry[0].length + entry[1].length;
-      if (heldLength > MAX_HELD_LENGTH) throw damaged("its settings and jobs exceed 24 MiB");
+      heldBytes += bytesOfEntry(entry);
+      if (heldBytes > maxBytes) throw exceedsMemory("its settings and jobs take", maxBytes);
     };
     for await (const { type, content } of frames) {
       if (type === "token") held.token = content;
@@ -126,10 +138,16 @@ export class Restore {
         held.queues = content;
       } else if (type === "entries") {
         for (const entry of content) if (isJob(entry[0])) hold(held.jobs, entry);
+        const isLarge = content.some(([, text]) => text.length > BATCH_BYTES);
+        // Decoding it has blocked the event loop, and sending it will. The lease is renewed in between.
+        if (isLarge) await pause(this.#context.clock, RENEWAL_MS);
         const loaded = this.#load(content.filter(([key]) => !isJob(key)), signal)
           .then(() => progress(content.length));
         loaded.catch(() => {}); // it is awaited below, unless an earlier one fails
-        if (loading.push(loaded) === CONCURRENT_FRAMES) await loading.shift();
+        loading.push(loaded);
+        // A leader would refuse the next frames as busy, and each retry would send them again.
+        if (isLarge) await Promise.all(loading.splice(0));
+        else if (loading.length === CONCURRENT_FRAMES) await loading.shift();
       }
     }
     await Promise.all(loading);
@@ -175,15 +193,17 @@ export class Restore {
     const nowMs = wallMs();
     const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > nowMs);
     const groups = Map.groupBy(live, ([key]) => partitionOf(checkedPlacementKey(key)));
-    const outcomes = await Promise.all(
-      [...groups].map(([partition, entries]) =>
-        this.#leaders.call("load", partition, { restore: this.#id, entries }, signal)
-      ),
-    );
+    const outcomes = await Promise.all([...groups].map(async ([partition, group]) => {
+      for (const entries of batchesOf(group)) {
+        assertSendable(entries);
+        const request = { restore: this.#id, entries };
+        if (await this.#leaders.call("load", partition, request, signal) === "full") return "full";
+      }
+    }));
     if (!outcomes.includes("full")) return;
     throw new ClusterError(
       "full",
-      "Cannot restore as the backup does not fit: add members, raise maxDataBytes or the store's maxBytes, or free disk space",
+      "Cannot restore as the backup does not fit into 150 % of a member's maxDataBytes or half of its memory: add members, raise either or the store's maxBytes, or free disk space",
     );
   }
 
@@ -240,6 +260,16 @@ export class Restore {
       "Cannot restore as another call has cancelled or replaced it",
     );
   }
+}
+
+/** No member stores an entry that fails this. Sending one would be retried until the timeout. */
+function assertSendable(batch: readonly BackupEntry[]): void {
+  const [key, text] = batch[0]!;
+  // JSON takes at most six bytes for a character.
+  if (6 * (key.length + text.length) < MAX_CHANGE_BYTES) return;
+  const fits = fitsMessage({ writes: batch, result: null }) &&
+    Buffer.byteLength(JSON.stringify(batch)) <= MAX_CHANGE_BYTES;
+  if (!fits) throw damaged("it has an entry of more than 160 MiB");
 }
 
 function checkedPlacementKey(key: string): string {

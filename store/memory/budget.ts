@@ -119,8 +119,12 @@ export class MemoryBudget {
     const isRelaxed = bullmq === undefined && usage.dataBytes < fullBytes;
     if (this.#own === NO_PRESSURE && isRelaxed && this.storeLimits.size === 0) return;
     const full: string[] = [], throttled: string[] = [];
-    if (usage.pinnedBytes >= fullBytes) full.push(ALL_DATA);
-    else if (usage.dataBytes > maxBytes * OVERSHOOT_SHARE + MIB) throttled.push(ALL_DATA);
+    // Only a restore writes while it runs, and it may load as much as a repair.
+    const isFull = usage.pinnedBytes >= fullBytes &&
+      (this.#context.state.restore === undefined || !this.#fitsRepair(usage.pinnedBytes));
+    const throttledBytes = Math.max(maxBytes, usage.pinnedBytes) * OVERSHOOT_SHARE + MIB;
+    if (isFull) full.push(ALL_DATA);
+    else if (usage.dataBytes > throttledBytes) throttled.push(ALL_DATA);
     for (const [namespace, limit] of this.storeLimits) {
       const bytes = usage.bytesOf(namespace);
       if (bytes < limit) continue;

@@ -111,8 +111,8 @@ export class PartitionLeader implements PartitionData {
     ) => [key.slice(group.length), this.get(key)!]);
   }
 
-  append(writes: readonly Write[]): Promise<boolean> | Refusal {
-    if (bytesOfChange({ writes, result: null }) - 64 * writes.length > MAX_APPENDED_BYTES) {
+  append(writes: readonly Write[], max: number = MAX_APPENDED_BYTES): Promise<boolean> | Refusal {
+    if (bytesOfChange({ writes, result: null }) - 64 * writes.length > max) {
       return "tooLarge";
     }
     let refused: Result | undefined;
