@@ -61,6 +61,8 @@ const MIN_TIMEOUT_MS = 500;
 const LOAD_FACTOR = 4;
 /** No lease depends on a query for data, and one that is cancelled only runs again. */
 const DATA_FACTOR = 8;
+/** A write has one more timeout for each such amount. One change can take 200 MB, and cannot be split. */
+const BYTES_PER_TIMEOUT = 8 * 1024 * 1024;
 const DATA_SUFFIX = "_data";
 
 /** One member's client. A missing table reads as empty, and the first write creates it. */
@@ -213,8 +215,10 @@ export class PostgresKeyValue implements KeyValue {
     const { connection, timeout } =
       this.#lanes[isData ? "data" : /swap|create/.test(op) ? "write" : "read"];
     const usualMs = baseTimeoutMs(leaseMs) *
-      (isData ? DATA_FACTOR : op === "load" ? LOAD_FACTOR : 1);
-    const timeoutMs = Math.round(usualMs * timeout.factor);
+      (isData ? DATA_FACTOR : op === "load" ? LOAD_FACTOR : 1) *
+      (op === "data_write" ? 1 + Math.floor(bytesOf(statements) / BYTES_PER_TIMEOUT) : 1);
+    // A page may have a row of that size too, which only its failures reveal.
+    const timeoutMs = Math.round(usualMs * timeout.factor ** (op === "data_read" ? 2 : 1));
     const beganMs = clock.now();
     try {
       // The server gives up first, since its error names the cause.
@@ -263,6 +267,11 @@ export class PostgresKeyValue implements KeyValue {
 
 function baseTimeoutMs(leaseMs: number): number {
   return Math.max(MIN_TIMEOUT_MS, leaseMs / 4);
+}
+
+/** The values of persisted partitions are sent as ASCII. */
+function bytesOf(statements: readonly Statement[]): number {
+  return statements.flat().reduce<number>((sum, part) => sum + String(part).length, 0);
 }
 
 function valueOf(row: Fields | undefined): Uint8Array | undefined {

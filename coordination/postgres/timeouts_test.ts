@@ -22,9 +22,13 @@ async function afterSlowPeriod() {
   const pool = { connect, on() {}, off() {}, totalCount: 0 };
   const client = new PostgresKeyValue({ pool, table: "t", leaseMs: 2_500, clock });
   /** Returns the outcome of a write after `waitMs`. */
-  const write = async (text: string, waitMs: number, { isReadSilent = false } = {}) => {
+  const write = async (
+    text: string,
+    waitMs: number,
+    { isReadSilent = false, op = "data_write", value = "" } = {},
+  ) => {
     let outcome = "pending";
-    client.queryData("data_write", () => [[text]])
+    client.queryData(op, () => [[text, value]])
       .then(() => outcome = "done", ({ message }) => outcome = message);
     if (isReadSilent) client.get("/silent", new AbortController().signal).catch(() => {});
     await clock.advance(waitMs);
@@ -35,6 +39,13 @@ async function afterSlowPeriod() {
 }
 
 describe("a query for data after a slow period", () => {
+  it("has more time for a large write, and for a page", async () => {
+    for (const options of [{ value: "x".repeat(24 << 20) }, { op: "data_read" }]) {
+      assertEquals(await (await afterSlowPeriod()).write("takes 70000", 70_000, options), "done");
+    }
+    assertMatch(await (await afterSlowPeriod()).write("takes 70000", 20_100), /waited 20000 ms/);
+  });
+
   for (const [text, limitMs] of [["/silent", 5_100], ["takes 7000 /silent", 10_100]]) {
     it(`fails within two leases of the server's becoming idle (${text})`, async () => {
       const { write } = await afterSlowPeriod();
