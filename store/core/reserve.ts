@@ -11,6 +11,8 @@ import {
   namespaceOf,
   QUEUE_NAMESPACES,
   queueOf,
+  TASK_RATES,
+  TASK_STATES,
   TASKS,
 } from "./keys.ts";
 import type { Usage } from "./usage.ts";
@@ -40,7 +42,8 @@ export interface BullmqPressure {
 export function largeConsumers(usage: Usage, budgetBytes: number): readonly string[] | undefined {
   const large: string[] = [];
   // Task states and writes in flight can take one consumer above the budget. The reserve starts there.
-  let startBytes = budgetBytes;
+  let startBytes = budgetBytes + usage.bytesOf(namespaceOf(TASK_STATES)) +
+    usage.bytesOf(namespaceOf(TASK_RATES));
   const consider = (prefix: string, name: string, bytes: number) => {
     if (bytes < LARGE_SHARE * budgetBytes) return;
     large.push(prefix + name);

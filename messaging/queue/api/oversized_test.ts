@@ -1,22 +1,20 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
-import { afterEach, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { assertRefused, clusterOf, range } from "../../../store/_harness.ts";
-import { PartitionLimits } from "../../../store/memory/partition_limits.ts";
+import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { queue } from "../../mod.ts";
 import { UnrecoverableError } from "../engine/unrecoverable_error.ts";
 import { EMPTY, gated } from "./_harness.ts";
 
-const limitChanges = (bytes: number) => void (PartitionLimits.prototype.maxChangeBytes = bytes);
+const limitChanges = (leader) => runtimeOf(leader).data.leaderOf(0).limits.maxChangeBytes = 4_000;
 
 describe("a queue's command that is too large to replicate", () => {
-  afterEach(() => void delete PartitionLimits.prototype.maxChangeBytes);
-
   it("fails an add, and keeps the uncommitted adds around it", async () => {
     const { members: [a] } = await clusterOf("abc", { partitions: 1 });
     const mail = queue(a, "q");
-    await mail.stats();
-    limitChanges(4_000);
+    await mail.add("first");
+    limitChanges(a);
     const large = "语".repeat(2_000);
     await Promise.all([
       mail.add("before", { id: "before" }),
@@ -24,7 +22,7 @@ describe("a queue's command that is too large to replicate", () => {
       mail.add("after", { id: "after" }),
       assertRefused(mail.add(large), "full"),
     ]);
-    assertEquals(await mail.stats(), { ...EMPTY, waiting: 2 });
+    assertEquals(await mail.stats(), { ...EMPTY, waiting: 3 });
   });
 
   it("ends each task of a report once, and replaces only what does not fit", async () => {
@@ -34,7 +32,7 @@ describe("a queue's command that is too large to replicate", () => {
     for (const id of ["small", "result", "error", "medium"]) await mail.add(id, { id });
     queue(b, "q").work(handler, { concurrency: 4 });
     await world.advance(100);
-    limitChanges(4_000);
+    limitChanges(a);
     started[0].finish("ok");
     started[1].finish("语".repeat(2_000));
     started[2].fail(new UnrecoverableError("语".repeat(2_000)));
@@ -54,15 +52,15 @@ describe("a queue's command that is too large to replicate", () => {
       const mail = queue(a, "q", { keepFailedMs: 60_000 });
       const { started, handler } = gated();
       for (const i of range(20)) await mail.add(i, { id: `${i}`.padEnd(200, "语"), attempts: 1 });
-      if (step === "claim") limitChanges(4_000);
+      if (step === "claim") limitChanges(a);
       queue(worker, "q").work(handler, { concurrency: 20 });
       await world.advance(5_000);
       assertEquals(started.map(({ attempt }) => attempt), range(20).map(() => 1));
-      if (step === "recover") limitChanges(4_000);
+      if (step === "recover") limitChanges(a);
       world.crash("worker");
       await world.advance(40_000);
       assertEquals(await mail.stats(), { ...EMPTY, failed: 20 });
-      limitChanges(4_000);
+      limitChanges(a);
       await world.advance(65_000);
       assertEquals(await mail.stats(), EMPTY);
     });

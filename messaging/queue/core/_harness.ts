@@ -23,6 +23,8 @@ export class Partition {
     wallMs: 1_000,
     queueBytes: 0,
     isFull: false,
+    share: 0,
+    budgetBytes: Infinity,
     keepsDetails: true,
     marksSuspects: true,
     acceptsFinalReports: true,

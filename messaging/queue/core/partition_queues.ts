@@ -8,6 +8,7 @@ import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Outcome } from "../../../store/core/evaluate.ts";
+import { MAX_SHARE } from "../../../store/core/reserve.ts";
 import { MIN_CLIENT_SESSION } from "./claim_expiry.ts";
 import {
   type AddRefusal,
@@ -34,11 +35,10 @@ import {
   taskKey,
   type TaskState,
 } from "./records.ts";
+import { keepsFailure, LARGE_PACE_SHARE, Pace, PACE_SHARE, shortenedError } from "./room.ts";
 import { Task } from "./task.ts";
 import { TaskIndex } from "./task_index.ts";
 
-/** On a full member a failure takes about the room of the claim that it replaces. */
-const FULL_ERROR_LENGTH = 40;
 /** A result may exceed its task by this much and still take less memory. */
 const FULL_RESULT_BYTES = 256;
 const MAX_EXPIRED = 1_024;
@@ -59,7 +59,11 @@ export interface Step {
   readonly marksSuspects: boolean;
   /** From protocol level 5. */
   readonly acceptsFinalReports: boolean;
+  /** Whether the queue is refused new tasks. */
   readonly isFull: boolean;
+  /** The part of the memory budget that is in use, or about to be. */
+  readonly share: number;
+  readonly budgetBytes: number;
   /** Limits the tasks that `claim`, `expire` and `recover` change. @default {Infinity} */
   readonly maxTasks?: number;
   /** Selects the claims that `recover` ends. @default {all} */
@@ -77,6 +81,8 @@ export class PartitionQueues {
   readonly #read: (key: string) => string | null;
   #lastToken: number;
   #writes: Write[] = [];
+  /** Of the results and failures in {@link #writes}. */
+  #addedBytes = 0;
 
   /**
    * @param epoch Tokens exceed it, so they grow across a restore.
@@ -110,6 +116,9 @@ export class PartitionQueues {
   step(command: Command, step: Step): Outcome {
     const index = this.open(command.queue);
     const writes = this.#writes = [];
+    this.#addedBytes = 0;
+    const isPaced = step.share >= (step.isFull ? LARGE_PACE_SHARE : PACE_SHARE);
+    index.pace = isPaced ? index.pace ?? new Pace() : undefined;
     const result = this.#execute(index, command, step);
     if (index.tasks.size === 0) this.indexes.delete(command.queue);
     return { writes, result: result === undefined ? null : JSON.stringify(result) };
@@ -223,6 +232,7 @@ export class PartitionQueues {
       const claimed = [task.name, ++task.attempt, token] as const;
       tasks.push(keepResultMs === undefined ? claimed : [...claimed, true]);
       if (task.line !== undefined) limited?.add(task.line);
+      index.pace?.spend(step.wallMs);
       index.start(task, [session, id, token, ...lease]);
       this.#save(index, task);
     }
@@ -245,15 +255,17 @@ export class PartitionQueues {
   }
 
   #complete(index: TaskIndex, task: Task, result: string | undefined, step: Step): void {
+    index.pace?.earn();
     if (task.isReplaced) return this.#runAgain(index, task);
     const { keepResultMs } = index.policy;
     this.#delete(index, task);
     if (keepResultMs === undefined) return;
     result ??= `${NOT_STORED}it started before 'keepResultMs' was set`;
-    const isFull = step.isFull || isAtMaxBytes(index, step);
-    if (isFull && utf8Length(result) > task.bytes + FULL_RESULT_BYTES) {
-      result = `${NOT_STORED}the queue or a member was full`;
-    }
+    const growthBytes = Math.max(0, utf8Length(result) - task.bytes - FULL_RESULT_BYTES);
+    const isFull = step.isFull || isAtMaxBytes(index, step) ||
+      this.#shareAfter(growthBytes, step) > MAX_SHARE;
+    if (isFull && growthBytes > 0) result = `${NOT_STORED}the queue or a member was full`;
+    else this.#addedBytes += growthBytes;
     this.#writes.push([resultKey(index.queue, task.name), result, step.wallMs + keepResultMs]);
   }
 
@@ -308,16 +320,24 @@ export class PartitionQueues {
     isFinal = false,
   ): void {
     if (task.isReplaced) return this.#runAgain(index, task);
-    const { wallMs, isFull, keepsDetails } = step;
+    const { wallMs, keepsDetails } = step;
     const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
     if (isFinal || task.attempt >= maxAttempts) {
       index.move(task, "failed", wallMs);
-      const fits = !isFull && !isAtMaxBytes(index, step) &&
+      const share = this.#shareAfter(0, step);
+      const isWhole = !step.isFull &&
+        keepsFailure(share, (step.queueBytes + this.#addedBytes) / step.budgetBytes);
+      const fits = isWhole && !isAtMaxBytes(index, step) &&
         (details?.length ?? 0) <= MAX_DETAILS_LENGTH;
-      error = error.slice(0, isFull ? FULL_ERROR_LENGTH : MAX_ERROR_LENGTH);
-      return this.#save(index, task, error, keepsDetails && fits ? details : undefined);
-    }
-    this.#backOff(index, task, backoffMs, step);
+      error = isWhole ? error.slice(0, MAX_ERROR_LENGTH) : shortenedError(error, share);
+      this.#save(index, task, error, keepsDetails && fits ? details : undefined);
+      this.#addedBytes += utf8Length(this.#writes.at(-1)![1] as string);
+    } else this.#backOff(index, task, backoffMs, step);
+  }
+
+  /** Counts what this step has written so far, and some bytes more. */
+  #shareAfter(bytes: number, { share, budgetBytes }: Step): number {
+    return share + (this.#addedBytes + bytes) / budgetBytes;
   }
 
   #backOff(

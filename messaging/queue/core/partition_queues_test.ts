@@ -76,7 +76,12 @@ function play(commands, failsOver, policy = {}) {
       index.promote(wallMs, Infinity);
       beginRound(index);
     }
-    const { writes, result } = queues.step(command, { wallMs, isFull: false });
+    const { writes, result } = queues.step(command, {
+      wallMs,
+      isFull: false,
+      share: 0,
+      budgetBytes: 1e9,
+    });
     for (const [key, text] of writes) entries.apply(key, text, position);
     const indexes = [...queues.indexes.values()].map((index) => {
       index.promote(wallMs, Infinity);

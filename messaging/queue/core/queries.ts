@@ -21,6 +21,8 @@ import type { TaskIndex } from "./task_index.ts";
 
 const PAGE_BYTES = 128 * 1024;
 const MAX_FOUND = 1_000;
+/** Only a retry reaches it, after its tasks were replaced by larger ones. The worker releases those without data. */
+const MAX_CLAIMED_LENGTH = 4 * 1024 * 1024;
 
 /** The result of a query about a queue that has tasks here. */
 export function evaluateQuery(
@@ -82,7 +84,8 @@ export function evaluateGet(
 export function withData(tail: LogTail, queue: string, result: string): string {
   let response = result;
   for (const [name] of (JSON.parse(result) as Claimed)[0]) {
-    response += `\n${dataOf(tail.get(taskKey(queue, name)).text ?? "")}`;
+    const text = response.length < MAX_CLAIMED_LENGTH ? tail.get(taskKey(queue, name)).text : null;
+    response += `\n${dataOf(text ?? "")}`;
   }
   return response;
 }

@@ -12,6 +12,7 @@ import { KeyLine } from "./key_line.ts";
 import { addGrant, nextGrantMs } from "./rate.ts";
 import { ReadyTasks } from "./ready_tasks.ts";
 import { type Claim, parseTaskName, placementOf, rateKey, type Suspicion } from "./records.ts";
+import type { Pace } from "./room.ts";
 import { isOlder, type Task, type TaskStatus } from "./task.ts";
 
 const DEFAULT_POLICY: QueuePolicy = Object.freeze({});
@@ -30,6 +31,8 @@ export class TaskIndex {
   /** Of the tasks' names and data. */
   bytes: number = 0;
   policy: QueuePolicy = DEFAULT_POLICY;
+  /** Set while the member's memory is nearly exhausted. */
+  pace: Pace | undefined;
   readonly #read: (key: string) => string | null;
   readonly #delayed = new Heap(isOlder);
   readonly #failed = new Heap(isOlder);
@@ -58,7 +61,7 @@ export class TaskIndex {
 
   /** The task to claim next. */
   next(scope?: ClaimScope): Task | undefined {
-    if (this.#isPaused) return undefined;
+    if (this.#isPaused || this.#isHeld) return undefined;
     if (scope === "ordinary") return this.ready.first;
     const suspect = this.suspects.first;
     if (scope === undefined) return suspect ?? this.ready.first;
@@ -79,7 +82,12 @@ export class TaskIndex {
     return Math.min(
       this.#delayed.first?.timeMs ?? Infinity,
       this.#throttled.first?.throttledUntilMs ?? Infinity,
+      this.#isHeld ? this.pace!.heldUntilMs : Infinity,
     );
+  }
+
+  get #isHeld(): boolean {
+    return this.pace !== undefined && this.pace.heldUntilMs > this.#wallMs;
   }
 
   get oldestFailed(): Task | undefined {

@@ -12,6 +12,8 @@ import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { namespaceOf, TASKS } from "../../../store/core/keys.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
+import { MAX_SHARE } from "../../../store/core/reserve.ts";
+import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { type Loads, loadsOf } from "../../../jobs/engine/loads.ts";
 import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";
@@ -20,6 +22,7 @@ import { abortedResultOf, smallerReports } from "../core/oversized.ts";
 import { PartitionQueues } from "../core/partition_queues.ts";
 import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
 import { stateKey, taskKey, type TaskState } from "../core/records.ts";
+import { LARGE_PACE_SHARE } from "../core/room.ts";
 import { failureOf } from "./failures.ts";
 import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
 import { policiesOf } from "./policies.ts";
@@ -183,6 +186,8 @@ class Leader implements QueueLeader {
           marksSuspects: hasFeature(data, "suspectTasks"),
           acceptsFinalReports: hasFeature(data, "unrecoverableErrors"),
           isFull,
+          share: this.#shareOf(led),
+          budgetBytes: data.replicas.maxBytes,
           maxTasks: led.maxTasks,
           isAbandoned,
         });
@@ -247,6 +252,16 @@ class Leader implements QueueLeader {
     });
   }
 
+  /** Of the fullest member with a replica. The others report only whether their budget and their reserve are used up. */
+  #shareOf({ leader }: Led): number {
+    const { usage, maxBytes } = this.#context.data.replicas;
+    let share = (usage.pinnedBytes + usage.uncommittedBytes) / maxBytes;
+    for (const { full, large } of leader.limits.reports) {
+      if (full.includes(ALL_DATA)) share = Math.max(share, large === undefined ? MAX_SHARE : 1);
+    }
+    return share;
+  }
+
   /** The clock that commands are evaluated with. */
   get #wallMs(): number {
     return this.#context.data.expiryClock.now(false).wallMs;
@@ -271,6 +286,7 @@ class Leader implements QueueLeader {
     this.#timerDueMs = Infinity;
     for (const led of this.#led.values()) {
       for (const index of led.queues?.indexes.values() ?? []) {
+        if (index.pace && this.#shareOf(led) < LARGE_PACE_SHARE) index.pace = undefined;
         index.promote(wallMs, MAX_PROMOTED);
         if (index.nextExpiryMs <= wallMs) void this.#expire(led, index.queue);
         this.#publish(led, index.queue);

@@ -27,7 +27,7 @@ const resultOf = (served: Served): string | null => (served as Done).result ?? n
 
 /**
  * Resolves once the command is committed. Rejects as a write to a store does. A full member refuses
- * only adds, or it could never drain: all else adds at most one state to a task, of half its size.
+ * only adds, or it could never drain. `core/room.ts` bounds what the other commands add.
  */
 export async function sendCommand(
   context: StoreContext,
