@@ -65,7 +65,7 @@ export interface Replied<T extends Grant> extends Reply {
   readonly grant: T;
 }
 
-/** The effects of the cores. The saves of one step are atomic. */
+/** The effects of the cores. The saves of one step are atomic, unless they take megabytes. */
 export type Effect =
   /** `undefined` deletes. */
   | { readonly type: "save"; readonly key: string; readonly value: unknown }

@@ -109,6 +109,11 @@ export class Runs {
     return this.#deadline;
   }
 
+  /** Whether a job has a stored record. */
+  has(name: string): boolean {
+    return this.#records.has(name);
+  }
+
   stats(name: string): JobStats {
     const { counts = NO_RUNS, grant, again } = this.#records.get(name) ?? {};
     return { ...counts, running: (grant ?? again) === undefined ? 0 : 1 };

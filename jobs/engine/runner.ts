@@ -176,9 +176,7 @@ export class Runner {
       if (await this.#call(work, hold.held, grant) === "declined") return "declined";
       return signal.aborted ? "lost" : "done";
     } catch (error) {
-      const isAbortError = signal.aborted &&
-        (error === signal.reason || (error as Error | undefined)?.name === "AbortError");
-      if (!isAbortError) {
+      if (!signal.aborted || (error !== signal.reason && !isAbortError(error))) {
         this.#context.logger.error(`a ${KIND_LABELS[kind]} failed`, { name, error });
       }
       if (signal.aborted) return "lost";
@@ -190,6 +188,14 @@ export class Runner {
       if (kind === "duty") await pauseAtMost(this.#context.clock, RESTART_DELAY_MS, stopped);
       return "failed";
     }
+  }
+}
+
+function isAbortError(error: unknown): boolean {
+  try {
+    return (error as Error).name === "AbortError";
+  } catch {
+    return false;
   }
 }
 

@@ -1,6 +1,5 @@
 import { backendOf } from "../../coordination/coordination.ts";
 import { memberWithSession } from "../../coordination/core/state.ts";
-import { InvariantError } from "../../kit/pure/assert.ts";
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 import type { DataContext } from "../../store/partition_data.ts";
 import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
@@ -36,8 +35,8 @@ export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
   readonly epoch: number;
   /** Stops the scheduler. */
   readonly signal: AbortSignal;
-  /** Called when a core has broken an invariant. It must abort `signal`. */
-  readonly halted: (error: InvariantError) => void;
+  /** Called when a core has thrown, so that its state cannot be trusted. It must abort `signal`. */
+  readonly halted: (error: unknown) => void;
   readonly warn: (message: string, fields: LogFields & { readonly name: string }) => void;
 }
 
@@ -48,6 +47,8 @@ const CHECK_INTERVAL_MS = 1_000;
  * ended.
  */
 const DECLINED_PAUSE_MS = 20;
+/** In place of what a run threw. */
+const ERROR_NOT_STORED = "…";
 
 /** Drives the cores of one partition, for one leadership. */
 export class Scheduler {
@@ -63,6 +64,8 @@ export class Scheduler {
   /** The commit of the latest `revoke`. */
   #revoked: Promise<boolean> | true = true;
   #isHalted = false;
+  /** The latest assignments, while they have new jobs that wait for room. */
+  #deferred: Assignments | undefined;
 
   constructor(options: SchedulerOptions) {
     const { context: { clock, local }, saved, epoch, signal, isStaying } = this.#options = options;
@@ -100,7 +103,16 @@ export class Scheduler {
   }
 
   /** Applies new assignments. */
-  assign({ singletons, jobs }: Assignments): void {
+  assign(assignments: Assignments): void {
+    const { store, warn } = this.#options;
+    const { singletons } = assignments;
+    const jobs = new Map(assignments.jobs);
+    for (const name of store.isFull ? jobs.keys() : []) {
+      if (this.#runs.has(name)) continue;
+      jobs.delete(name);
+      warn("a new job waits, as a member is full: delete data, or add members", { name });
+    }
+    this.#deferred = jobs.size < assignments.jobs.size ? assignments : undefined;
     this.#perform(() => this.#singletons.step({ type: "assigned", sessions: singletons }));
     this.#perform(() => this.#runs.step({ type: "assigned", jobs }, this.#wallMs));
     this.#arm();
@@ -226,6 +238,7 @@ export class Scheduler {
   }
 
   #tick(): void {
+    if (this.#deferred && !this.#options.store.isFull) this.assign(this.#deferred);
     this.#perform(() => this.#runs.step({ type: "time" }, this.#wallMs));
     this.#stepLocks({ type: "time", isFull: this.#options.store.isFull });
     this.#perform(() => this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
@@ -235,7 +248,8 @@ export class Scheduler {
   #arm(): void {
     const { context, signal } = this.#options;
     if (signal.aborted) return;
-    const leftMs = this.#runs.deadline - this.#wallMs;
+    const retryMs = this.#deferred ? CHECK_INTERVAL_MS : Infinity;
+    const leftMs = Math.min(this.#runs.deadline - this.#wallMs, retryMs);
     const checkMs = leftMs === Infinity
       ? leftMs
       : context.clock.now() + Math.min(CHECK_INTERVAL_MS, leftMs);
@@ -248,7 +262,6 @@ export class Scheduler {
     try {
       effects = step();
     } catch (error) {
-      if (!(error instanceof InvariantError)) throw error;
       this.#isHalted = true;
       return halted(error);
     }
@@ -292,7 +305,9 @@ export class Scheduler {
     if (grant.kind === "duty") {
       return this.#perform(() => this.#singletons.step({ ...input, grant }));
     }
-    this.#perform(() => this.#runs.step({ ...input, grant }, this.#wallMs));
+    const cut = reply.error !== undefined && this.#options.store.isFull &&
+      { error: ERROR_NOT_STORED };
+    this.#perform(() => this.#runs.step({ ...input, ...cut, grant }, this.#wallMs));
     this.#arm();
   }
 }

@@ -176,7 +176,7 @@ export class Schedulers {
       }
       end();
     };
-    const halted = (error: Error) => {
+    const halted = (error: unknown) => {
       warn("jobs and locks restart from their stored state", { name: `${partition}`, error });
       end();
     };

@@ -1,6 +1,7 @@
 import { type DataContext, isStored } from "../../store/partition_data.ts";
 import { groupOf, type PartitionData } from "../../store/partition_data.ts";
 import { RECORD } from "./codec.ts";
+import { slicesOf } from "./slices.ts";
 import type { Saved } from "../core/grant.ts";
 
 const GROUP = groupOf("jobs");
@@ -18,7 +19,7 @@ export interface StateStoreOptions {
 
 /**
  * Persists the locks, singletons and jobs of one partition. Saves with no `await` between them
- * are one atomic write.
+ * are committed together, and are one atomic write unless {@link slicesOf} splits them.
  */
 export class StateStore {
   readonly #options: StateStoreOptions;
@@ -26,6 +27,8 @@ export class StateStore {
   #data: PartitionData | undefined;
   #batch: Map<string, unknown> | undefined;
   #latest: Promise<boolean> = Promise.resolve(true);
+  /** The last write that was split. The next must not overtake its slices. */
+  #sliced: Promise<unknown> | undefined;
   readonly #lazyDeletes: string[] = [];
   #cancel: (() => void) | undefined;
   #deleteByMs = 0;
@@ -35,7 +38,7 @@ export class StateStore {
     this.#options = options;
   }
 
-  /** Whether only deleting works. */
+  /** Whether new locks, claims and jobs must be refused. A write is never refused for room, as that would stop the clean-up too. */
   get isFull(): boolean {
     return this.#data?.isFull(GROUP) === true;
   }
@@ -95,16 +98,21 @@ export class StateStore {
     // Replication batches by turn already, so waiting a turn here too would miss its next batch.
     await undefined;
     this.#data ??= await context.data.lead(partition, epoch);
+    if (this.#sliced !== undefined) await this.#sliced;
     const own = this.#latest;
     this.#batch = undefined;
-    if (this.#isClosed) return false;
-    const appended = this.#data?.append(
+    const slices = slicesOf(
       [...batch].map(([key, value]) => [GROUP + key, JSON.stringify(RECORD.encode(value)) ?? null]),
-    ) ?? "elsewhere";
-    if (typeof appended === "string" || !await appended) {
-      this.close();
-      failed(typeof appended === "string" ? appended : "elsewhere");
-      return false;
+    );
+    this.#sliced = slices.length > 1 ? own : undefined;
+    for (const slice of slices) {
+      if (this.#isClosed) return false;
+      const appended = this.#data?.append(slice) ?? "elsewhere";
+      if (typeof appended === "string" || !await appended) {
+        this.close();
+        failed(typeof appended === "string" ? appended : "elsewhere");
+        return false;
+      }
     }
     for (const key of batch.keys()) {
       if (this.#uncommitted.get(key) === own) this.#uncommitted.delete(key);

@@ -13,7 +13,8 @@ import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 const MIB = 1024 * 1024;
 /** What locks and jobs may use on a full member, and the ids of writes as well. */
 const RESERVE_BYTES = 16 * MIB;
-const JOBS = namespaceOf(groupOf("jobs"));
+const JOBS_GROUP = groupOf("jobs");
+const JOBS = namespaceOf(JOBS_GROUP);
 /** Objects and jobs cannot wait, so they are refused only at these amounts of uncommitted changes. */
 const MAX_PARTITION_BYTES = 32 * MIB;
 const MAX_MEMBER_BYTES = 128 * MIB;
@@ -67,7 +68,8 @@ export class PartitionLimits implements Limits {
     const { pressures, own, replicas: { usage, maxBytes } } = this.#budget;
     if (pressures.size === 0) return undefined;
     const namespace = namespaceOf(key);
-    if (namespace === JOBS && usage.bytesOf(JOBS) < RESERVE_BYTES) return undefined;
+    // Jobs ask for their whole group before they admit anything. A refused write would stop their clean-up too.
+    if (namespace === JOBS && (key !== JOBS_GROUP || usage.bytesOf(JOBS) < RESERVE_BYTES)) return;
     if (!hasFeature(this.#budget, "memoryBudget") && maxBytes === Infinity && !isGrouped(key)) {
       return undefined;
     }
