@@ -201,8 +201,7 @@ async function append(
   leader: PartitionLeader,
   writes: readonly Write[],
 ): Promise<"done" | "full" | null> {
-  // One of BullMQ's jobs can exceed the limit of objects. The restore has checked that it fits a message.
-  const outcome = await leader.append(writes, Infinity);
+  const outcome = await leader.append(writes);
   return outcome === true ? "done" : outcome === "full" ? outcome : null;
 }
 

@@ -3,7 +3,9 @@
  *
  * @module
  */
-import type { DataContext, PartitionData, Refusal } from "../../store/partition_data.ts";
+import type { StoreContext } from "../../store/client/member.ts";
+import type { PartitionData, Refusal } from "../../store/partition_data.ts";
+import { MAX_SHARE, RESERVE_SHARE } from "../../store/core/reserve.ts";
 import type { Endpoint, Returned } from "../../coordination/engine.ts";
 
 /** The stored entries of one object, or the alarms of a partition. */
@@ -13,7 +15,7 @@ type Writes = Parameters<PartitionData["append"]>[0];
 
 export const OBJECT_DATA: Endpoint<ObjectData> = {
   name: "object data",
-  create: (context: DataContext) => new ObjectData(context),
+  create: (context: StoreContext) => new ObjectData(context),
   methods: {
     open: "essential",
     entries: "essential",
@@ -25,12 +27,14 @@ export const OBJECT_DATA: Endpoint<ObjectData> = {
 
 /** See the module. */
 export class ObjectData {
-  readonly #context: DataContext;
+  readonly #context: StoreContext;
   readonly #opened = new Map<number, PartitionData>();
   /** By writer. Its later changes may be on their way, and build on the refused one. */
   readonly #refusals = new Map<number, Refusal>();
+  /** The growth that is not committed yet, and so does not count against the budget. */
+  #pendingBytes = 0;
 
-  constructor(context: DataContext) {
+  constructor(context: StoreContext) {
     this.#context = context;
   }
 
@@ -53,10 +57,18 @@ export class ObjectData {
     epoch: number,
     writer: number,
     writes: Writes,
+    growthBytes: number,
   ): Refusal | Promise<boolean | Refusal> {
-    const outcome = this.#refusals.get(writer) ?? this.#dataOf(partition, epoch)?.append(writes) ??
-      "elsewhere";
+    const data = this.#dataOf(partition, epoch);
+    const outcome = this.#refusals.get(writer) ??
+      (data === undefined
+        ? "elsewhere"
+        : this.#refuseGrowth(partition, growthBytes) ?? data.append(writes));
     if (typeof outcome === "string") this.#refusals.set(writer, outcome);
+    else if (growthBytes > 0) {
+      this.#pendingBytes += growthBytes;
+      void outcome.then(() => this.#pendingBytes -= growthBytes);
+    }
     return outcome;
   }
 
@@ -67,6 +79,17 @@ export class ObjectData {
 
   close(partition: number): void {
     this.#opened.delete(partition);
+  }
+
+  /** One turn, or many at once, can be larger than the whole budget. */
+  #refuseGrowth(partition: number, growthBytes: number): Refusal | undefined {
+    if (growthBytes <= 0) return undefined;
+    const { state, data: { replicas: { usage, maxBytes } } } = this.#context;
+    if (usage.pinnedBytes + this.#pendingBytes + growthBytes > MAX_SHARE * maxBytes) return "full";
+    // The leaders that this member follows may have as much in flight.
+    const expectedBytes = this.#pendingBytes * state.partitions[partition]!.inSync.length;
+    const roomBytes = Math.max(maxBytes - usage.pinnedBytes, 0) + RESERVE_SHARE / 2 * maxBytes;
+    return expectedBytes > roomBytes ? "overloaded" : undefined;
   }
 
   #dataOf(partition: number, epoch: number): PartitionData | undefined {

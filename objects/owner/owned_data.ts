@@ -36,9 +36,10 @@ export class OwnedData {
   append(
     writer: number,
     writes: Parameters<ObjectData["append"]>[3],
+    growthBytes: number,
   ): ReturnType<ObjectData["append"]> {
     if (this.#pendingBytes > MAX_PENDING_BYTES) return "overloaded";
-    const appended = this.#data.append(this.#partition, this.#epoch, writer, writes);
+    const appended = this.#data.append(this.#partition, this.#epoch, writer, writes, growthBytes);
     if (typeof appended === "string") return appended;
     const bytes = bytesOfChange({ writes, result: null });
     const settled = (): number => this.#pendingBytes -= bytes;

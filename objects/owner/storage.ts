@@ -1,3 +1,4 @@
+import { utf8Length } from "../../kit/pure/utf8_length.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../../store/values.ts";
 import { groupOf } from "../../store/partition_data.ts";
@@ -12,11 +13,14 @@ import type { OwnedData } from "./owned_data.ts";
 
 const MAX_VALUE_BYTES = MIB;
 const MAX_OBJECT_BYTES = 16 * MIB;
+/** The keys of all entries that one change can delete. */
+const MAX_CLEARED_BYTES = 128 * MIB;
+const ENTRY_OVERHEAD_BYTES = 100;
 const APPENDED = /^#\d{15}$/;
 
 /** What storage needs of its activation. */
 export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
-  readonly barrier: Pick<WriteBarrier, "write">;
+  readonly barrier: Pick<WriteBarrier, "write" | "growthBytes">;
 }
 
 /** The data of one activation: the stored entries, overlaid with its own writes. */
@@ -67,14 +71,17 @@ export class ActivationStorage implements ObjectStorage {
     const addedBytes = name.length + bytes - this.#bytesOf(name);
     assertFits(action, "it", bytes, MAX_VALUE_BYTES);
     assertFits(action, "its object", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
-    if (addedBytes > 0 && this.#data.isFull) {
+    const { barrier } = this.#activation;
+    const growthBytes = addedBytes + (this.#encoded.has(name) ? 0 : this.#overheadBytes);
+    // A turn may use the room that it has freed, or a compaction would delete and then fail to store.
+    if (addedBytes > 0 && barrier.growthBytes + growthBytes > 0 && this.#data.isFull) {
       this.#services.counts.failedWrites++;
       const message =
         `Cannot ${action} as a member with a replica of it is full: delete data, or add members`;
       throw new ClusterError("full", message);
     }
     this.#put(name, text, addedBytes);
-    this.#activation.barrier.write(this.#group + name, text);
+    barrier.write(this.#group + name, text, growthBytes);
   }
 
   append(value: unknown): void {
@@ -85,13 +92,28 @@ export class ActivationStorage implements ObjectStorage {
 
   delete(name: string): void {
     this.#activation.assertActive("delete a value");
-    this.#bytes -= this.#bytesOf(name);
-    if (this.#encoded.delete(name)) this.#activation.barrier.write(this.#group + name, null);
+    const bytes = this.#bytesOf(name);
+    if (!this.#encoded.delete(name)) return;
+    this.#bytes -= bytes;
+    this.#activation.barrier.write(this.#group + name, null, -bytes - this.#overheadBytes);
   }
 
   clear(): void {
     this.#activation.assertActive("delete values");
+    let bytes = this.#encoded.size * utf8Length(this.#group);
+    for (const name of this.#encoded.keys()) bytes += utf8Length(name) + 8;
+    if (bytes > MAX_CLEARED_BYTES) {
+      throw new ClusterError(
+        "tooLarge",
+        `Cannot delete ${this.#encoded.size} values at once as their keys exceed ${MAX_CLEARED_BYTES} bytes: delete some, await, and repeat`,
+      );
+    }
     for (const name of this.#encoded.keys()) this.delete(name);
+  }
+
+  /** Roughly the memory of an entry beside its name and value. Its key is also in an index. */
+  get #overheadBytes(): number {
+    return ENTRY_OVERHEAD_BYTES + 2 * this.#group.length;
   }
 
   #bytesOf(name: string): number {

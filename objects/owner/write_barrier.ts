@@ -20,9 +20,10 @@ export interface Writer {
 
 interface Change {
   readonly number: number;
-  readonly sets: Map<string, string | null>;
+  sets: Map<string, string | null>;
   readonly outputs: Output[];
   readonly sinceMs: number;
+  growthBytes: number;
 }
 
 /** The uncommitted changes of one activation, and the outputs that wait for them. */
@@ -54,14 +55,20 @@ export class WriteBarrier {
     return this.#changes.length === 0;
   }
 
+  /** The memory that this turn has added to the object's storage. It is negative if the turn has freed some. */
+  get growthBytes(): number {
+    return this.#open?.growthBytes ?? 0;
+  }
+
   /** `null` deletes. */
-  write(key: string, text: string | null): void {
+  write(key: string, text: string | null, growthBytes: number = 0): void {
     if (this.#open === undefined) {
       this.#open = {
         number: ++this.#lastChange,
         sets: new Map(),
         outputs: [],
         sinceMs: this.#services.clock.now(),
+        growthBytes: 0,
       };
       this.#changes.push(this.#open);
       this.#activation.retain();
@@ -69,6 +76,7 @@ export class WriteBarrier {
       void Promise.resolve().then(() => this.#flush());
     }
     this.#open.sets.set(key, text);
+    this.#open.growthBytes += growthBytes;
   }
 
   alarm(name: string, dueMs: number | undefined): void {
@@ -102,7 +110,13 @@ export class WriteBarrier {
     if (change === undefined) return;
     this.#open = undefined;
     const slot = this.#slot;
-    const appended = this.#partition.data!.append(this.#writer, [...change.sets]);
+    const { growthBytes } = change;
+    // A change is charged to its first key, and alarms may use the reserve while storage is full.
+    if (this.alarms !== undefined && growthBytes <= 0 && change.sets.size > this.alarms.size) {
+      const [name] = this.alarms.keys();
+      change.sets = new Map([[alarmKey(slot, name!), null], ...change.sets]);
+    }
+    const appended = this.#partition.data!.append(this.#writer, [...change.sets], growthBytes);
     if (typeof appended === "string") return this.#refused(change, appended);
     if (this.alarms !== undefined) {
       this.#undos.set(

@@ -19,8 +19,8 @@ export const objectBugs: readonly ClusterBug[] = [
   ]),
   bug("turn-not-atomic", "Each write of a turn is a change of its own.", [
     "objects/owner/write_barrier.ts",
-    "this.#partition.data!.append(this.#writer, [...change.sets])",
-    "[...change.sets].map((one) => this.#partition.data!.append(this.#writer, [one])).pop()!",
+    "this.#partition.data!.append(this.#writer, [...change.sets], growthBytes)",
+    "[...change.sets].map((one) => this.#partition.data!.append(this.#writer, [one], 0)).pop()!",
   ]),
   bug(
     "restart-before-commit",

@@ -2,7 +2,7 @@ import { hasFeature } from "../../coordination/core/features.ts";
 import { nameOf } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../transport/rpc/method.ts";
-import { bytesOfChange, type Write } from "../core/change.ts";
+import { bytesOfChange, fitsMessage, type Write } from "../core/change.ts";
 import { Leader, type LeaderEffect, type LeaderInput, type LeaderTime } from "../core/leader.ts";
 import {
   type Append,
@@ -31,7 +31,7 @@ import { transferSnapshot } from "./snapshot_transfer.ts";
 import type { TransferLinks } from "./transfer_links.ts";
 import type { TransferShare } from "./transfer_share.ts";
 
-/** 16 MiB of bytes fit, in Base64. */
+/** Of a change that is sent as JSON. 16 MiB of bytes fit, in Base64. */
 const MAX_APPENDED_BYTES = 24 * 1024 * 1024;
 
 type Caller = Pick<Callback<Result>, "resolve">;
@@ -111,10 +111,12 @@ export class PartitionLeader implements PartitionData {
     ) => [key.slice(group.length), this.get(key)!]);
   }
 
-  append(writes: readonly Write[], max: number = MAX_APPENDED_BYTES): Promise<boolean> | Refusal {
-    if (bytesOfChange({ writes, result: null }) - 64 * writes.length > max) {
-      return "tooLarge";
-    }
+  append(writes: readonly Write[]): Promise<boolean> | Refusal {
+    const change = { writes, result: null };
+    const fits = hasFeature(this.#host.budget, "binaryRpc")
+      ? fitsMessage(change, this.limits.maxChangeBytes)
+      : bytesOfChange(change) - 64 * writes.length <= MAX_APPENDED_BYTES;
+    if (!fits) return "tooLarge";
     let refused: Result | undefined;
     const committed = new Promise<boolean>((resolve) => {
       this.step({
