@@ -117,6 +117,39 @@ describe("BullMQ within the memory budget", needs("env", "read", "sys"), () => {
   });
 });
 
+describe("a deploy above the memory budget", needs("env", "read", "sys"), () => {
+  /** Members whose BullMQ partition has 200 % of their budget, as release 0.5.0 could leave it. */
+  async function overfull(names) {
+    const cluster = await clusterOf(names, { maxDataBytes: 2 * MIB });
+    await using bull = on(cluster.members[0]);
+    await Promise.all(range(60).map((i) => cluster.members[0].store("sessions").set(`${i}`, i)));
+    await fill(bull.queue("q"), {}, "x".repeat(20_000));
+    return cluster;
+  }
+
+  it("replaces each of more members than replicas", async () => {
+    const { world, members, join } = await overfull("abcd");
+    for (const member of members) runtimeOf(member).data.replicas.maxBytes = MIB;
+    for (const [i, member] of members.entries()) {
+      await member.close();
+      members[i] = await join(`new${i}`, BUDGET);
+      await world.advance(15_000);
+      assert(members[i].health.ready, reasonsOf(members[i]));
+    }
+    assertEquals((await Array.fromAsync(members[0].store("sessions").list())).length, 60);
+  });
+
+  it("gives a crashed member its replicas back, although no other is full", async () => {
+    const { world, members, join } = await overfull("abc");
+    for (const member of members) runtimeOf(member).data.replicas.maxBytes = 9 * MIB;
+    world.crash("c");
+    await world.advance(5_000);
+    const restarted = await join("c", BUDGET);
+    await world.advance(15_000);
+    assertEquals([restarted.health.ready, shareOf(restarted) > 2], [true, true]);
+  });
+});
+
 describe("BullMQ beyond the size of a message", needs("env", "read", "sys"), () => {
   it("fails only the flow that is too large, and completes the other calls of its batch once", async () => {
     const { members, warnings } = await clusterOf("abc");

@@ -73,6 +73,14 @@ export class MemoryBudget {
     return this.#own;
   }
 
+  /** Whether another member's last report says that its budget is full. */
+  get hasFullPeer(): boolean {
+    const { member } = this.#context.local;
+    return this.pressures.entries().some(([id, { full }]) =>
+      id !== member && full.includes(ALL_DATA)
+    );
+  }
+
   /** What an operator should know, with the remedy. */
   get healthReasons(): readonly string[] {
     const { usage, usage: { pinnedBytes }, maxBytes } = this.replicas;
@@ -157,11 +165,6 @@ export class MemoryBudget {
     const untilMs = clock.now() + local.leaseMs;
     this.pressures.set(member, { full, throttled, large, bullmq, untilMs });
     if (bullmq !== undefined) this.onBullmqPressure?.();
-  }
-
-  /** Whether a member's last report says that its budget is full. */
-  isFull(member: MemberId): boolean {
-    return this.pressures.get(member)?.full.includes(ALL_DATA) === true;
   }
 
   /** Whether a snapshot may be received. A rolling upgrade keeps everything. */

@@ -125,17 +125,21 @@ export class Follower {
   }
 
   /**
-   * Whether a new replica repairs `minReplicas`, replaces one on a member that is leaving, or restores
-   * the replication factor beside a full member. Any other could make writes fail that work without it.
+   * Whether a new replica restores `minReplicas`, replaces one on a member that is leaving, or is one
+   * that this member had before its crash. While a peer is full, a missing replica and a new member's
+   * share count too, or no deploy would end. Any other could make writes fail that work without it.
    */
   #isRepair(partition: number): boolean {
-    const { assignments, budget } = this.#options;
+    const { assignments, budget, member } = this.#options;
     const live = this.#record(partition).inSync.map(({ member }) => assignments.member(member)!)
       .filter((member) => member?.session !== undefined);
-    return live.some(({ id, leaving, weight, minReplicas, replicas }) =>
-      leaving || weight === 0 || live.length < minReplicas ||
-      (live.length < replicas && budget.isFull(id))
+    const isNeeded = live.some(({ leaving, weight, minReplicas }) =>
+      leaving || weight === 0 || live.length < minReplicas
     );
+    const { awaitsShare, offlineMs } = assignments.member(member()) ?? {};
+    const isMissing = live.some(({ replicas }) => live.length < replicas);
+    return isNeeded || (isMissing && offlineMs !== undefined) ||
+      ((isMissing || awaitsShare === true) && budget.hasFullPeer);
   }
 
   #missing(partition: number): ReplicaResponse {

@@ -40,6 +40,7 @@ export function setProgress(queue: Queue, id: string, progress: string): Failure
     return FAILURE.full;
   }
   job.fields.progress = storedJson(queue.transaction.now.memory, progress, old);
+  queue.transaction.spend(utf8Length(job.fields.progress));
   queue.save(job);
   queue.events.emit("progress", "jobId", id, "data", progress);
   return null;

@@ -71,6 +71,19 @@ describe("a step of BullMQ", () => {
     assertEquals(partition.all(ids.slice(3).map(() => claim)).map(({ id }) => id), ids.slice(3));
   });
 
+  it("counts the errors that it stores", () => {
+    const partition = new SmallSteps();
+    const attempts = partition.add(JOBS).map(() => partition.claim().id)
+      .map((id) => ({
+        id,
+        token: "t",
+        nowMs: 1_000,
+        [id % 2 ? "stacktrace" : "failedReason"]: LARGE,
+      }));
+    partition.all(attempts.map((attempt) => ["postpone", "q", attempt, 5, true, null]));
+    assertEquals(partition.ids("delayed").length, JOBS);
+  });
+
   it("retries, promotes and recovers jobs in pages", () => {
     const partition = new SmallSteps(), ids = partition.addLarge({ delay: 9e9 });
     while (partition.run("enqueueAll", "delayed", Number.MAX_VALUE));
