@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
 import { groupOf, namespaceOf } from "../../store/core/keys.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
-import { coordinator, once } from "../mod.ts";
+import { coordinator, elect, once } from "../mod.ts";
 import { Scheduler } from "./scheduler.ts";
 import { StateStore } from "./state_store.ts";
 
@@ -52,6 +52,19 @@ describe("jobs and locks at their limits", () => {
       assertEquals([changes.splice(0), isCommitted], [[expected], expected === "next"]);
       commits.shift()(true);
     }
+  });
+
+  it("survive a stopped singleton that throws an error which cannot be read", async () => {
+    const { world, members: [a], warnings } = await clusterOf("a");
+    const unreadable = Object.defineProperty({}, "name", { get: () => assert(false) });
+    const singleton = elect(a, "s", async ({ signal }) => {
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      throw unreadable;
+    });
+    await world.advance(1_000);
+    singleton[Symbol.dispose]();
+    await world.advance(1_000);
+    assertEquals(warnings.filter((one) => one.endsWith("failed")), ["a singleton failed"]);
   });
 
   it("halt a scheduler that cannot read the schedule of a stored run, and throw nothing", async () => {
