@@ -1,6 +1,5 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { Channels, Connection } from "../../adapters/bullmq/api/connection.ts";
@@ -13,6 +12,12 @@ import { assertLargeJobs } from "./_harness_large.ts";
 import { encodeFrame, writeBackup } from "./format.ts";
 
 const blobOf = (member, options) => new Response(member.backup(options)).blob();
+
+async function backupOf(entries) {
+  const frames = entries.map((entry) => ({ type: "entries", content: [entry] }));
+  const chunks = writeBackup([{ type: "policies", content: [] }, ...frames].map(encodeFrame));
+  return new Blob(await Array.fromAsync(chunks)).stream();
+}
 
 function callsOf(member) {
   const connection = new Connection(new Channels(linkTo(member)), false, () => {});
@@ -52,17 +57,28 @@ describe("a backup of much data", needs("env", "read", "sys"), () => {
     await assertRefused(z.store("s1").set("more", page), "full");
   });
 
+  for (const lost of ["request", "response"]) {
+    it(`sends a large entry again only if it is missing, after a lost ${lost}`, async () => {
+      const { members } = await clusterOf("xy", { partitions: 1 });
+      const follower = members.find((one) => !one.isLeader("k"));
+      const { rpc } = runtimeOf(follower);
+      const request = rpc.request.bind(rpc);
+      let sent = 0;
+      rpc.request = async (addr, method, body) => {
+        if (body?.entries?.length !== 1 || ++sent > 1) return await request(addr, method, body);
+        if (lost === "response") await request(addr, method, body);
+        throw new Error("it is lost");
+      };
+      await follower.restore(await backupOf([["s\0k", JSON.stringify("x".repeat(3 * MIB))]]));
+      assertEquals(sent, lost === "request" ? 2 : 1);
+      assertEquals((await follower.store("s").get("k")).length, 3 * MIB);
+    });
+  }
+
   it("is restored with more than 24 MiB of the state of jobs", async () => {
     const text = JSON.stringify({ handledMs: 0, token: 1, error: "x".repeat(MIB) });
-    async function* frames() {
-      yield encodeFrame({ type: "policies", content: [] });
-      for (const i of range(25)) {
-        yield encodeFrame({ type: "entries", content: [[`${groupOf("jobs")}job ${i}`, text]] });
-      }
-    }
-    const bytes = Buffer.concat(await Array.fromAsync(writeBackup(frames())));
     const { members: [x] } = await clusterOf("x", { partitions: 1 });
-    await x.restore(new Blob([bytes]).stream());
+    await x.restore(await backupOf(range(25).map((i) => [`${groupOf("jobs")}job ${i}`, text])));
     assert(usageOf(x).pinnedBytes > 25 * MIB);
   });
 });

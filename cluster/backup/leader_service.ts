@@ -16,6 +16,7 @@ import type { PointInTime } from "../../store/core/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
 import type { Table } from "../../store/table/table.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
+import { BATCH_BYTES } from "./batches.ts";
 import type { BackupEntry } from "./format.ts";
 import { isJob, isUserData, mergedJob } from "./keys.ts";
 import { EMPTY_PAGE, PAGE_BYTES, type PageContent, pagesOf } from "./pages.ts";
@@ -32,7 +33,11 @@ interface Calls {
   hasData: [{ readonly restore: string | undefined }, boolean];
   /** From protocol level 3. Responds with some of the namespaces whose user data is not evictable. */
   occupied: [{ readonly restore: string | undefined }, readonly string[]];
-  load: [{ readonly restore: string; readonly entries: readonly BackupEntry[] }, "done" | "full"];
+  /** With `probe` and no entries, it responds `loaded` if that key is. Releases up to 0.5.0 never do. */
+  load: [
+    { readonly restore: string; readonly entries: readonly BackupEntry[]; readonly probe?: string },
+    "done" | "full" | "loaded",
+  ];
   /** Responds whether the partition is empty now. */
   clear: [{ readonly restore: string }, boolean];
 }
@@ -112,16 +117,28 @@ export class LeaderService {
           "Cannot restore as another call has cancelled or replaced it",
         );
       }
+      if (await this.#isLoaded(request, signal)) return "done" as Calls[T][1];
     }
     throw new ClusterError(
       "noLeader",
-      `Cannot back up or restore partition ${partition} as no leader served it for 90 s: see cluster.health`,
+      `Cannot back up or restore partition ${partition} as no leader served it for 90 s: see cluster.health, and raise leaseMs if large entries block the event loop`,
     );
   }
 
   close(): void {
     this.#isClosed = true;
     for (const id of this.#snapshots.keys()) this.#endSnapshot(id);
+  }
+
+  /** A large entry can outlast its request's timeout or its leader's lease, and would again with each retry. */
+  async #isLoaded(request: LeaderRequest, signal: AbortSignal | undefined): Promise<boolean> {
+    if (request.type !== "load" || request.entries.length !== 1) return false;
+    const { partition, restore, entries } = request;
+    const [key, text] = entries[0]!;
+    // The target may have its own state of a job.
+    if (text.length <= BATCH_BYTES || isJob(key)) return false;
+    const probe = { restore, entries: [], probe: key };
+    return await this.call("load", partition, probe, signal) === "loaded";
   }
 
   async #handle(request: LeaderRequest): Promise<unknown> {
@@ -154,6 +171,11 @@ export class LeaderService {
           .filter((namespace) => !caches.has(namespace)).take(MAX_NAMESPACES).toArray();
       }
       case "load":
+        if (request.probe !== undefined) {
+          if (!await leader.settled()) return null;
+          const slot = leader.replica.entries.tableOf(request.probe)?.find(request.probe) ?? -1;
+          return slot < 0 ? "done" : "loaded";
+        }
         return await append(
           leader,
           request.entries.map((entry) => {
