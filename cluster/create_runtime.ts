@@ -1,4 +1,6 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
+import { MemberFaults } from "../coordination/faults.ts";
+import { guardedClock, guardedDefer } from "../kit/faults.ts";
 import type { KeepAlive } from "../kit/keep_alive.ts";
 import { batchedDefer } from "../kit/scheduling/batched_defer.ts";
 import { http2 } from "../transport/http2.ts";
@@ -58,9 +60,20 @@ export function createRuntime(
   const ownsProcess = simulatedHost === undefined && application === undefined;
   if (ownsProcess) warnAboutEnvironment(options(), seeds);
   const name = simulatedHost?.name ?? rest.name ?? addr;
-  const { clock, wallMs, random, defer } = simulatedHost ?? systemEnvironment(keepAlive);
+  const environment = simulatedHost ?? systemEnvironment(keepAlive);
+  const { wallMs, random } = environment;
+  const faults = new MemberFaults({
+    clock: environment.clock,
+    logger,
+    name: () => name,
+    stop: (error) => runtime.halt(error),
+    raise: (key, text) => runtime.monitor.raise(key, text),
+    observe: simulatedHost?.onFault,
+  });
+  const { fail, tolerate } = faults;
+  const clock = guardedClock(environment.clock, fail);
   // Shared by the disk and the network, so that the writes of one turn are synced and sent together.
-  const deferBatched = batchedDefer(defer);
+  const deferBatched = batchedDefer(environment.defer, fail);
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;
   const persistence = new Persistence({
     clock,
@@ -80,6 +93,7 @@ export function createRuntime(
     wallMs,
     random,
     defer: deferBatched,
+    faults,
     addr,
     writer,
     application,
@@ -98,7 +112,9 @@ export function createRuntime(
         clock,
         wallMs,
         random,
-        defer,
+        defer: guardedDefer(environment.defer, fail),
+        fail,
+        tolerate,
         name,
         transport: streams,
         hasSlowHops: ownsProcess && isMounted && "Deno" in globalThis,

@@ -10,6 +10,8 @@ import { http2, type Http2Transport } from "../transport/http2.ts";
 import { KEEP_ALIVE, SERVER_CLOSED } from "../transport/http2/options.ts";
 import { assertFunction } from "../kit/pure/arguments.ts";
 import { type CloseOptions, RequestDrain } from "./shutdown/request_drain.ts";
+import { failedError } from "../coordination/faults.ts";
+import { drainHalted } from "./shutdown/halt.ts";
 import { Shutdown } from "./shutdown/shutdown.ts";
 import type { ShutdownCause } from "./shutdown/successors.ts";
 import { awaitLeaders, awaitPartitionTable } from "./operations.ts";
@@ -156,6 +158,7 @@ export class Lifecycle implements MemberLifecycle {
     const { signal } = this.#standby = new AbortController();
     runtime.isShutdownPending = true;
     runtime.watchers.changedSoon();
+    if (runtime.failure !== undefined) return this.keepAlive.unref();
     const permanent = !backendOf(options.coordination)!.durable;
     this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
     await this.waiting(this.#shutdown.standBy(permanent, signal));
@@ -176,6 +179,9 @@ export class Lifecycle implements MemberLifecycle {
 
   running(action: string): MemberRuntime {
     if (!this.servesCalls) throw new StoppedError(action);
+    if (this.runtime?.failure !== undefined) {
+      throw failedError(action, this.runtime.failure, "not-done");
+    }
     if (this.runtime !== undefined) return this.runtime;
     throw new Error(`Cannot ${action} as the member must be started first`);
   }
@@ -207,7 +213,7 @@ export class Lifecycle implements MemberLifecycle {
       routeGuardOf(this.transport)!.warnIfOpen("cluster", this.addr, this.options.logger.warn);
     }
     const monitor = monitorOf(this.#cluster);
-    const runtime = this.runtime = createRuntime(this.#cluster, {
+    const runtime: MemberRuntime = this.runtime = createRuntime(this.#cluster, {
       options: () => this.options,
       addr: this.addr,
       simulatedHost,
@@ -221,8 +227,10 @@ export class Lifecycle implements MemberLifecycle {
       isClosing: () => this.#closing !== undefined,
       emit: (event) =>
         detached(() => {
-          this.http.counts.add(event);
-          monitor.reporter?.record(event);
+          runtime.observe(() => {
+            this.http.counts.add(event);
+            monitor.reporter?.record(event);
+          });
           this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
         }),
     });
@@ -239,7 +247,9 @@ export class Lifecycle implements MemberLifecycle {
     } catch (error) {
       this.#closing ??= runtime.close(false).finally(() => this.#closed());
       await this.#closing;
-      throw error;
+      throw error instanceof StoppedError && runtime.failure !== undefined
+        ? runtime.calls.errorOf("start", false)
+        : error;
     }
   }
 
@@ -295,6 +305,7 @@ export class Lifecycle implements MemberLifecycle {
   }
 
   async #closed(): Promise<void> {
+    this.http.unregisterMetrics();
     this.#claim?.release();
     this.#requests.begin({ needsServer: false });
     if (this.#serverWatch !== undefined) (await this.#serverWatch)();
@@ -305,13 +316,18 @@ export class Lifecycle implements MemberLifecycle {
   async #shutDown(permanent: boolean, signal: AbortSignal | undefined): Promise<void> {
     const runtime = this.runtime;
     if (runtime === undefined) {
-      this.http.unregisterMetrics();
       await this.transport?.close();
       await this.simulatedHost?.transport.close();
       return;
     }
-    this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
-    await this.#shutdown.drain(permanent, signal);
+    const deadlineMs = runtime.clock.now() + this.options.drainTimeoutMs;
+    if (runtime.failure === undefined) {
+      this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
+      await this.#shutdown.drain(permanent, signal);
+    }
+    if (runtime.failure !== undefined) {
+      await drainHalted(runtime, this.#requests, deadlineMs, signal);
+    }
     if (this.application !== undefined) await this.application.caughtUp();
     await runtime.close(!permanent);
   }

@@ -4,6 +4,9 @@
  * @module
  */
 import { hasFeature } from "../coordination/core/features.ts";
+import { describeFailure, type MemberFaults } from "../coordination/faults.ts";
+import { runStep } from "../kit/faults.ts";
+import { haltMember } from "./shutdown/halt.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { Watchers } from "../kit/watch.ts";
 import type { Command, Outcome } from "../coordination/core/commands.ts";
@@ -19,7 +22,7 @@ import { ClientService, type ClientServiceOptions } from "./clients/service.ts";
 import { confirmedView, downMembers } from "./monitoring/confirmed.ts";
 import type { ClusterEvent } from "./monitoring/event_map.ts";
 import { EventFeed, type LocalView } from "./monitoring/events.ts";
-import { type ClusterHealth, healthOf } from "./monitoring/health.ts";
+import { type ClusterHealth, failedHealth, healthOf } from "./monitoring/health.ts";
 import { ClusterWarnings } from "./monitoring/cluster_warnings.ts";
 import { memberPacer } from "./monitoring/overload.ts";
 import { peerProblems } from "./monitoring/peer_health.ts";
@@ -61,6 +64,7 @@ export interface MemberRuntimeOptions extends Environment {
   readonly options: ResolvedOptions;
   readonly name: string;
   readonly addr: string;
+  readonly faults: MemberFaults;
   /** Creates the coordination strategy with the runtime's callbacks. */
   readonly strategy: (
     calls: Pick<
@@ -88,6 +92,9 @@ export interface MemberRuntimeOptions extends Environment {
 
 /** A running member. */
 export class MemberRuntime implements DataContext, MemberEngine {
+  readonly fail: DataContext["fail"];
+  readonly tolerate: DataContext["tolerate"];
+  failure: string | undefined;
   readonly application: ApplicationThread | undefined;
   readonly services: Services = new Services();
   readonly #endpoints = new Services();
@@ -102,7 +109,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly assignments: HandoffCoordinator;
   readonly data: DataPlane;
   readonly sender: PartitionSender;
-  readonly calls: Calls = new Calls();
+  readonly calls: Calls;
   readonly requests: StoreClient;
   readonly backups: Backups;
   readonly #inventory: LocalInventory;
@@ -119,7 +126,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   /** The options as they were at startup. */
   readonly options: ResolvedOptions;
   readonly rpc: MemberRpc;
-  readonly watchers: Watchers = new Watchers();
+  readonly watchers: Watchers;
   readonly shutdown: ShutdownWork = new ShutdownWork();
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
   readonly shutdownListeners: Set<(drainTimeoutMs: number) => void> = new Set();
@@ -132,9 +139,13 @@ export class MemberRuntime implements DataContext, MemberEngine {
   #current = false;
   #health: ClusterHealth;
   #closed = false;
+  #halted: Promise<void> | undefined;
 
   constructor(options: MemberRuntimeOptions) {
-    const { clock, application } = options;
+    const { clock, application, faults } = options;
+    ({ fail: this.fail, tolerate: this.tolerate } = faults);
+    this.calls = new Calls(this.fail);
+    this.watchers = new Watchers(this.fail);
     this.application = application;
     const { logger, drainTimeoutMs } = options.options;
     this.#options = options;
@@ -151,14 +162,16 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.#views = new Views(options.name);
     this.#localView = { state: NO_STATE, view: this.#views.of(NO_STATE) };
     this.strategy = options.strategy({
-      changed: (state) => this.#changed(state),
-      sessionChanged: () => this.#sessionChanged(),
+      changed: (state) => runStep(() => this.#changed(state), this.fail),
+      sessionChanged: () => runStep(() => this.#sessionChanged(), this.fail),
       unreachable: () => this.monitor.unreachable,
       suspect: (member) => this.monitor.suspect(member),
       fault: () => application?.fault,
       isOverloaded: () => this.pacer.hasBacklog,
       handleRequest: (request) =>
-        isTopicRequest(request)
+        this.failure !== undefined
+          ? Promise.reject(this.calls.errorOf("respond"))
+          : isTopicRequest(request)
           ? this.rpc.handle(request.topic, request.question)
           : isPageRequest(request)
           ? this.sender.handle(request)
@@ -170,6 +183,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       clock: this.strategy.turns ?? clock,
       defer: options.defer,
       timeoutMs: 2 * this.strategy.leaseMs,
+      faults,
       onError: (error, peer) =>
         logger.error("a member's message could not be handled", { peer, error }),
       fallback: (addr, topic, question) =>
@@ -180,10 +194,12 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.monitor = new PeerMonitor(this, {
       probes: backendOf(this.coordination)!.hasConsensus !== false,
       changed: () => this.#checkHealth(),
+      faults,
     });
     this.leaderships = new Leaderships({
       clock,
       logger,
+      fail: this.fail,
       drainTimeoutMs,
       session: () => this.strategy.holdsLease ? this.strategy.session : undefined,
       untilMs: () => this.strategy.leaseExpiresMs,
@@ -194,6 +210,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.assignments = new HandoffCoordinator({
       clock,
       logger,
+      fail: this.fail,
       member: () => this.strategy.member,
       call: options.applyAssignment,
       copied: (copies) => {
@@ -283,6 +300,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
 
   /** The cluster's health as this member sees it. */
   get health(): ClusterHealth {
+    if (this.failure !== undefined) return failedHealth(this.failure);
     const { refusal, stalled } = this.strategy;
     const outage = refusal ?? this.strategy.outage;
     return healthOf({
@@ -305,7 +323,12 @@ export class MemberRuntime implements DataContext, MemberEngine {
     if (!permits(this.state, command)) {
       throw upgradePending(this.state, `commit ${command.type}`, featureOf(command));
     }
-    const outcome = await this.strategy.propose(command, signal);
+    let outcome: Outcome;
+    try {
+      outcome = await this.strategy.propose(command, signal);
+    } catch (error) {
+      throw error instanceof StoppedError ? this.calls.errorOf("change the cluster") : error;
+    }
     if (outcome.done && this.#current) {
       const { number } = outcome;
       await this.until(({ version }) => version >= number, "see the change", signal);
@@ -314,15 +337,32 @@ export class MemberRuntime implements DataContext, MemberEngine {
   }
 
   until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
-    return until(this.watchers, () => condition(this.#localView.state), action, signal);
+    return until(
+      this.watchers,
+      () => condition(this.#localView.state),
+      action,
+      signal,
+      this.calls.errorOf,
+    );
+  }
+
+  observe(act: () => void): void {
+    runStep(act, this.#options.faults.monitoring);
   }
 
   /** Emits `healthChange` if the status changed. */
   #checkHealth(): void {
     this.application?.publish();
-    const before = this.#health;
-    this.#health = this.health;
-    if (before.status === this.#health.status || !this.#current || this.#closed) return;
+    this.observe(() => {
+      const before = this.#health;
+      this.#health = this.health;
+      if (before.status !== this.#health.status && this.#current && !this.#closed) {
+        this.#emitHealth();
+      }
+    });
+  }
+
+  #emitHealth(): void {
     const { members } = confirmedView(this);
     const detail = Object.freeze({
       ...this.#health,
@@ -334,22 +374,45 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.#options.emit({ type: "healthChange", detail });
   }
 
+  /** Stops the member after an error that leaves its state in doubt; see {@link haltMember}. */
+  halt(error: unknown): void {
+    if (this.#closed) return this.logger.error("an error occurred after closing", { error });
+    this.#closed = true;
+    this.#current = false;
+    this.failure = describeFailure(this.#options.name, error);
+    this.#health = this.health;
+    this.#halted = haltMember(this, error, () => {
+      this.#closeParts();
+      this.observe(() => this.#emitHealth());
+    });
+  }
+
+  #closeParts(): void {
+    const { pacer, monitor, requests, backups, clients, assignments, sender, data } = this;
+    const { traffic } = this.#inventory;
+    const parts = [
+      pacer,
+      monitor,
+      this.#warnings,
+      requests,
+      backups,
+      traffic,
+      clients,
+      assignments,
+      sender,
+      data,
+    ];
+    // A halted member keeps its streams for its last messages.
+    const rpc = this.failure === undefined ? [this.rpc] : [];
+    for (const part of [...parts, ...rpc, this.leaderships]) runStep(() => part.close(), this.fail);
+  }
+
   /** Stops all components. `returns`: the member expects to restart and keeps its membership. */
   async close(returns: boolean): Promise<void> {
+    if (this.#halted !== undefined) return await this.#halted;
     this.#closed = true;
     this.calls.stop();
-    this.pacer.close();
-    this.monitor.close();
-    this.#warnings.close();
-    this.requests.close();
-    this.backups.close();
-    this.#inventory.traffic.close();
-    this.clients.close();
-    this.assignments.close();
-    this.sender.close();
-    this.data.close();
-    this.rpc.close();
-    this.leaderships.close();
+    this.#closeParts();
     await this.strategy.close(returns || hasOnlyDurableReplica(this.#latest, this.strategy.member))
       .finally(() => this.persistence.close());
     this.watchers.end();
@@ -360,7 +423,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   }
 
   #changed(state: State): void {
-    this.#events.history.observe(state, this.#wallMs);
+    this.observe(() => this.#events.history.observe(state, this.#wallMs));
     this.#latest = state;
     this.#applyLatest();
   }
@@ -385,13 +448,17 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.#current ||= own !== undefined && own === strategy.session;
     if (!this.#current || state === this.#localView.state) return;
     this.#localView = { state, view: this.#views.of(this.soleReplicas.forView(state)) };
-    for (const event of this.#events.next(this.#localView, this.#wallMs)) this.#options.emit(event);
+    this.observe(() => {
+      for (const event of this.#events.next(this.#localView, this.#wallMs)) {
+        this.#options.emit(event);
+      }
+    });
     this.leaderships.update(this.soleReplicas.forLeaderships(state));
     this.assignments.update(state);
     this.persistence.update(state, strategy.member);
     this.data.update(state);
     this.requests.update(state);
-    this.#warnings.update(state);
+    this.observe(() => this.#warnings.update(state));
     const changes = this.soleReplicas.stalledMoveChanges(state);
     if (changes.length > 0) this.#send({ type: "assign", changes, atMs: 0 });
     this.#checkHealth();

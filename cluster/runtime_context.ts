@@ -10,6 +10,10 @@ export interface RuntimeContext extends MemberContext {
   readonly strategy: Strategy;
   /** The options as they were at startup. */
   readonly options: ResolvedOptions;
+  /** Why this member has failed, if it has. */
+  readonly failure: string | undefined;
+  /** Runs code that only monitors the member, so that its error does not stop it. */
+  observe(act: () => void): void;
 }
 
 /** An {@link Engine} with what the facade needs of it. */

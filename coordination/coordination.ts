@@ -55,6 +55,8 @@ export interface SimulatedHost extends Environment {
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
   /** Its member has begun to start. Other members may discover it, unless `start` rejects. */
   readonly starting?: (start: Promise<void>) => void;
+  /** Sees each error that its member has caught in place of the process. */
+  readonly onFault?: (error: unknown) => void;
   /** Advances virtual time until the promise settles. */
   readonly during: <T>(promise: Promise<T>) => Promise<T>;
 }

@@ -17,6 +17,8 @@ export interface Engine extends
   Environment,
   Pick<
     MemberContext,
+    | "fail"
+    | "tolerate"
     | "logger"
     | "coordination"
     | "state"

@@ -11,6 +11,7 @@ export type ClusterFailure =
   | "notReplica"
   | "alive"
   | "gone"
+  | "failed"
   | "upgradePending"
   // deno-lint-ignore ban-types -- keeps the known ones in completion
   | (string & {});

@@ -31,12 +31,24 @@ export function serveExits(context: Context): void {
 }
 
 /** Drops the member's lease, aborts the work under it, and then tells the peers, all synchronously. */
-export function announceExit({ monitor, rpc, state, strategy, watchers }: Context): void {
-  const { session, member } = strategy;
-  if (strategy.forfeit === undefined || session === 0 || !hasFeature(state, "exitReports")) return;
-  monitor.exits.add(session);
-  strategy.forfeit();
-  watchers.changed();
+export function announceExit(context: Context): void {
+  if (!canAnnounce(context)) return;
+  context.monitor.exits.add(context.strategy.session);
+  context.strategy.forfeit!();
+  context.watchers.changed();
+  notifyPeers(context);
+}
+
+/** Tells the peers that the member's session has ended. Its lease must be dropped, and its work aborted. */
+export function announceFailure(context: Context): void {
+  if (canAnnounce(context)) notifyPeers(context);
+}
+
+function canAnnounce({ strategy: { forfeit, session }, state }: Context): boolean {
+  return forfeit !== undefined && session !== 0 && hasFeature(state, "exitReports");
+}
+
+function notifyPeers({ rpc, state, strategy: { session, member } }: Context): void {
   for (const { id, addr } of state.members) {
     if (id !== member) rpc.notifyNow(addr, EXITED, { cluster: state.cluster, session });
   }

@@ -7,6 +7,7 @@ import { microtask } from "../kit/scheduling/microtask.ts";
 import { callbackAbortController } from "./callback_signal.ts";
 import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
+import { type Faults, runStep } from "../kit/faults.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
 import { changedPartitions } from "./core/replicas/changed_partitions.ts";
@@ -32,6 +33,7 @@ export type Tier = "application" | "objects" | "services";
 export interface LeadershipsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly fail: Faults["fail"];
   readonly drainTimeoutMs: number;
   /** The local session, while its lease is valid. */
   readonly session: () => number | undefined;
@@ -213,7 +215,9 @@ export class Leaderships {
     // Locks must be served while an application on another thread is blocked.
     const isGradual = this.#options.isShuttingDown() || this.#options.caughtUp !== undefined;
     if (leadership === undefined || !isGradual) this.#giveUp(partition, epoch);
-    else if (leadership.cancelWindDown === undefined) void this.#windDown(partition, leadership);
+    else if (leadership.cancelWindDown === undefined) {
+      this.#windDown(partition, leadership).catch(this.#options.fail);
+    }
   }
 
   /** Stops the tiers one after another, then gives the leadership up. */
@@ -246,7 +250,7 @@ export class Leaderships {
       this.#releaseSoon();
     };
     const cancel = this.#afterDrainTimeout(release);
-    void ending.then(release);
+    ending.then(release).catch(this.#options.fail);
   }
 
   /** Work that ignores its signal is abandoned, but not work that a blocked thread has yet to abort. */
@@ -256,7 +260,7 @@ export class Leaderships {
     let isCancelled = false;
     const cancel = clock.setTimer(
       drainTimeoutMs,
-      () => void caughtUp().then(() => isCancelled || act()),
+      () => caughtUp().then(() => isCancelled || act()).catch(this.#options.fail),
     );
     return () => {
       isCancelled = true;
@@ -278,7 +282,7 @@ export class Leaderships {
         given.requested = true;
         epochs.push([partition, given.epoch]);
       }
-      if (epochs.length > 0) this.#options.release(epochs);
+      if (epochs.length > 0) runStep(() => this.#options.release(epochs), this.#options.fail);
     });
   }
 

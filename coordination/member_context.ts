@@ -4,6 +4,7 @@
  * @module
  */
 import type { Calls } from "../kit/calls.ts";
+import type { Faults } from "../kit/faults.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { Pacer } from "../kit/scheduling/pacer.ts";
 import type { Watchers } from "../kit/watch.ts";
@@ -45,8 +46,11 @@ export interface ApplicationThread {
   publish(): void;
 }
 
-/** What the engine's modules may use of a running member. */
-export interface MemberContext extends Environment {
+/**
+ * What the engine's modules may use of a running member. An error in a callback of its `clock`,
+ * `defer` or `watchers` fails the member. A promise that nothing awaits needs `.catch(context.fail)`.
+ */
+export interface MemberContext extends Environment, Faults {
   readonly logger: Logger;
   readonly coordination: Coordination;
   readonly local: LocalMember;

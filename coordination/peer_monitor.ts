@@ -4,13 +4,14 @@
  *
  * @module
  */
+import { runStep } from "../kit/faults.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { jsonMethod } from "../transport/rpc/method.ts";
 import { hasFeature } from "./core/features.ts";
 import { EventLoopLag } from "./core/health/event_loop_lag.ts";
 import { PeerProbes, type Probe } from "./core/health/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
-import { FailedAssertions } from "./failed_assertions.ts";
+import type { MemberFaults } from "./faults.ts";
 import { KnownExits } from "./known_exits.ts";
 import type { MemberContext } from "./member_context.ts";
 
@@ -68,6 +69,7 @@ export interface PeerMonitorOptions {
   readonly probes: boolean;
   /** Called when a report or the reachability of a peer has changed. */
   readonly changed: () => void;
+  readonly faults: MemberFaults;
 }
 
 /** See the module. */
@@ -77,7 +79,6 @@ export class PeerMonitor {
   readonly #options: PeerMonitorOptions;
   readonly #probes: PeerProbes;
   readonly #lag: EventLoopLag;
-  readonly #assertions: FailedAssertions;
   readonly #reports = new Map<MemberId, Versioned & { readonly session: number }>();
   readonly #problems = new Map<string, { readonly text: string; readonly untilMs: number }>();
   readonly #stalls: { readonly atMs: number; readonly forMs: number }[] = [];
@@ -93,7 +94,6 @@ export class PeerMonitor {
     this.#options = options;
     this.#probes = new PeerProbes(context.local.leaseMs);
     this.#lag = new EventLoopLag(Math.max(LAG_MS, context.local.leaseMs / 100));
-    this.#assertions = new FailedAssertions(context.logger, this.raise.bind(this));
     context.rpc.serve(PROBE, (version, reply) => {
       if (typeof version === "string") reply.resolve({ ...this.#own, padding: PADDING });
       else reply.resolve(version === this.#own.version ? null : this.#own);
@@ -153,7 +153,7 @@ export class PeerMonitor {
     const tickMs = Math.min(MAX_TICK_MS, local.leaseMs / 8) *
       TICK_FACTORS[this.#ticks++ % TICK_FACTORS.length]!;
     const dueMs = clock.now() + tickMs;
-    this.#cancelTick = clock.setTimer(tickMs, () => {
+    const tick = (): void => {
       const lateMs = clock.now() - dueMs;
       this.start();
       local.turns?.observe(lateMs);
@@ -163,10 +163,11 @@ export class PeerMonitor {
       if (lastingMs !== undefined && !this.#problems.has("event loop")) {
         this.raise("lag", this.#describeBlocking(lastingMs), MAX_TICK_MS);
       }
-      this.#assertions.check(this.#name, clock.now());
+      this.#options.faults.checkAssertions();
       this.#updateOwn(tickMs);
       this.#probe(tickMs);
-    });
+    };
+    this.#cancelTick = clock.setTimer(tickMs, () => runStep(tick, this.#options.faults.monitoring));
   }
 
   close(): void {

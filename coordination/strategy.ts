@@ -4,6 +4,7 @@
  * @module
  */
 import type { Clock } from "../kit/clock.ts";
+import type { Faults } from "../kit/faults.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { Durations } from "../kit/pure/durations.ts";
 import type { Prng } from "../kit/pure/prng.ts";
@@ -28,7 +29,7 @@ export interface Environment {
 }
 
 /** The member's configuration and callbacks. */
-export interface StrategyOptions extends Environment {
+export interface StrategyOptions extends Environment, Faults {
   readonly name: string;
   readonly clusterName: string;
   /** Carries all traffic between members. The strategy closes it. */
@@ -159,6 +160,8 @@ export interface Strategy {
   peerExited?(member: MemberId, session: number): void;
   /** Re-bootstraps the cluster without the members that are permanently lost. */
   recover(): Promise<void>;
+  /** For a failed member: drops the lease, and stops renewing, voting and controlling. {@link close} follows. */
+  abandon(): void;
   /** Shuts down after handoff. With `returns`, it stays a member. */
   close(returns: boolean): Promise<void>;
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { runStep } from "./faults.ts";
 import { StoppedError } from "./stopped_error.ts";
 
 /** Options of the asynchronous methods of a node. */
@@ -15,7 +16,18 @@ export interface CallOptions {
 /** One node's calls in progress. */
 export class Calls {
   readonly #open = new Set<AbortController>();
+  readonly #onError: ((error: unknown) => void) | undefined;
   #stopped = false;
+  #failure: ((action: string, mayHaveRun: boolean) => Error) | undefined;
+
+  /** @param onError Gets the errors of the listeners of {@link onStop}. */
+  constructor(onError?: (error: unknown) => void) {
+    this.#onError = onError;
+  }
+
+  /** The error of a call that the stop has ended, or has refused if not `mayHaveRun`. */
+  readonly errorOf = (action: string, mayHaveRun: boolean = true): Error =>
+    this.#failure?.(action, mayHaveRun) ?? new StoppedError(action);
 
   /**
    * Runs one call until it settles, its signal aborts, or {@link Calls.stop}. It leaves no listener
@@ -29,7 +41,7 @@ export class Calls {
     run: (scope: AbortSignal) => Promise<T>,
   ): Promise<T> {
     signal?.throwIfAborted();
-    if (this.#stopped) throw new StoppedError(action);
+    if (this.#stopped) throw this.errorOf(action, false);
     const call = new AbortController();
     const abort = () => call.abort(signal?.reason);
     signal?.addEventListener("abort", abort, { once: true });
@@ -39,7 +51,7 @@ export class Calls {
       running.catch(() => {}); // it continues unobserved after an abort
       return await abortable(running, call.signal);
     } catch (error) {
-      throw error instanceof StoppedError ? new StoppedError(action) : error;
+      throw error instanceof StoppedError ? this.errorOf(action) : error;
     } finally {
       this.#open.delete(call);
       signal?.removeEventListener("abort", abort);
@@ -48,15 +60,17 @@ export class Calls {
 
   /** Calls `listener`, perhaps twice, at {@link Calls.stop}, or soon if that was called already. */
   onStop(listener: () => void): void {
+    const notify = () => this.#onError ? runStep(listener, this.#onError) : listener();
     this.run("work", {}, (scope) => {
-      scope.addEventListener("abort", () => listener());
+      scope.addEventListener("abort", notify);
       return new Promise(() => {});
-    }).catch(() => listener());
+    }).catch(notify);
   }
 
-  /** Rejects all current and future calls with {@link StoppedError}. */
-  stop(): void {
+  /** Rejects all current and future calls with {@link StoppedError}, or with an error from `failure`. */
+  stop(failure?: (action: string, mayHaveRun: boolean) => Error): void {
+    this.#failure ??= failure;
     this.#stopped = true;
-    for (const call of this.#open) call.abort(new StoppedError("finish the call"));
+    for (const call of this.#open) call.abort(this.errorOf("finish the call"));
   }
 }

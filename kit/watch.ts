@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { runStep } from "./faults.ts";
 import { microtask } from "./scheduling/microtask.ts";
 
 /** An observable value. */
@@ -26,6 +27,12 @@ export class Watchers {
   readonly #watchers = new Set<Watcher>();
   #waking = false;
   #ended = false;
+  readonly #notify: (callback: () => void) => void;
+
+  /** @param onError Gets the errors of subscribers, which are otherwise thrown. */
+  constructor(onError?: (error: unknown) => void) {
+    this.#notify = onError ? (callback) => runStep(callback, onError) : (callback) => callback();
+  }
 
   /** The number of subscribers. */
   get size(): number {
@@ -45,7 +52,7 @@ export class Watchers {
 
   /** Notifies the subscribers of a change. */
   changed(): void {
-    for (const { change } of [...this.#watchers]) change();
+    for (const { change } of [...this.#watchers]) this.#notify(change);
   }
 
   /** Notifies the subscribers once, after all changes of this turn. */
@@ -61,7 +68,7 @@ export class Watchers {
   /** Ends all subscriptions. Idempotent. */
   end(): void {
     this.#ended = true;
-    for (const { end } of [...this.#watchers]) end();
+    for (const { end } of [...this.#watchers]) this.#notify(end);
   }
 }
 

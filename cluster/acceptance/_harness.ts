@@ -31,6 +31,8 @@ export interface StartOptions extends Partial<ClusterOptions> {
   readonly disk?: boolean;
   readonly thread?: boolean;
   readonly raft?: Partial<RaftStrategyOptions>;
+  /** Gets the errors that the member catches. @default {they fail the test} */
+  readonly onFault?: (error: unknown) => void;
 }
 
 /** One process. */
@@ -144,6 +146,9 @@ export class Machines {
       disk = false,
       thread = false,
       raft,
+      onFault = (error) => this.time.defer(() => {
+        throw error;
+      }),
       ...own
     } = {
       ...this.#options,
@@ -185,6 +190,7 @@ export class Machines {
           openDisk: disk
             ? this.#disks.get(name)!.data.opener(this.#streams.named(`disk ${this.#starts}`))
             : undefined,
+          onFault,
           during: (promise) => promise,
           thread: !thread ? undefined : {
             application: {

@@ -154,6 +154,7 @@ describe("bad input", () => {
     const disk = new SimDisk(new Streams(1).named("disk"));
     const start = () =>
       machines.start("a", {
+        onFault: () => {},
         raft: {
           stores: new DiskStorage({
             directory: "a",

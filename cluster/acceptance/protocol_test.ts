@@ -93,7 +93,7 @@ describe("the protocol level", () => {
   });
 
   it("halts a member that finds an unknown command in the log", async () => {
-    const machines = await Machines.with("a");
+    const machines = await Machines.with("a", { onFault: () => {} });
     const { cluster } = machines.of("a");
     // deno-lint-ignore no-explicit-any -- only a later release could propose such a command
     const prototype: any = RaftNode.prototype;

@@ -69,6 +69,7 @@ export class ClientService {
       clock,
       defer,
       timeoutMs: IDLE_TIMEOUT_MS,
+      faults: context,
       onError: (error, peer) => logger.warn("a client's message was malformed", { peer, error }),
     });
     this.#rpc.respond(PING, () => options.clusterName);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { type Faults, runStep } from "../../kit/faults.ts";
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
@@ -44,6 +45,7 @@ export interface AssignmentCall {
 export interface HandoffCoordinatorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly fail: Faults["fail"];
   /** This member's incarnation. */
   readonly member: () => MemberId;
   /** Runs a task. */
@@ -172,8 +174,9 @@ export class HandoffCoordinator {
 
   #applyEffects(effects: readonly HookEffect<AssignmentTask>[]): void {
     for (const effect of effects) {
-      if (effect.type === "call") void this.#call(effect.partition, effect.task);
-      else if (effect.type === "abort") {
+      if (effect.type === "call") {
+        this.#call(effect.partition, effect.task).catch(this.#options.fail);
+      } else if (effect.type === "abort") {
         this.#aborts.get(effect.partition)?.abort(new Error("The partition was reassigned"));
       } else if (effect.task.type === "assigned") this.#done(effect.partition, effect.task.added);
     }
@@ -223,7 +226,7 @@ export class HandoffCoordinator {
     microtask(() => {
       const copied = this.#copied;
       this.#copied = [];
-      if (!this.#closed) this.#options.copied(copied);
+      if (!this.#closed) runStep(() => this.#options.copied(copied), this.#options.fail);
     });
   }
 }

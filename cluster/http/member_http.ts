@@ -38,7 +38,7 @@ export class MemberHttp {
       : () => {};
     engineInternalsOf(cluster, "serve HTTP").onStart((runtime) => {
       this.#runtime = runtime;
-      runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), this.unregisterMetrics);
+      runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), () => {});
     });
   }
 

@@ -23,8 +23,7 @@ export type Read = (c: Context, context: HttpContext) => Response | Promise<Resp
 export const READS: Readonly<Record<string, Read>> = {
   "/": document,
   "/cluster": document,
-  "/health": (c, { cluster }) =>
-    c.json({ success: true, message: "healthy", epoch: cluster.version }),
+  "/health": liveness,
   "/health/detailed": (c, context) =>
     c.json(healthJson(context), context.cluster.health.status === "critical" ? 503 : 200),
   "/ready": ready,
@@ -65,6 +64,15 @@ function tagged(c: Context, version: number, body: () => object): Response {
   const isKnown = c.req.header("if-none-match")?.split(",")
     .some((tag) => [etag, `W/${etag}`, "*"].includes(tag.trim()));
   return isKnown ? c.body(null, 304) : c.json(body());
+}
+
+/** Independent of the other members, since a restart fixes no outage. */
+function liveness(c: Context, { cluster, runtime }: HttpContext): Response {
+  const failure = runtime()?.failure;
+  return c.json(
+    { success: failure === undefined, message: failure ?? "healthy", epoch: cluster.version },
+    failure === undefined ? 200 : 503,
+  );
 }
 
 function ready(c: Context, context: HttpContext): Response {

@@ -40,9 +40,10 @@ export class WatchStreams {
     this.#runtime = context.runtime()!;
     this.#maxStreams = maxStreams;
     context.counts.listeners.add((event) => this.#broadcast(event));
-    this.#runtime.watchers.subscribe(() => {
+    const catchUp = (): void => {
       for (const sink of this.#watching.keys()) this.#catchUp(sink);
-    }, () => this.#end());
+    };
+    this.#runtime.watchers.subscribe(() => this.#runtime.observe(catchUp), () => this.#end());
     this.#runtime.shutdown.add("responses", { stop: () => this.#end() });
   }
 
@@ -83,7 +84,7 @@ export class WatchStreams {
     if (c.req.method === "HEAD") return c.body(null, 200, eventStreamHeaders());
     let own: Sink;
     this.#context.counts.streams++;
-    this.#heartbeat ??= setInterval(() => this.#beat(), HEARTBEAT_MS);
+    this.#heartbeat ??= setInterval(() => this.#runtime.observe(() => this.#beat()), HEARTBEAT_MS);
     const body = new ReadableStream<Uint8Array>({
       start: (sink) => begin(own = sink),
       pull: (sink) => this.#catchUp(sink),

@@ -23,6 +23,14 @@ export interface ClusterHealth {
   readonly ready: boolean;
   /** Why it is not healthy or not ready, and what helps. One line each. */
   readonly reasons: readonly string[];
+  /** Present once this member has stopped after an internal error. Only a restart helps, so fail the liveness probe. */
+  readonly failed?: true;
+}
+
+/** The health of a member that has failed. */
+export function failedHealth(reason: string): ClusterHealth {
+  const reasons = Object.freeze([reason]);
+  return Object.freeze({ status: "critical", ready: false, reasons, failed: true });
 }
 
 export interface HealthInput {

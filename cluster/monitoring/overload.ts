@@ -9,11 +9,12 @@ const PROBLEM_MS = 2_000;
 
 /** Creates the pacer of a member's user code. A lasting overload shows in the health of all members. */
 export function memberPacer(
-  engine: Pick<Engine, "clock" | "defer" | "local" | "monitor">,
+  engine: Pick<Engine, "clock" | "defer" | "fail" | "local" | "monitor">,
 ): Pacer {
   return new Pacer({
     clock: engine.clock,
     defer: engine.defer,
+    onError: engine.fail,
     onOverload: (waitMs) =>
       engine.monitor.raise(
         OVERLOAD_PROBLEM,

@@ -88,6 +88,7 @@ export class Shutdown {
         await waitWithQuorum(() => requests.size > 0 && clock.now() < untilMs);
         if (!limit.aborted) await stopLeading(runtime, waitWithQuorum);
       }
+      if (runtime.failure !== undefined) return;
       if (limit.aborted && !signal?.aborted) {
         logger.warn(
           `closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${
@@ -104,18 +105,20 @@ export class Shutdown {
     signal: AbortSignal | undefined,
     act: (wait: Wait, limit: AbortSignal) => Promise<void>,
   ): Promise<void> {
-    const { clock, options } = this.#runtime;
+    const { clock, options, watchers } = this.#runtime;
     const limit = new AbortController();
     const stop = () => limit.abort(signal?.reason);
     signal?.addEventListener("abort", stop, { once: true });
     if (signal?.aborted) stop();
     const cancel = clock.setTimer(options.drainTimeoutMs, stop);
+    const unsubscribe = watchers.subscribe(() => {}, stop); // they end when the member fails
     try {
       await act(async (condition) => {
         while (!limit.signal.aborted && condition()) await pause(clock, POLL_MS);
       }, limit.signal);
     } finally {
       cancel();
+      unsubscribe();
       signal?.removeEventListener("abort", stop);
     }
   }

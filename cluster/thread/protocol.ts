@@ -107,6 +107,8 @@ export interface Control {
   hostObjects(): void;
   declareKind(name: string): void;
   raise(key: string, text: string, forMs?: number): void;
+  /** Fails the member for an error on the application's side. */
+  fail(error: Error): void;
   readMetrics(): Promise<readonly MetricSample[]>;
   addMetrics(metrics: readonly MetricHead[]): void;
   countForward(outcome: ForwardOutcome): void;
@@ -129,6 +131,7 @@ export const CONTROL: Interface<Control> = {
     hostObjects: "notification",
     declareKind: "notification",
     raise: "notification",
+    fail: "notification",
     readMetrics: "request",
     addMetrics: "notification",
     countForward: "notification",

@@ -1,4 +1,5 @@
 import type { Clock } from "../../kit/clock.ts";
+import type { Faults } from "../../kit/faults.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../../store/core/messages.ts";
 import type { Operation, Result } from "../../store/core/operation.ts";
 import type { Envelope } from "../../store/wire/methods.ts";
@@ -22,6 +23,7 @@ export interface PeersV1Options {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly defer: (act: () => void) => void;
+  readonly faults: Faults;
   readonly timeoutMs: number;
   readonly handlers: PeerHandlers;
   /** Protocol 1 reports memory pressure as a flag of acknowledgements. */
@@ -59,13 +61,17 @@ export function peersV1(options: PeersV1Options): Peers & { close(): void } {
   return {
     execute(addr, request, callback) {
       send<ResultV1>(addr, request).then(decodeResult)
-        .then((result) => callback.resolve(result), (error) => callback.reject(error));
+        .then((result) => callback.resolve(result), (error) => callback.reject(error)).catch(
+          options.faults.fail,
+        );
     },
     replicate(addr, request, callback) {
       send<ResponseV1>(addr, request).then((response) => {
         if ("full" in response && response.full) onFull(request.body.to);
         return decodeResponse(response);
-      }).then((response) => callback.resolve(response), (error) => callback.reject(error));
+      }).then((response) => callback.resolve(response), (error) => callback.reject(error)).catch(
+        options.faults.fail,
+      );
     },
     close() {
       data.close();

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
+import type { Faults } from "../../kit/faults.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { Pauses } from "../../kit/scheduling/clock_waits.ts";
 import { type Command, type Outcome, outdated } from "../core/commands.ts";
@@ -58,6 +59,7 @@ export interface ControllerOptions {
   /** Caps protocol upgrades, for the sake of members that are about to join. */
   readonly maxLevel?: () => number;
   readonly logger: Logger;
+  readonly fail: Faults["fail"];
   readonly queryReplicas: QueryReplicas;
 }
 
@@ -100,7 +102,7 @@ export class Controller {
 
   /** Called after each state change. */
   changed(): void {
-    if (this.active) void this.#reconcile();
+    if (this.active) this.#reconcile().catch(this.#options.fail);
   }
 
   /** Stops permanently. */
@@ -142,7 +144,7 @@ export class Controller {
           // Other renewals wait for the next tick: one leadership check each is quadratic in
           // members.
           if (request.urgent || (request.profile.leaseMs ?? 0) < this.#options.leaseMs) {
-            void this.#flushRenewals();
+            this.#flushRenewals().catch(this.#options.fail);
           }
         });
       }
@@ -211,8 +213,8 @@ export class Controller {
       Math.min(leaseMs / 20, MAX_TICK_INTERVAL_MS),
       () => this.#tick(),
     );
-    if (this.#renewals.length > 0) void this.#flushRenewals();
-    void this.#reconcile();
+    if (this.#renewals.length > 0) this.#flushRenewals().catch(this.#options.fail);
+    this.#reconcile().catch(this.#options.fail);
     if (this.#term !== undefined) this.#measureRoundTrips(this.#term);
   }
 
@@ -223,9 +225,9 @@ export class Controller {
     for (const name of transferWindow.duePings(sentMs)) {
       const addr = state().members.find((member) => member.name === name)?.addr;
       if (addr === undefined) continue;
-      void readLogEnds({ addr, partitions: [] }, queryReplicas).then((reports) => {
+      readLogEnds({ addr, partitions: [] }, queryReplicas).then((reports) => {
         if (reports !== undefined) transferWindow.pinged(name, clock.now() - sentMs);
-      });
+      }).catch(this.#options.fail);
     }
   }
 
@@ -241,9 +243,11 @@ export class Controller {
     for (const { request, respond } of renewals) {
       const known = confirmed ? term.renewed(state(), request, clock.now()) : this.#redirect();
       if (known !== undefined) respond(known);
-      else void this.#openSession(request).then(respond);
+      else this.#openSession(request).then(respond).catch(this.#options.fail);
     }
-    if (this.#renewals.some(({ request }) => request.urgent)) void this.#flushRenewals();
+    if (this.#renewals.some(({ request }) => request.urgent)) {
+      this.#flushRenewals().catch(this.#options.fail);
+    }
   }
 
   async #verifyTerm(term: ControllerTerm): Promise<boolean> {
@@ -336,7 +340,7 @@ export class Controller {
       }
       if (this.#term !== undefined) {
         this.#options.log.idle();
-        if (state() !== this.#recoveredState) void this.#recoverReplicas();
+        if (state() !== this.#recoveredState) this.#recoverReplicas().catch(this.#options.fail);
       }
     } finally {
       this.#reconciling = false;
@@ -346,10 +350,10 @@ export class Controller {
   #confirmReplicas({ retention }: ControllerTerm): void {
     const { clock, queryReplicas } = this.#options;
     for (const query of retention.queries(clock.now())) {
-      void readLogEnds(query, queryReplicas).then((reports) => {
+      readLogEnds(query, queryReplicas).then((reports) => {
         retention.settled(query, reports, clock.now());
         this.changed();
-      });
+      }).catch(this.#options.fail);
     }
   }
 

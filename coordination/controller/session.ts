@@ -5,6 +5,7 @@
  */
 import { Calls } from "../../kit/calls.ts";
 import { LogThrottle } from "../../kit/logger.ts";
+import { InvariantError } from "../../kit/pure/assert.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { Pauses } from "../../kit/scheduling/clock_waits.ts";
 import type { Command, Outcome } from "../core/commands.ts";
@@ -181,6 +182,13 @@ export class MemberSession {
     this.#lease.ended();
   }
 
+  /** {@link abandon} for a member that has failed. It then has no quorum, and so does not depart. */
+  halt(): void {
+    this.abandon();
+    this.#lastContactMs = -Infinity;
+    this.#calls.stop();
+  }
+
   /** Drops this session's lease permanently. A process that survives gets a new session. */
   forfeit(): void {
     this.#forfeited = this.number;
@@ -196,7 +204,7 @@ export class MemberSession {
     while (!this.#closed && clock.now() < untilMs) {
       if (hasSessionEnded(this.#identity.state, session)) return;
       // Not awaited: it may go to the process that has exited.
-      void this.#controller.request({ type: "exited", cluster, session });
+      this.#controller.request({ type: "exited", cluster, session }).catch(this.#options.fail);
       await this.#pause(leaseMs / 50);
     }
   }
@@ -253,6 +261,7 @@ export class MemberSession {
     try {
       await change();
     } catch (error) {
+      if (error instanceof InvariantError) return this.#options.fail(error);
       // A system error code means that the directory is unusable, which `start()` must report.
       const { code } = error as { readonly code?: string };
       if (error instanceof ClusterError || code) this.#started.reject(error);
@@ -308,7 +317,7 @@ export class MemberSession {
       this.#options.sessionChanged();
     }
     const fault = this.#checkLog(group.node) ? HUNG_LOG : this.#options.fault?.();
-    if (fault === undefined) void this.renewOnce(group);
+    if (fault === undefined) this.renewOnce(group).catch(this.#options.fail);
     else this.#reportFault(fault);
   }
 
@@ -370,7 +379,9 @@ export class MemberSession {
     // Only a response shows that the fault is not an outage of the controller.
     if (isStale && response.type !== "notController") this.#reportFault(STALE_STATE);
     if (response.type === "session") {
-      if (response.number === this.#forfeited) return void this.reportExit(response.number);
+      if (response.number === this.#forfeited) {
+        return void this.reportExit(response.number).catch(this.#options.fail);
+      }
       const isChange = !this.holdsLease || this.#lapsed || response.number !== this.number;
       this.#lapsed = false;
       const hops = isPressed && hasFewVoters(node) ? 2 : 4;

@@ -7,6 +7,7 @@ import { InvariantError } from "../../kit/pure/assert.ts";
 import { type Change, MAX_SWAP_BYTES } from "./key_value.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Clock } from "../../kit/clock.ts";
+import type { Faults } from "../../kit/faults.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { reduce } from "../core/reducer/reduce.ts";
@@ -21,6 +22,7 @@ export interface DocumentWriterOptions {
   readonly clock: Clock;
   readonly leaseMs: number;
   readonly logger: Logger;
+  readonly tolerate: Faults["tolerate"];
   /** Called with each committed document. */
   readonly written: (document: Document) => void;
 }
@@ -135,9 +137,7 @@ export class DocumentWriter {
         return reduced.outcome;
       } catch (error) {
         // Only the controller reduces, so a refusal cannot make members diverge.
-        if (error instanceof InvariantError) {
-          logger.error("refused a command that breaks an invariant", { type: command.type, error });
-        }
+        if (error instanceof InvariantError) this.#options.tolerate("a command", error);
         return { done: false, reason: "outdated" }; // or a required field is missing
       }
     });

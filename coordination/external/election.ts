@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { runStep } from "../../kit/faults.ts";
 import { hasFeature } from "../core/features.ts";
 import type { KeyValueError, Mirror } from "./key_value.ts";
 import { memberNamed, memberOf, type State } from "../core/state.ts";
@@ -74,7 +75,7 @@ export class Election {
       heartbeatKey: keys.controller,
       quietMs: leaseMs / 4,
       onUpdate: () => {
-        this.#read();
+        runStep(() => this.#read(), options.fail);
         onUpdate();
       },
       failed: () => {
@@ -121,7 +122,7 @@ export class Election {
   }
 
   start(): void {
-    void this.#mirror.run();
+    this.#mirror.run().catch(this.#options.fail);
   }
 
   /** Called when the controller has committed a change for this member. */
@@ -160,7 +161,7 @@ export class Election {
     }, this.#options.turns.now());
     if (!mayTake) return;
     if (step === "take") this.#take();
-    else if (step === "poll") void this.#poll(this.#holder!);
+    else if (step === "poll") this.#poll(this.#holder!).catch(this.#options.fail);
   }
 
   async close(): Promise<void> {
@@ -181,10 +182,10 @@ export class Election {
     if (holder === undefined || holder.id === this.#askedHolder || this.#trustsHolder) return;
     if (state === undefined || !hasFeature(state, "heartbeatRequests")) return;
     this.#askedHolder = holder.id;
-    void survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then((response) => {
+    survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then((response) => {
       if (response === true) this.#respondingAddr = holder.addr;
       this.expectChange();
-    });
+    }).catch(this.#options.fail);
   }
 
   #read(): void {
@@ -196,7 +197,9 @@ export class Election {
       // The watch lags behind local writes. It only shows whether another client changed the
       // document.
       const isUpToDate = term.begun && term.key.has(value);
-      if (isUpToDate && typeof this.#reader.read(entries) === "string") void term.resign();
+      if (isUpToDate && typeof this.#reader.read(entries) === "string") {
+        term.resign().catch(this.#options.fail);
+      }
       return;
     }
     const stored = this.#reader.read(entries);
@@ -284,13 +287,13 @@ export class Election {
         onUpdate();
       },
     });
-    void term.ended.then(() => {
+    term.ended.then(() => {
       this.#term = undefined;
       const waitMs = term.won && !term.begun ? leaseMs : leaseMs / 20;
       this.#succession.holdBack(this.#options.turns.now() + waitMs);
       if (!term.won) return;
       this.#isRead = false;
       this.#mirror.reload();
-    });
+    }).catch(this.#options.fail);
   }
 }

@@ -6,6 +6,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { runStep } from "../../kit/faults.ts";
 import { pause, pauseAtMost, within } from "../../kit/scheduling/clock_waits.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
@@ -79,6 +80,7 @@ export class ExternalStrategy implements Strategy {
       clock: turns,
       codec: MESSAGES,
       handle: response,
+      faults: options,
     });
     transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
     const localState = this.#localState = new LocalState(options, () => this.#session.forget());
@@ -91,7 +93,7 @@ export class ExternalStrategy implements Strategy {
       // A short RPC timeout would end the stream to a slow peer, with its other requests.
       survey: (addr, request, ms) =>
         within(turns, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
-      onUpdate: () => this.#tick(),
+      onUpdate: () => runStep(() => this.#tick(), options.fail),
     });
     this.#controller = new ExternalControllerClient({ rpc, election, clock: turns, leaseMs });
     this.#session = new MemberSession({ ...options, turns }, localState, this.#controller);
@@ -184,7 +186,7 @@ export class ExternalStrategy implements Strategy {
   }
 
   peerExited(_member: MemberId, session: number): void {
-    void this.#session.reportExit(session);
+    this.#session.reportExit(session).catch(this.#options.fail);
   }
 
   propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
@@ -200,6 +202,13 @@ export class ExternalStrategy implements Strategy {
   /** There is no majority of members that could be lost. */
   recover(): Promise<void> {
     return Promise.resolve();
+  }
+
+  abandon(): void {
+    this.#session.halt();
+    this.#cancelTick();
+    this.#rpc.close();
+    this.#election.close().catch(this.#options.fail);
   }
 
   close(returns: boolean): Promise<void> {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InvariantError } from "../../kit/pure/assert.ts";
 import type { KeyValueError } from "./key_value.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { NO_STATE, type State } from "../core/state.ts";
@@ -112,7 +113,8 @@ export class Term {
       this.#controller.close();
       await this.key.resign();
     } catch (error) {
-      if (!this.key.signal.aborted) {
+      if (error instanceof InvariantError) this.#options.fail(error);
+      else if (!this.key.signal.aborted) {
         this.#options.logger.warn("stepping down as controller", { error });
       }
     } finally {

@@ -60,6 +60,7 @@ export class GossipStrategy implements Strategy {
       transport: rpcTransport,
       clock: options.clock,
       handle: options.handleRequest,
+      faults: options,
     });
     rpcTransport.serve({ packet: () => {}, connection: (conn) => void this.#rpc.serve(conn) });
     this.#entry = new GossipJoin(options);
@@ -108,7 +109,7 @@ export class GossipStrategy implements Strategy {
     this.#announce();
     this.#recompute();
     this.#options.sessionChanged();
-    void this.#follow(node);
+    this.#follow(node).catch(this.#options.fail);
   }
 
   // deno-lint-ignore require-await -- what fails is a rejection
@@ -132,6 +133,11 @@ export class GossipStrategy implements Strategy {
   recover(): Promise<void> {
     this.#entry.beginAlone();
     return Promise.resolve();
+  }
+
+  abandon(): void {
+    this.#started = false;
+    this.#cancel();
   }
 
   async close(): Promise<void> {

@@ -209,7 +209,9 @@ export class BootstrapDriver {
       switch (effect.type) {
         case "ask":
           this.#probed = true;
-          for (const addr of effect.addrs) void this.#probe(effect.round, addr);
+          for (const addr of effect.addrs) {
+            this.#probe(effect.round, addr).catch(this.#options.fail);
+          }
           break;
         case "join":
           this.#options.join(effect.addrs);

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
+import { InvariantError } from "../../kit/pure/assert.ts";
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import { CONTROL_PLANE } from "../../raft/driver/control_plane.ts";
 import type { Transport } from "../../transport/transport.ts";
@@ -149,6 +150,7 @@ export class RaftGroup {
       evictAfterMs,
       rebalanceDelayMs,
       logger,
+      fail: strategyOptions.fail,
       queryReplicas,
     }, { prepare: complete, moved });
     return new RaftGroup(cluster, { node, machine, controller, complete, moved });
@@ -162,7 +164,9 @@ export class RaftGroup {
   /** Why the node has halted, if it has. Raft's own error omits the state machine's message. */
   get failure(): Error | undefined {
     const { failure } = this.node;
-    return failure?.cause instanceof ClusterError ? failure.cause : failure;
+    return failure?.cause instanceof ClusterError || failure?.cause instanceof InvariantError
+      ? failure.cause
+      : failure;
   }
 
   /** The position of the local log. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { runStep } from "../../kit/faults.ts";
 import { InconsistentLogError } from "../../raft/inconsistent_log_error.ts";
 import type { Transport } from "../../transport/transport.ts";
 import {
@@ -240,7 +241,7 @@ export class RaftIdentity {
     if (this.#closed) return await group.close();
     const { events } = group.node;
     events.addEventListener("role", ({ detail }) => {
-      if (detail.leader !== undefined) led();
+      if (detail.leader !== undefined) runStep(led, this.#options.fail);
     });
     events.addEventListener("refused", ({ detail }) => {
       const isFollower = group.node.status.role !== "leader";
@@ -250,10 +251,7 @@ export class RaftIdentity {
       const differs = [detail, detail.cause].some((one) => one instanceof InconsistentLogError);
       // The restored directory may be another member's, so it need not be this one that restarted.
       if (differs && stores.durable) return this.#options.inconsistent(cluster, true);
-      const error = group.failure ?? detail;
-      logger.error("this member has halted and must be restarted", { error });
-      group.controller.close();
-      this.#options.halted(error);
+      this.#options.halted(group.failure ?? detail);
     });
   }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { runStep } from "../../kit/faults.ts";
 import type { RaftNode, RaftNodeStatus } from "../../raft/mod.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Command, type Outcome } from "../core/commands.ts";
@@ -85,13 +86,13 @@ export function raftController(
         // After a timeout, retry: no further role event will come for this term.
         if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
       },
-    );
+    ).catch(options.fail);
   };
   node.events.addEventListener("config", ({ detail }) => {
     const addresses = new Map(detail.config.addresses);
     for (const [id, { from }] of moved) if (addresses.get(id) !== from) moved.delete(id);
   });
-  node.events.addEventListener("role", roleChanged);
+  node.events.addEventListener("role", () => runStep(roleChanged, options.fail));
   roleChanged();
   return controller;
 }

@@ -80,7 +80,8 @@ export class RaftStrategy implements Strategy {
       clock: turns,
       codec: MESSAGES,
       handle: (request) => this.#handle(request as PeerRequest),
-      onReset: (addr) => void this.#checkController(addr),
+      onReset: (addr) => this.#checkController(addr).catch(options.fail),
+      faults: options,
     });
     rpcTransport.serve({
       packet: () => {},
@@ -114,10 +115,8 @@ export class RaftStrategy implements Strategy {
       },
       // A halted member sees no more commits, so it must not count as live.
       halted: (error) => {
-        this.#bootstrapDriver.stop();
-        this.#session.abandon();
         this.#session.refuse(error);
-        options.sessionChanged();
+        options.fail(error);
       },
       led: () => {
         this.#ledSinceMs = options.wallMs();
@@ -240,10 +239,7 @@ export class RaftStrategy implements Strategy {
   }
 
   get waiting(): readonly string[] {
-    const failure = this.#identity.group?.failure;
-    return failure === undefined
-      ? this.#bootstrapDriver.waiting
-      : [`has halted and must be restarted: ${failure.message}`];
+    return this.#bootstrapDriver.waiting;
   }
 
   get candidates(): readonly Candidate[] {
@@ -291,7 +287,7 @@ export class RaftStrategy implements Strategy {
 
   peerExited(member: MemberId, session: number): void {
     this.#identity.group?.replaceLeader(member, this.#options.clock);
-    void this.#session.reportExit(session);
+    this.#session.reportExit(session).catch(this.#options.fail);
   }
 
   propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
@@ -306,6 +302,13 @@ export class RaftStrategy implements Strategy {
   async recover(): Promise<void> {
     await this.#loaded.promise.catch(() => {});
     if (!this.hasQuorum && !this.#closed) await this.#bootstrap();
+  }
+
+  abandon(): void {
+    this.#session.halt();
+    this.#bootstrapDriver.stop();
+    this.#rpc.close();
+    this.#identity.group?.close().catch(this.#options.fail);
   }
 
   async close(returns: boolean): Promise<void> {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Faults } from "../../kit/faults.ts";
 import { guardedAbortController } from "../../kit/guard.ts";
 import { hostname } from "node:os";
 import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../discovery/discovery.ts";
@@ -21,6 +22,7 @@ export interface SupplementaryDiscovery extends Discovery {
 export interface SeedListOptions {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly fail: Faults["fail"];
   /** The local member's address. */
   readonly addr: string;
   readonly seeds: readonly string[];
@@ -67,7 +69,7 @@ export class SeedList {
     const canChange = discovery !== undefined || seeds.some((seed) => this.#isName(seed));
     if (this.#stopped || !canChange) return;
     if (this.#listing === undefined) this.#cancel();
-    await (this.#listing ??= this.#list());
+    await (this.#listing ??= this.#list()).catch(this.#options.fail);
   }
 
   stop(): void {

@@ -10,6 +10,13 @@ import { AssertionError } from "@std/assert";
 /** A core has broken one of its own invariants, so its state cannot be trusted. */
 export class InvariantError extends AssertionError {
   override readonly name = "InvariantError";
+  /** Whether the component that it belongs to has dealt with it, so that it concerns no other. */
+  isClaimed: boolean = false;
+}
+
+/** Records that the caller deals with an error, if that is a failed assertion. */
+export function claim(error: unknown): void {
+  if (error instanceof InvariantError) error.isClaimed = true;
 }
 
 let latest: InvariantError | undefined;

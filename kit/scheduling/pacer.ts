@@ -31,6 +31,8 @@ export interface PacerOptions {
   readonly defer: (act: () => void) => void;
   /** Called about once a second while an overload lasts, with the current wait. */
   readonly onOverload?: (waitMs: number) => void;
+  /** Gets the errors of the callbacks of {@link Pacer.resume}. @default {they are thrown} */
+  readonly onError?: (error: unknown) => void;
 }
 
 interface Waiter {
@@ -194,6 +196,9 @@ export class Pacer {
     this.#microtasksLeft = this.#meanCostMs < COSTLY_MS ? 0 : COSTLY_MICROTASKS;
     try {
       settle?.(value as never);
+    } catch (error) {
+      if (this.#options.onError === undefined) throw error;
+      this.#options.onError(error);
     } finally {
       microtask(this.#afterHandler);
     }

@@ -10,6 +10,7 @@ export function until(
   holds: () => boolean,
   action: string,
   signal?: AbortSignal,
+  stopped: (action: string) => Error = (action) => new StoppedError(action),
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const settle = (act: () => void) => {
@@ -24,7 +25,7 @@ export function until(
     let unsubscribe = () => {};
     unsubscribe = watchers.subscribe(
       look,
-      () => settle(() => reject(new StoppedError(action))),
+      () => settle(() => reject(stopped(action))),
     );
     signal?.addEventListener("abort", abort, { once: true });
     if (signal?.aborted) abort();

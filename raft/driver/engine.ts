@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { claim } from "../../kit/pure/assert.ts";
 import { Tally } from "../../kit/pure/tally.ts";
 import { decodeConfig, emptyConfig } from "../core/group/config.ts";
 import type { RaftInput } from "../core/contract.ts";
@@ -231,6 +232,8 @@ export class Engine<Result> {
 
   #halt(error: Error): void {
     if (this.#state !== "running") return;
+    claim(error);
+    claim(error.cause);
     this.failure = error;
     this.#stop("halted");
     this.options.logger.error("the Raft node halted", { id: this.options.id, error });

@@ -8,8 +8,7 @@ import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { StoppedError } from "../../kit/stopped_error.ts";
-import type { Callback } from "../../transport/rpc/method.ts";
+import { type Callback, FailedResponseError, UnsendableError } from "../../transport/rpc/method.ts";
 import {
   AWAIT_COMMIT,
   isRead,
@@ -24,7 +23,7 @@ import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
 import { CallOrder } from "./call_order.ts";
-import { failureOf } from "./failures.ts";
+import { failureOf, permanentFailureOf } from "./failures.ts";
 import { OwnWrites } from "./own_writes.ts";
 import { ReadPacer } from "./read_pacer.ts";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
@@ -122,7 +121,7 @@ export class StoreClient {
   ): Promise<T> {
     const { clock, wallMs } = this.#context;
     settings.signal?.throwIfAborted();
-    if (this.#isClosed) throw new StoppedError("use a store");
+    if (this.#isClosed) throw this.#context.calls.errorOf("use a store", false);
     if (this.#calls.bytes > MIN_QUEUE_BYTES && this.#calls.bytes > defaultMaxDataBytes()) {
       const error = new ClusterError(
         "overloaded",
@@ -166,9 +165,16 @@ export class StoreClient {
   close(): void {
     this.#isClosed = true;
     this.#cancelTick?.();
-    while (this.#calls.oldest !== undefined) {
-      this.#fail(this.#calls.oldest, new StoppedError("use a store"));
+    for (let call; (call = this.#calls.oldest) !== undefined;) {
+      this.#fail(call, this.#context.calls.errorOf("use a store", call.openWrites > 0));
     }
+  }
+
+  /** For {@link Attempt}: ends a call whose repetition would fail in the same way. */
+  giveUp({ call, operation }: Attempt, cause: Error): void {
+    if (writes(operation) && cause instanceof UnsendableError) call.openWrites--;
+    if (call.isFinished || operation !== call.operation) return;
+    this.#fail(call, permanentFailureOf(call, cause));
   }
 
   /** For {@link Attempt}. */
@@ -295,7 +301,9 @@ export class StoreClient {
       if (call.nextOperation !== awaited) return;
       call.operation = next;
       this.#attempt(call);
-    }, (error) => call.nextOperation === awaited && this.#fail(call, error));
+    }, (error) => call.nextOperation === awaited && this.#fail(call, error)).catch(
+      this.#context.fail,
+    );
   }
 
   #fail(call: Call, error: unknown): void {
@@ -396,6 +404,9 @@ class Attempt implements Callback<Result> {
 
   /** Only a refused connection proves that the request did not arrive. */
   reject(error: unknown): void {
+    if (error instanceof UnsendableError || error instanceof FailedResponseError) {
+      return this.#client.giveUp(this, error);
+    }
     this.resolve(
       (error as { refused?: boolean } | undefined)?.refused === true
         ? REFUSED.notLeader

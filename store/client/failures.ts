@@ -2,6 +2,7 @@ import { remedyFor, tooFewReplicas } from "../../coordination/core/replicas/min_
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { UnsendableError } from "../../transport/rpc/method.ts";
 import { isRead } from "../core/operation.ts";
 import type { Call } from "./call.ts";
 
@@ -15,13 +16,9 @@ export function restoring(action: string): ClusterError {
 
 /** Explains why a call was refused or has timed out. */
 export function failureOf(call: Call, context: MemberContext): ClusterError {
-  const { partition, refusal, operation: { type } } = call;
-  const subject = `${
-    isRead(type) || type === "read" ? "Read from" : "Write to"
-  } partition ${partition}`;
-  const outcome = call.openWrites > 0 && type !== "read" ? "unknown" : "not-done";
+  const { refusal } = call;
   const fail = (reason: string, text: string) =>
-    new ClusterError(reason, `${subject} ${text}`, { outcome });
+    new ClusterError(reason, `${subjectOf(call)} ${text}`, { outcome: outcomeOf(call) });
   if (refusal === "full" || refusal === "followerFull") {
     return fail(
       "full",
@@ -40,6 +37,25 @@ export function failureOf(call: Call, context: MemberContext): ClusterError {
     reason,
     `timed out after ${Math.round((context.clock.now() - call.startedMs) / 1_000)} s: ${cause}.`,
   );
+}
+
+/** Explains a request that could not be sent, or that its leader could not handle or respond to. */
+export function permanentFailureOf(call: Call, cause: Error): ClusterError {
+  const [reason, remedy] = cause instanceof UnsendableError
+    ? ["tooLarge", "Send less data in one call"]
+    : ["leaderFailed", "See the log of that member"];
+  return new ClusterError(reason, `${subjectOf(call)} failed: ${cause.message}. ${remedy}.`, {
+    cause,
+    outcome: outcomeOf(call),
+  });
+}
+
+function subjectOf({ partition, operation: { type } }: Call): string {
+  return `${isRead(type) || type === "read" ? "Read from" : "Write to"} partition ${partition}`;
+}
+
+function outcomeOf({ openWrites, operation: { type } }: Call): ClusterError["outcome"] {
+  return openWrites > 0 && type !== "read" ? "unknown" : "not-done";
 }
 
 function causeOfTimeout(

@@ -12,7 +12,6 @@ import { TIMEOUT_MS } from "./client.ts";
 import type { StoreContext, StoreHost } from "./member.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { StoppedError } from "../../kit/stopped_error.ts";
 
 const CONCURRENT_PARTITIONS = 16;
 const LOCAL_PAGE_BYTES = 128 * 1024;
@@ -129,7 +128,7 @@ export async function* localEntries(
       (data.replica(partition) !== undefined || isLoading()) &&
       (!led || leaderships.of(partition) !== undefined);
     for (const untilMs = clock.now() + TIMEOUT_MS; find() === undefined && isExpected();) {
-      if (requests.isClosed) throw new StoppedError("read");
+      if (requests.isClosed) throw context.calls.errorOf("read", false);
       signal?.throwIfAborted();
       if (clock.now() >= untilMs) {
         const cause = isLoading() ? "is still loading from PostgreSQL" : "waits for a commit";

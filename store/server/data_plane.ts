@@ -109,7 +109,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.#checkHealth = options.checkHealth;
     this.database = options.storage && new Database(this, options.storage);
     this.evictor = new Evictor({ context, budget, assignments, leaders, stats: this.stats });
-    this.#sweeper = new Sweeper({ clock, expiryClock, replicas, leaders });
+    this.#sweeper = new Sweeper({ clock, fail: context.fail, expiryClock, replicas, leaders });
     this.#follower = new Follower({
       ...options,
       assignments,
@@ -130,6 +130,7 @@ export class DataPlane implements LeadersHost, RouterHost {
       transport: context.protocols.transport("store"),
       clock,
       defer,
+      faults: context,
       timeoutMs: 2 * local.leaseMs,
       handlers,
       isFull: () => budget.own.full.includes(ALL_DATA),

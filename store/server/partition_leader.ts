@@ -34,7 +34,7 @@ import type { TransferShare } from "./transfer_share.ts";
 /** Of a change that is sent as JSON. 16 MiB of bytes fit, in Base64. */
 const MAX_APPENDED_BYTES = 24 * 1024 * 1024;
 
-type Caller = Pick<Callback<Result>, "resolve">;
+type Caller = Pick<Callback<Result>, "resolve"> & Partial<Callback<Result>>;
 
 /** What the leaders of one member share. */
 export interface LeaderHost {
@@ -182,6 +182,16 @@ export class PartitionLeader implements PartitionData {
   }
 
   step(input: LeaderInput<Caller>, now: LeaderTime = this.#now()): void {
+    try {
+      this.#step(input, now);
+    } catch (error) {
+      // The caller must not repeat the request, which could fail the next leader too.
+      if (input.type === "request") input.caller.reject?.(error);
+      this.#host.context.fail(error);
+    }
+  }
+
+  #step(input: LeaderInput<Caller>, now: LeaderTime): void {
     const { core, replica: { log } } = this;
     const { commitIndex, uncommittedBytes } = log;
     const effects = core.step(input, now);

@@ -98,7 +98,9 @@ export class Router {
     const awaitsWrites = operation.type === "get" && operation.argument === AWAIT_COMMIT;
     const storing = awaitsWrites ? this.#host.proposals.storing(partition) : undefined;
     if (storing !== undefined) {
-      return void storing.then(() => this.#execute(partition, operation, reply));
+      return void storing.then(() => this.#execute(partition, operation, reply)).catch(
+        this.#host.context.fail,
+      );
     }
     const leader = this.#leaders.get(partition);
     if (leader !== undefined) {
@@ -120,17 +122,22 @@ export class Router {
     }
     const result = EMPTY_RESULTS[operation.type];
     if (result !== undefined) return reply.resolve(result);
-    void this.#host.proposals.markStored(partition, epoch).then(() => {
+    this.#host.proposals.markStored(partition, epoch).then(() => {
       if (this.#leaders.has(partition)) this.#execute(partition, operation, reply);
       else reply.resolve(REFUSED.notLeader);
-    });
+    }).catch(this.#host.context.fail);
   }
 
   #replicate(partition: number, request: ReplicaRequest, reply: Callback<ReplicaResponse>): void {
     const { journal, hasDiskFailed } = this.#host.replicas;
     const isAvailable = !hasDiskFailed && !this.#isClosed &&
       this.#host.assignments.has(partition, 1);
-    const response = isAvailable ? this.#follower.handle(partition, request) : undefined;
+    let response: ReplicaResponse | undefined;
+    try {
+      response = isAvailable ? this.#follower.handle(partition, request) : undefined;
+    } catch (error) {
+      this.#host.context.fail(error);
+    }
     if (response === undefined) {
       return reply.reject(new NoResponseError("This member accepts no data now"));
     }

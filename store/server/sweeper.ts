@@ -1,4 +1,5 @@
 import type { Clock } from "../../kit/clock.ts";
+import type { Faults } from "../../kit/faults.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
 import type { PartitionLeader } from "./partition_leader.ts";
 import type { Replicas } from "./replicas.ts";
@@ -11,6 +12,7 @@ const MAX_IN_FLIGHT = 2 * SLICE_ENTRIES;
 /** Options of {@link Sweeper}. */
 export interface SweeperOptions {
   readonly clock: Clock;
+  readonly fail: Faults["fail"];
   readonly expiryClock: ExpiryClock;
   readonly replicas: Replicas;
   readonly leaders: ReadonlyMap<number, PartitionLeader>;
@@ -81,12 +83,12 @@ export class Sweeper {
     window.inFlight += keys.length;
     this.#deleting.add(leader);
     leader.step({ type: "discard", keys });
-    void leader.settled().then((isCommitted) => {
+    leader.settled().then((isCommitted) => {
       window.inFlight -= keys.length;
       this.#deleting.delete(leader);
       if (isCommitted && keys.length === SLICE_ENTRIES) this.#remaining.push(partition);
       if (this.#cancel === undefined) this.#slice();
-    });
+    }).catch(this.#options.fail);
     return keys.length;
   }
 }

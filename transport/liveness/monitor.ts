@@ -3,6 +3,9 @@
  *
  * @module
  */
+import { runStep } from "../../kit/faults.ts";
+import { logCallbackError } from "../../kit/logger.ts";
+import { claim } from "../../kit/pure/assert.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { ConnResetError } from "../transport.ts";
 import { type CheckResult, StallDetector, TICK_MS } from "./core/stall_detector.ts";
@@ -60,7 +63,7 @@ export type PeerCheck = (peer: string, signal: AbortSignal) => Promise<CheckResu
 export class LivenessMonitor {
   readonly #clock: Clock;
   readonly #check: PeerCheck;
-  readonly #detector = new StallDetector<Watch>();
+  #detector = new StallDetector<Watch>();
   readonly #watches = new Set<Watch>();
   readonly #checks = new Set<AbortController>();
   #cancelTick: (() => void) | undefined;
@@ -92,7 +95,10 @@ export class LivenessMonitor {
   #schedule(): void {
     if (this.#isClosed || this.#cancelTick !== undefined) return;
     this.#tickDueMs = this.#clock.now() + TICK_MS;
-    this.#cancelTick = this.#clock.setTimer(TICK_MS, () => this.#tick());
+    this.#cancelTick = this.#clock.setTimer(
+      TICK_MS,
+      () => runStep(() => this.#tick(), this.#reset),
+    );
   }
 
   #tick(): void {
@@ -117,6 +123,16 @@ export class LivenessMonitor {
     this.#checks.add(check);
     const result = await this.#check(peer, check.signal);
     this.#checks.delete(check);
-    this.#detector.step({ type: "checked", peer, result }, this.#clock.now());
+    runStep(
+      () => this.#detector.step({ type: "checked", peer, result }, this.#clock.now()),
+      this.#reset,
+    );
   }
+
+  /** The detector holds only recent observations, so a new one can take over. */
+  readonly #reset = (error: unknown): void => {
+    claim(error);
+    logCallbackError("the detection of dead connections", error);
+    this.#detector = new StallDetector();
+  };
 }

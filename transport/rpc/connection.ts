@@ -1,11 +1,19 @@
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
-import { InvariantError } from "../../kit/pure/assert.ts";
+import { type Faults, runStep, unclaimedAssertionSince } from "../../kit/faults.ts";
+import { InvariantError, latestFailedAssertion } from "../../kit/pure/assert.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import { NotServedError } from "../protocols/negotiation.ts";
 import type { Conn } from "../transport.ts";
 import { type Codec, Reader, Writer } from "./encoding.ts";
-import { type Callback, type Method, NoResponseError } from "./method.ts";
+import {
+  type Callback,
+  FailedResponseError,
+  type Method,
+  NoResponseError,
+  SENDING,
+  UnsendableError,
+} from "./method.ts";
 import { Outbox } from "./outbox.ts";
 
 // A message is its kind, its call id (0: no response is wanted), its method and its payload.
@@ -36,6 +44,8 @@ export interface ConnectionOptions {
   readonly services: ReadonlyMap<string, Service>;
   /** A peer's message could not be decoded or handled. The connection is reset. */
   readonly onError: (error: unknown, peer: string) => void;
+  /** Gets this side's own errors. @default {`onError` gets them} */
+  readonly faults?: Faults;
 }
 
 /** Symbols are kept per method, so that skipping a message of an unknown method loses none. */
@@ -68,6 +78,7 @@ export class Connection {
   #lastId = 0;
   #quietTicks = 0;
   #isFlushDue = false;
+  #isHalted = false;
   #cancelTick: () => void = () => {};
 
   constructor(conn: Promise<Conn>, peer: string, options: ConnectionOptions) {
@@ -89,23 +100,31 @@ export class Connection {
     return this.#pending.size > 0;
   }
 
-  /** Sends a request. Without a callback no response is sent. The callback is never called in this turn. */
+  /**
+   * Sends a request. The callback is never called in this turn. Without one no response is sent, and
+   * a request that cannot be sent resets the stream, since later ones must not pass it.
+   */
   call<Req, Res>(method: Method<Req, Res>, request: Req, callback?: Callback<Res>): void {
-    if (this.isClosed) {
-      return microtask(() => callback?.reject(this.#error("is disconnected")));
+    if (this.isClosed || this.#isHalted) {
+      return this.#rejectSoon(callback, this.#error("is disconnected"));
     }
-    if (callback !== undefined) {
+    const error = this.#request(callback === undefined ? 0 : this.#lastId + 1, method, request);
+    if (error !== undefined) {
+      this.#rejectSoon(callback ?? { reject: () => this.close(error) }, error);
+    } else if (callback !== undefined) {
       this.#lastId++;
       this.#pending.push(callback);
     }
-    this.#writer.symbols = this.#stateOf(method).sent;
-    this.#send(
-      REQUEST,
-      callback === undefined ? 0 : this.#lastId,
-      method.name,
-      method.request,
-      request,
-    );
+  }
+
+  /** Sends a request that has no response, and may be lost. It also works after {@link halt}. */
+  notify<Req>(method: Method<Req, null>, request: Req): void {
+    if (!this.isClosed) this.#request(0, method, request);
+  }
+
+  /** Stops calling, responding and receiving. The messages so far still leave. */
+  halt(): void {
+    this.#isHalted = true;
   }
 
   /** Hands all messages to the stream synchronously, for a process that is exiting. */
@@ -116,9 +135,11 @@ export class Connection {
 
   /** For {@link Reply}. */
   respond(kind: number, id: number, { method, sent }: MethodState, value: unknown): void {
-    if (id === 0 || this.isClosed) return;
+    if (id === 0 || this.isClosed || this.#isHalted) return;
     this.#writer.symbols = sent;
-    this.#send(kind, id, method.name, kind === RESPONSE ? method.response : undefined, value);
+    const codec = kind === RESPONSE ? method.response : undefined;
+    if (this.#send(kind, id, method.name, codec, value) === undefined) return;
+    this.#send(FAILED, id, method.name, undefined, undefined);
   }
 
   /** Resets the stream, and fails the calls in flight. Idempotent. */
@@ -127,22 +148,58 @@ export class Connection {
     this.isClosed = true;
     this.#cancelTick();
     this.#conn.then((conn) => conn.abort(), () => {});
-    for (const listener of this.closeListeners) listener(cause);
-    while (this.#pending.size > 0) this.#take(this.#oldestId)!.reject(cause);
+    for (const listener of this.closeListeners) runStep(() => listener(cause), this.#fail);
+    while (this.#pending.size > 0) {
+      runStep(() => this.#take(this.#oldestId)!.reject(cause), this.#fail);
+    }
   }
 
-  #send<T>(kind: number, id: number, name: string, codec: Codec<T> | undefined, value: T): void {
+  #request<Req>(id: number, method: Method<Req, unknown>, request: Req): Error | undefined {
+    this.#writer.symbols = this.#stateOf(method).sent;
+    return this.#send(REQUEST, id, method.name, method.request, request);
+  }
+
+  /** Returns the error of a message that cannot be sent, which leaves no trace in the stream. */
+  #send<T>(
+    kind: number,
+    id: number,
+    name: string,
+    codec: Codec<T> | undefined,
+    value: T,
+  ): Error | undefined {
     const writer = this.#writer;
-    writer.begin();
-    writer.uint(kind);
-    writer.uint(id);
-    writer.symbol(name, this.#sentNames);
-    codec?.write(writer, value);
-    writer.end();
-    if (this.#isFlushDue) return;
+    try {
+      writer.begin();
+      writer.uint(kind);
+      writer.uint(id);
+      writer.symbol(name, this.#sentNames);
+      codec?.write(writer, value);
+      writer.end();
+    } catch (cause) {
+      return this.#discard(kind, name, cause);
+    }
+    if (this.#isFlushDue) return undefined;
     this.#isFlushDue = true;
     this.#options.defer(this.#flush);
   }
+
+  #discard(kind: number, name: string, cause: unknown): Error {
+    this.#writer.discard();
+    const what = `a ${kind === REQUEST ? "request" : "response"} of ${name} to ${this.#peer}`;
+    const error = new UnsendableError(what, cause);
+    if (this.#options.faults === undefined) this.#options.onError(error, this.#peer);
+    else this.#options.faults.tolerate(SENDING, error);
+    return error;
+  }
+
+  #rejectSoon(callback: Pick<Callback<unknown>, "reject"> | undefined, error: Error): void {
+    microtask(() => runStep(() => callback?.reject(error), this.#fail));
+  }
+
+  readonly #fail = (error: unknown): void => {
+    if (this.#options.faults === undefined) this.#options.onError(error, this.#peer);
+    else this.#options.faults.fail(error);
+  };
 
   readonly #flush = (): void => {
     this.#isFlushDue = false;
@@ -152,26 +209,30 @@ export class Connection {
   async #read(conn: Conn): Promise<void> {
     for (let chunk = await conn.read(); chunk !== undefined; chunk = await conn.read()) {
       this.#quietTicks = 0;
+      const before = latestFailedAssertion();
       try {
         this.#reader.push(chunk, this.#receive);
       } catch (error) {
-        // A failed assertion is this member's own fault, and the member reports it as that.
-        if (!(error instanceof InvariantError)) this.#options.onError(error, this.#peer);
+        // No input can fail an assertion. Any other error may be the peer's.
+        if (error instanceof InvariantError) this.#fail(error);
+        else this.#options.onError(error, this.#peer);
         return this.close(error);
       }
+      const assertion = unclaimedAssertionSince(before);
+      if (assertion !== undefined) this.#fail(assertion);
     }
     this.close();
   }
 
   readonly #receive = (): void => {
-    if (this.isClosed) return;
+    if (this.isClosed || this.#isHalted) return;
     const reader = this.#reader;
     const kind = reader.uint();
     const id = reader.uint();
     const name = reader.symbol(this.#receivedNames);
     if (kind === REQUEST) {
       const service = this.#options.services.get(name);
-      if (service === undefined) return this.#send(NOT_SERVED, id, name, undefined, undefined);
+      if (service === undefined) return void this.#send(NOT_SERVED, id, name, undefined, undefined);
       const state = this.#stateOf(service.method);
       reader.symbols = state.received;
       service.handle(service.method.request.read(reader), new PendingReply(this, id, state));
@@ -185,7 +246,9 @@ export class Connection {
       // A reset is the only way to tell the sender of a one-way message.
       if (id === 0) this.close(error);
       else this.#take(id)?.reject(error);
-    } else this.#take(id)?.reject(this.#error(`could not handle ${name}`));
+    } else {this.#take(id)?.reject(
+        new FailedResponseError(`${this.#peer} could not handle ${name}`),
+      );}
   };
 
   #tick(): void {

@@ -39,6 +39,8 @@ export class Writer {
   #flushed = 0;
   #messageStart = 0;
   #at = 0;
+  /** Takes back the symbols that the unfinished message has defined. */
+  readonly #undo: (() => void)[] = [];
 
   constructor(output: (bytes: Uint8Array) => void) {
     this.#output = output;
@@ -53,11 +55,17 @@ export class Writer {
   /** @throws {RangeError} When the message is too large. */
   end(): void {
     const length = this.#at - this.#messageStart - 4;
-    if (length > MAX_MESSAGE_BYTES) {
-      throw new RangeError(`Cannot send a message of ${length} bytes`);
-    }
+    assertSize(length);
+    if (this.#undo.length > 0) this.#undo.length = 0;
     this.#view.setUint32(this.#messageStart, length, true);
     this.#messageStart = this.#at;
+    if (this.#memory.length > 2 * SLAB_BYTES) this.#nextSlab(0);
+  }
+
+  /** Forgets the unfinished message, which the receiver will never see. */
+  discard(): void {
+    for (const undo of this.#undo.splice(0).reverse()) undo();
+    this.#at = this.#messageStart;
     if (this.#memory.length > 2 * SLAB_BYTES) this.#nextSlab(0);
   }
 
@@ -104,10 +112,7 @@ export class Writer {
   symbol(text: string, symbols: Map<string, number> = this.symbols): void {
     const known = symbols.get(text);
     this.uint(known ?? 0);
-    if (known !== undefined) return;
-    if (symbols.size === MAX_SYMBOLS) symbols.clear();
-    symbols.set(text, symbols.size + 1);
-    this.string(text);
+    if (known === undefined) this.#define(text, symbols);
   }
 
   bytes(bytes: Uint8Array): void {
@@ -115,6 +120,17 @@ export class Writer {
     this.#reserve(bytes.length);
     this.#memory.set(bytes, this.#at);
     this.#at += bytes.length;
+  }
+
+  #define(text: string, symbols: Map<string, number>): void {
+    if (symbols.size === MAX_SYMBOLS) {
+      const before = new Map(symbols);
+      this.#undo.push(() => before.forEach((index, text) => symbols.set(text, index)));
+      symbols.clear();
+    }
+    symbols.set(text, symbols.size + 1);
+    this.#undo.push(() => symbols.delete(text));
+    this.string(text);
   }
 
   #ascii(text: string): boolean {
@@ -138,6 +154,7 @@ export class Writer {
   #nextSlab(bytes: number): void {
     this.flush();
     const written = this.#at - this.#messageStart;
+    assertSize(written - 4); // before a message that is too large doubles its memory again
     const memory = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, 2 * written + bytes + 256));
     if (written > 0) this.#memory.copy(memory, 0, this.#messageStart, this.#at);
     this.#memory = memory;
@@ -145,6 +162,13 @@ export class Writer {
     this.#flushed = this.#messageStart = 0;
     this.#at = written;
   }
+}
+
+function assertSize(bytes: number): void {
+  if (bytes <= MAX_MESSAGE_BYTES) return;
+  throw new RangeError(
+    `a message may have ${MAX_MESSAGE_BYTES} bytes, and this has at least ${bytes}`,
+  );
 }
 
 const EMPTY = Buffer.alloc(0);

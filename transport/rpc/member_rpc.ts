@@ -5,6 +5,7 @@
  * @module
  */
 import { detached } from "../../kit/context.ts";
+import { InvariantError } from "../../kit/pure/assert.ts";
 import { StalledError } from "../liveness/monitor.ts";
 import { isNotServed } from "../protocols/negotiation.ts";
 import type { Conn, Transport } from "../transport.ts";
@@ -68,19 +69,24 @@ export class MemberRpc {
   async handle(method: string, request: unknown): Promise<unknown> {
     const respond = this.#responders.get(method);
     if (respond === undefined) throw new NoResponseError(`This member does not serve ${method}`);
-    return await respond(request as never);
+    try {
+      return await respond(request as never);
+    } catch (error) {
+      if (error instanceof InvariantError) this.#options.faults?.fail(error);
+      throw error;
+    }
   }
 
   /** Sends a request that has no response, and may be lost. */
   notify<Req>(addr: string, method: Method<Req, null>, request: Req): void {
     const connection = this.connect(addr, method.lane);
-    if (!connection.isBacklogged) connection.call(method, request);
+    if (!connection.isBacklogged && !this.#isClosed) connection.notify(method, request);
   }
 
   /** Like {@link notify}, but synchronously, and only over a stream that is open. */
   notifyNow<Req>(addr: string, method: Method<Req, null>, request: Req): void {
     const connection = this.#lanes.get(method.lane)?.get(addr);
-    connection?.call(method, request);
+    connection?.notify(method, request);
     connection?.flushNow();
   }
 
@@ -102,6 +108,12 @@ export class MemberRpc {
   /** The connection of a lane, dialled if there is none. */
   connect(addr: string, lane: Lane): Connection {
     return this.#lanes.get(lane)?.get(addr) ?? this.#dial(addr, lane);
+  }
+
+  /** Ends all traffic but that of {@link notifyNow}, and leaves the streams open for what was sent. */
+  halt(): void {
+    this.#isClosed = true;
+    for (const connection of this.#connections) connection.halt();
   }
 
   close(): void {

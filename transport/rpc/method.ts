@@ -1,3 +1,4 @@
+import { wordOf } from "../../kit/pure/words.ts";
 import { type Codec, jsonCodec } from "./encoding.ts";
 
 /** Each lane has its own stream to a peer, so that no lock waits behind a write, and no write behind a snapshot. */
@@ -26,4 +27,17 @@ export function jsonMethod<Req, Res>(name: string, lane: Lane): Method<Req, Res>
 export class NoResponseError extends Error {
   /** For `switch` across realms. */
   override readonly name = "NoResponseError";
+}
+
+/** The peer has received the request, and reports that its handler or its response has failed. */
+export class FailedResponseError extends NoResponseError {}
+
+/** The activity under which an {@link UnsendableError} is reported. */
+export const SENDING = "sending a message";
+
+/** A message cannot be encoded or is too large. Nothing was sent, and a retry would fail too. */
+export class UnsendableError extends RangeError {
+  constructor(what: string, cause: unknown) {
+    super(`Cannot send ${what}: ${wordOf(cause)}`, { cause });
+  }
 }

@@ -1,3 +1,4 @@
+import { guardedClock } from "../../../kit/faults.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import {
   MAX_SAMPLES,
@@ -44,16 +45,19 @@ export class Traffic {
 
   /** Samples end at multiples of the interval in wall time, so that those of all members can be added. */
   #schedule(before: Totals): void {
-    const { clock, wallMs } = this.#context;
+    const { clock, wallMs, tolerate } = this.#context;
     const nowMs = wallMs();
     const atMs = (Math.round(nowMs / SAMPLE_INTERVAL_MS) + 1) * SAMPLE_INTERVAL_MS;
-    this.#cancel = clock.setTimer(atMs - nowMs, () => {
-      const after = this.#totals();
-      // The wall clock may have been set back.
-      while ((this.samples.at(-1)?.atMs ?? -Infinity) >= atMs) this.samples.pop();
-      if (this.samples.push(sampleOf(before, after, atMs)) > MAX_SAMPLES) this.samples.shift();
-      this.#schedule(after);
-    });
+    this.#cancel = guardedClock(clock, (error) => tolerate("monitoring", error)).setTimer(
+      atMs - nowMs,
+      () => {
+        const after = this.#totals();
+        // The wall clock may have been set back.
+        while ((this.samples.at(-1)?.atMs ?? -Infinity) >= atMs) this.samples.pop();
+        if (this.samples.push(sampleOf(before, after, atMs)) > MAX_SAMPLES) this.samples.shift();
+        this.#schedule(after);
+      },
+    );
   }
 
   #totals(): Totals {

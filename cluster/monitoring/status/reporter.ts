@@ -40,7 +40,7 @@ export class Reporter {
     this.hasConsensus = hasConsensus;
     this.#name = name;
     this.#changedMs = runtime.clock.now();
-    runtime.watchers.subscribe(() => this.#trackVersion(), () => {});
+    runtime.watchers.subscribe(() => runtime.observe(() => this.#trackVersion()), () => {});
     runtime.rpc.respond(STATUS, (request) => this.report(request ?? {}));
   }
 

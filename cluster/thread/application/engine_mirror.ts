@@ -2,7 +2,8 @@ import type { Coordination } from "../../../coordination/coordination.ts";
 import { type MemberId, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { Endpoint, Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { FailedAssertions } from "../../../coordination/failed_assertions.ts";
+import { failedError } from "../../../coordination/faults.ts";
+import type { Faults } from "../../../kit/faults.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { ShutdownWork } from "../../../coordination/shutdown_work.ts";
 import type { Environment } from "../../../coordination/strategy.ts";
@@ -15,7 +16,7 @@ import { Watchers } from "../../../kit/watch.ts";
 import { STORES } from "../../../store/client/endpoint.ts";
 import { defaultMaxDataBytes } from "../../../store/memory/default_budget.ts";
 import { RateLimiter } from "../../handoff/rate_limiter.ts";
-import type { ClusterHealth } from "../../monitoring/health.ts";
+import { type ClusterHealth, failedHealth } from "../../monitoring/health.ts";
 import { memberPacer } from "../../monitoring/overload.ts";
 import type { ResolvedOptions } from "../../resolved_options.ts";
 import type { MemberEngine } from "../../runtime_context.ts";
@@ -41,6 +42,7 @@ const UNRESPONSIVE: ClusterHealth = Object.freeze({
 /** Options of {@link EngineMirror}. */
 export interface EngineMirrorOptions {
   readonly environment: Environment;
+  readonly faults: Faults;
   readonly dateMs: Engine["dateMs"];
   readonly options: ResolvedOptions;
   readonly bridge: Bridge;
@@ -65,15 +67,17 @@ export class EngineMirror implements MemberEngine {
   readonly leaderships: MirroredLeaderships;
   readonly monitor: Engine["monitor"];
   readonly sender: MemberEngine["sender"];
-  readonly watchers: Watchers = new Watchers();
-  readonly calls: Calls = new Calls();
+  readonly watchers: Watchers;
+  readonly calls: Calls;
   readonly shutdown: ShutdownWork = new ShutdownWork();
   readonly drains: Engine["drains"] = new Set();
   readonly services: Services = new Services();
   readonly pacer: Engine["pacer"];
   readonly cache: ReadCache;
-  /** Those of this thread. The engine reports its own. */
-  readonly assertions: FailedAssertions;
+  readonly fail: Faults["fail"];
+  readonly tolerate: Faults["tolerate"];
+  /** Why the member has failed, on either thread. */
+  failure: string | undefined;
   isShutdownPending: boolean = false;
   /** As of the last check. */
   leaseExpiresMs: number = -Infinity;
@@ -96,6 +100,9 @@ export class EngineMirror implements MemberEngine {
     ({ clock: this.clock, wallMs: this.wallMs, random: this.random, defer: this.defer } =
       environment);
     ({ logger: this.logger, coordination: this.coordination } = this.options = options.options);
+    ({ fail: this.fail, tolerate: this.tolerate } = options.faults);
+    this.watchers = new Watchers(this.fail);
+    this.calls = new Calls(this.fail);
     this.dateMs = options.dateMs;
     this.status = status;
     this.#id = `${status.name} ${Math.floor(this.random() * 2 ** 52).toString(36)}`;
@@ -107,7 +114,6 @@ export class EngineMirror implements MemberEngine {
       declareKind: control.declareKind,
       raise: control.raise,
     };
-    this.assertions = new FailedAssertions(this.logger, control.raise);
     this.pacer = memberPacer(this);
     this.sender = { rateLimiter: new RateLimiter(this.options.provide?.limits) };
     this.cache = new ReadCache(this, shared, this.connect(STORES));
@@ -127,7 +133,7 @@ export class EngineMirror implements MemberEngine {
   }
 
   get hasQuorum(): boolean {
-    return this.status.hasQuorum;
+    return this.status.hasQuorum && this.failure === undefined;
   }
 
   get level(): number {
@@ -139,6 +145,7 @@ export class EngineMirror implements MemberEngine {
   }
 
   get leaseLeftMs(): number {
+    if (this.failure !== undefined) return 0;
     const { shared } = this.#options;
     const { lapses } = this.status;
     const leftMs = shared.remainingMs(TIME.lease, this.clock.now(), this.wallMs());
@@ -146,6 +153,7 @@ export class EngineMirror implements MemberEngine {
   }
 
   get health(): ClusterHealth {
+    if (this.failure !== undefined) return failedHealth(this.failure);
     const { health, holdsLease } = this.status;
     return health.ready && holdsLease && !this.holdsLease ? UNRESPONSIVE : health;
   }
@@ -159,7 +167,7 @@ export class EngineMirror implements MemberEngine {
   }
 
   until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
-    return until(this.watchers, () => condition(this.state), action, signal);
+    return until(this.watchers, () => condition(this.state), action, signal, this.calls.errorOf);
   }
 
   connect<T>(endpoint: Endpoint<T>): T {
@@ -207,6 +215,19 @@ export class EngineMirror implements MemberEngine {
     this.state = patched(this.state, state.patch);
     this.view = this.#views.of(patched(this.state, state.visible));
     this.leaderships.epochCounts = state.epochCounts;
+  }
+
+  /** Stops this side of a member that has failed. */
+  halt(reason: string): void {
+    if (this.failure !== undefined) return;
+    this.failure = reason;
+    this.forfeit();
+    this.#options.bridge.abortLeases(failedError("continue", reason, "unknown"));
+    this.calls.stop((action, mayHaveRun) =>
+      failedError(action, reason, mayHaveRun ? "unknown" : "not-done")
+    );
+    this.pacer.close();
+    this.watchers.end();
   }
 
   /** Gives up the present lease, and all that was read under it. */

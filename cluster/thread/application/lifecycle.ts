@@ -1,7 +1,14 @@
 import { assertConsensus, type SimulatedHost } from "../../../coordination/coordination.ts";
 import { assertFunction } from "../../../kit/pure/arguments.ts";
 import type { CloseOptions } from "../../shutdown/request_drain.ts";
-import { ClusterError } from "../../../coordination/errors.ts";
+import {
+  describeFailure,
+  FAILED_MESSAGE,
+  failedError,
+  MemberFaults,
+} from "../../../coordination/faults.ts";
+import type { Environment } from "../../../coordination/strategy.ts";
+import { guardedClock, guardedDefer, runStep } from "../../../kit/faults.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { captureContext, detached } from "../../../kit/context.ts";
 import { callGuarded } from "../../../kit/guard.ts";
@@ -62,6 +69,8 @@ export class ThreadLifecycle implements MemberLifecycle {
   readonly #shared = new SharedMemory();
   readonly #keepAlive = new KeepAlive();
   readonly #thread: EngineThread;
+  readonly #faults: MemberFaults;
+  readonly #environment: Environment;
   readonly #bridge: Bridge;
   readonly #control: Control;
   readonly #startListeners: ((engine: MemberEngine) => void)[] = [];
@@ -71,7 +80,6 @@ export class ThreadLifecycle implements MemberLifecycle {
   #started: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #terminated: Promise<unknown> | undefined;
-  #hasJoined = false;
 
   constructor(
     cluster: ClusterAdmin & EventTarget,
@@ -87,11 +95,27 @@ export class ThreadLifecycle implements MemberLifecycle {
         name,
         shared: this.#shared,
         keepAlive: this.#keepAlive,
-        receive: (message) => detached(() => this.#receive(message)),
+        receive: (message) =>
+          detached(() => runStep(() => this.#receive(message), this.#faults.fail)),
         died: (cause) => this.#died(cause),
       })
     );
     this.simulatedHost = this.#thread.simulatedHost;
+    const { clock, defer, wallMs, random } = this.#thread.environment;
+    const { fail } = this.#faults = new MemberFaults({
+      clock,
+      logger,
+      name: () => this.runtime!.status.name,
+      stop: (error) => this.#fail(error),
+      raise: (key, text) => this.#control.raise(key, text),
+      observe: this.simulatedHost?.onFault,
+    });
+    this.#environment = {
+      clock: guardedClock(clock, fail),
+      defer: guardedDefer(defer, fail),
+      wallMs,
+      random,
+    };
     this.#bridge = new Bridge({
       schedule: () => this.runtime ? this.runtime.pacer.batch(this.#flush) : microtask(this.#flush),
       find: (name, method) =>
@@ -133,6 +157,9 @@ export class ThreadLifecycle implements MemberLifecycle {
   }
 
   running(action: string): EngineMirror {
+    if (this.runtime?.failure !== undefined && this.#closing === undefined) {
+      throw failedError(action, this.runtime.failure, "not-done");
+    }
     if (this.#terminated !== undefined || this.runtime?.status.servesCalls === false) {
       throw new StoppedError(action);
     }
@@ -190,7 +217,6 @@ export class ThreadLifecycle implements MemberLifecycle {
       await (this.simulatedHost
         ? start()
         : startStep(this.options.logger, "loading its thread", start, { isReported }));
-      this.#hasJoined = true;
       this.early.release();
     } catch (error) {
       this.early.fail(error);
@@ -235,7 +261,9 @@ export class ThreadLifecycle implements MemberLifecycle {
     };
   }
 
-  readonly #flush = (): void => {
+  readonly #flush = (): void => runStep(this.#send, this.#faults.fail);
+
+  readonly #send = (): void => {
     this.runtime?.cache.report(); // a write may evict, and must find the earlier reads counted
     const batch = this.#bridge.take();
     if (batch.length > 0) post(this.#bridge, batch, this.#thread.send);
@@ -246,13 +274,16 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#shared.raise(COUNTER.batches);
     if (this.runtime === undefined && message.status !== undefined) this.#attach(message.status);
     this.runtime?.apply(message);
+    const health = message.status?.health;
+    if (health?.failed) this.runtime!.halt(health.reasons[0]!);
     this.#bridge.receive(message.batch);
   }
 
   #attach(status: EngineStatus): void {
-    const { environment, dateMs, register = () => {} } = this.#thread;
+    const { dateMs, register = () => {} } = this.#thread;
     const runtime = this.runtime = new EngineMirror({
-      environment,
+      environment: this.#environment,
+      faults: this.#faults,
       dateMs,
       register,
       options: this.options,
@@ -269,7 +300,7 @@ export class ThreadLifecycle implements MemberLifecycle {
 
   /** Shows the engine that this thread runs. It also fires when the lease ends. */
   #beat(): void {
-    const { clock } = this.#thread.environment;
+    const { clock } = this.#environment;
     const leftMs = this.runtime?.leaseLeftMs ?? 0;
     this.#cancelBeat = clock.setTimer(
       leftMs > 0 ? Math.min(HEARTBEAT_MS, leftMs) : HEARTBEAT_MS,
@@ -278,7 +309,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#shared.times.set(TIME.heartbeat, clock.now());
     this.runtime?.checkLease();
     this.runtime?.cache.report();
-    this.runtime?.assertions.check(() => this.runtime!.status.name, clock.now());
+    if (this.runtime !== undefined) this.#faults.checkAssertions();
     callGuarded(() => {
       const credentials = this.options.tls?.certificates?.();
       if (credentials !== undefined && !sameCredentials(this.#credentials, credentials)) {
@@ -302,17 +333,24 @@ export class ThreadLifecycle implements MemberLifecycle {
   #died(cause: unknown): void {
     if (this.#terminated !== undefined) return;
     if (this.runtime === undefined) return void this.#terminate(startFailure(cause));
-    const error = new ClusterError(
-      "gone",
-      `The member's thread has ended (${wordOf(cause)}): restart the process`,
-      { cause, outcome: "unknown" },
-    );
-    void this.#terminate(error);
-    if (this.#hasJoined) {
-      setTimeout(() => {
-        throw error;
-      });
+    const { runtime } = this;
+    const error = new Error(`its thread has ended (${wordOf(cause)})`, { cause });
+    const hasFailed = runtime.failure !== undefined;
+    this.options.logger.error(FAILED_MESSAGE, { error });
+    runtime.halt(describeFailure(runtime.status.name, error));
+    void this.#terminate(runtime.calls.errorOf("finish the call"));
+    if (!hasFailed) runStep(() => this.#observer.emitFailure(), this.#faults.fail);
+  }
+
+  /** An error on this thread. The engine logs it, and stops the rest of the member. */
+  #fail(error: unknown): void {
+    const { runtime } = this;
+    if (this.#terminated !== undefined) {
+      return this.options.logger.error("an error occurred after closing", { error });
     }
+    if (runtime === undefined) return void this.#terminate(startFailure(error));
+    runtime.halt(describeFailure(runtime.status.name, error));
+    this.#control.fail(error instanceof Error ? error : new Error(wordOf(error)));
   }
 
   /** @param failure For the calls that are pending. */
@@ -322,7 +360,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#terminated = Promise.resolve().then(this.#thread.terminate);
     this.#cancelBeat?.();
     this.runtime?.forfeit();
-    this.#bridge.close(failure, this.runtime ? new StoppedError("continue") : failure);
+    this.#bridge.close(failure, this.runtime?.calls.errorOf("continue", false) ?? failure);
     this.runtime?.calls.stop();
     this.runtime?.pacer.close();
     this.runtime?.watchers.end();

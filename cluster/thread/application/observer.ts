@@ -47,6 +47,16 @@ export class Observer {
     this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
   }
 
+  /** Emits the `healthChange` of an engine that has died. */
+  emitFailure(): void {
+    const { health, members } = this.#cluster;
+    const live = members.filter(({ live, self }) => live && !self);
+    const downMembers = members.filter((one) => !live.includes(one)).map(({ name }) => name);
+    const timestampMs = Math.round(this.#runtime()!.wallMs());
+    const counts = { clusterSize: members.length, liveMembers: live.length };
+    this.emit({ type: "healthChange", detail: { ...health, timestampMs, ...counts, downMembers } });
+  }
+
   /** Adds the engine's metrics to the user's registry. @throws {Error} When that has one of their names. */
   showMetrics(heads: readonly MetricHead[]): () => void {
     return this.#register(

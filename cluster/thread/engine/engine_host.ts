@@ -165,6 +165,10 @@ export class EngineHost implements Control {
     this.#runtime.monitor.raise(key, text, forMs);
   }
 
+  fail(error: Error): void {
+    this.#runtime.fail(error);
+  }
+
   readMetrics(): Promise<readonly MetricSample[]> {
     return this.#metrics.read();
   }

@@ -4,10 +4,12 @@
  * @module
  */
 import type { Clock } from "../../../kit/clock.ts";
+import type { Faults } from "../../../kit/faults.ts";
+import { InvariantError } from "../../../kit/pure/assert.ts";
 import { type AnyRenaming, UNCHANGED } from "../../../kit/pure/renaming.ts";
 import { type Conn, ConnResetError, type Transport } from "../../transport.ts";
 import { Bundles, readBundles } from "./bundles.ts";
-import { NoResponseError } from "../method.ts";
+import { FailedResponseError, NoResponseError, SENDING, UnsendableError } from "../method.ts";
 import { Outbox } from "../outbox.ts";
 
 /** Translates messages between the names in the code and those on the wire. */
@@ -32,6 +34,8 @@ export interface JsonRpcOptions {
   readonly onReset?: (addr: string) => void;
   /** Schedules a flush. Messages sent before it runs share one frame. @default {queueMicrotask} */
   readonly defer?: (act: () => void) => void;
+  /** Gets the messages that cannot be sent, and the failed assertions of `handle`. */
+  readonly faults?: Faults;
 }
 
 /** Options of {@link JsonRpc.request}. */
@@ -59,6 +63,7 @@ export class JsonRpc {
    *
    * @throws {UnreachableError} When the request was not delivered.
    * @throws {NoResponseError} When no response arrived.
+   * @throws {UnsendableError} When the request cannot be encoded.
    */
   request(addr: string, request: unknown, { timeoutMs }: RequestOptions): Promise<unknown> {
     if (this.#isClosed) {
@@ -66,8 +71,18 @@ export class JsonRpc {
     }
     const stream = this.#streams.get(addr) ?? this.#dial(addr);
     const { codec = SAME_NAMES } = this.#options;
-    const { decode } = codec.responseTo(request);
-    return stream.request(codec.request.encode(request as never), timeoutMs, decode);
+    try {
+      const { decode } = codec.responseTo(request);
+      return stream.request(codec.request.encode(request as never), timeoutMs, decode);
+    } catch (cause) {
+      return Promise.reject(this.#unsendable(`a request to ${addr}`, cause));
+    }
+  }
+
+  #unsendable(what: string, cause: unknown): Error {
+    const error = new UnsendableError(what, cause);
+    this.#options.faults?.tolerate(SENDING, error);
+    return error;
   }
 
   /**
@@ -109,12 +124,16 @@ export class JsonRpc {
   }
 
   async #respond(bundles: Bundles, id: number, message: unknown, conn: Conn): Promise<void> {
-    const { codec = SAME_NAMES, handle } = this.#options;
+    const { codec = SAME_NAMES, handle, faults } = this.#options;
+    let isHandled = false;
     try {
       const request = codec.request.decode(message);
       const response = await handle(request, conn.remoteAddr);
+      isHandled = true;
       bundles.push(id, codec.responseTo(request).encode(response as never));
-    } catch {
+    } catch (error) {
+      if (isHandled) this.#unsendable(`a response to ${conn.remoteAddr}`, error);
+      else if (error instanceof InvariantError) faults?.fail(error);
       bundles.push(id, undefined);
     }
   }
@@ -175,11 +194,12 @@ class Stream {
     void this.#read(conn);
   }
 
+  /** @throws When the request cannot be encoded. */
   request(request: unknown, timeoutMs: number, decode: AnyRenaming["decode"]): Promise<unknown> {
     const id = ++this.#lastId;
     const sentMs = this.#usedMs = this.#clock.now();
+    this.#bundles.push(id, request);
     return new Promise((resolve, reject) => {
-      this.#bundles.push(id, request);
       this.#pending.set(id, {
         sentMs,
         timeoutMs,
@@ -195,9 +215,10 @@ class Stream {
       await readBundles(conn, (id, value) => {
         this.#lastIdAtResponse = this.#lastId;
         const pending = this.#pending.get(id);
-        this.#pending.delete(id);
         if (value !== undefined) pending?.resolve(value);
-        else pending?.reject(new NoResponseError(`${this.#addr} could not handle the request`));
+        else pending?.reject(new FailedResponseError(`${this.#addr} could not handle the request`));
+        // Only now, so that the end of the stream rejects a request whose response is malformed.
+        this.#pending.delete(id);
       });
       throw new ConnResetError(`${this.#addr} closed the stream`);
     } catch (error) {
