@@ -131,6 +131,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
       const target = this.#target(key);
       if (target === undefined) {
         if (this.#part.host?.gateway.isDraining) throw new StoppedError("call an object");
+        if (this.#part.host) this.#internals.running("call an object"); // throws if the member has failed
         throw failureOf(labelOf({ kind: this.#kind.name, key }), "notRunning", false);
       }
       if (this.#isRestoring) throw failureOf(labelOf(target), "restoring", false);

@@ -24,7 +24,6 @@ import "../cli/reading_test.ts";
 import "../client/data/link_test.ts";
 import "../client/data/queue_calls_test.ts";
 import "../client/data/worker_test.ts";
-import "../cluster/acceptance/assertions_test.ts";
 import "../cluster/acceptance/callbacks_test.ts";
 import "../cluster/acceptance/exits_test.ts";
 import "../cluster/acceptance/hooks_test.ts";
@@ -448,6 +447,8 @@ for (
     "cluster/acceptance/bad_input_test.ts",
     "cluster/acceptance/bootstrap_test.ts",
     "cluster/acceptance/events_test.ts",
+    "cluster/acceptance/failed_member_test.ts",
+    "cluster/acceptance/failed_process_test.ts",
     "cluster/acceptance/gossip_test.ts",
     "cluster/acceptance/join_test.ts",
     "cluster/acceptance/lost_majority_test.ts",

@@ -73,14 +73,15 @@ describe("a member with a real thread", needs("net", "read", "write", "run", "en
     assert(monitor.exits.has(state.members.find(({ name }) => name === "a").session.number));
   });
 
-  it("fails its calls, stops leading and raises the error when the thread dies", SLOW, async () => {
+  it("fails, and keeps its process alive, when the thread dies", SLOW, async () => {
     await using member = Program.of(file("member"), {});
     await member.call("join", "raft", { leaseMs: 30_000 }, {
       engineFile: fileURLToPath(file("mortal_engine")),
     });
     const [outcome, message, ...after] = await member.call("killEngine");
     assertMatch(message, /thread has ended.*a bug/s);
-    assertEquals([outcome, ...after], ["unknown", "StoppedError", true, false]);
+    assertEquals([outcome, ...after], ["unknown", "failed", true, false, 503]);
+    await member.call("close");
   });
 
   it("names the remedy when it cannot start", SLOW, async () => {

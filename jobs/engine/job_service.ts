@@ -343,7 +343,7 @@ export class JobService {
   #stopAccepting(): void {
     this.#isDraining = true;
     this.#withdrawAll();
-    const stopped = new StoppedError("take a lock");
+    const stopped = this.#context.calls.errorOf("take a lock", false);
     for (const client of this.#clients.values()) client.cancelAll(stopped);
   }
 
@@ -373,7 +373,7 @@ export class JobService {
     this.#closed.abort();
     this.#stopAccepting();
     this.#runner.close();
-    this.#grants.close(new StoppedError("continue"));
+    this.#grants.close(this.#context.calls.errorOf("continue"));
     this.#timeouts.close();
   }
 }

@@ -39,6 +39,7 @@ export function memberIn(
     defer: (act) => world.time.defer(() => sim.run(act)),
     openDisk: diskOf(world, addr)?.data.opener(random),
     thread: world.workloads.find((one) => one.thread)?.thread?.(sim, random),
+    onFault: (error) => world.caughtErrors.push(error),
     during: (promise) => promise, // the simulation advances time itself
   };
   const simulated = coordination("simulated", {

@@ -37,6 +37,8 @@ export class ClusterWorld {
   readonly scenario: Scenario;
   readonly workloads: readonly Workload[];
   #incarnations = 0;
+  /** The errors that members have caught in place of their processes. Any one fails the run. */
+  readonly caughtErrors: unknown[] = [];
   #faultsEnded = false;
 
   constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
@@ -65,6 +67,7 @@ export class ClusterWorld {
     const earlierFailure = latestFailedAssertion();
     this.time.afterEach = () => {
       if (latestFailedAssertion() !== earlierFailure) throw latestFailedAssertion();
+      if (this.caughtErrors.length > 0) throw this.caughtErrors[0];
       for (const workload of this.workloads) this.fail(workload.checkInvariants?.());
       this.#checker.check(this.time.nowMs, this.living.values());
     };

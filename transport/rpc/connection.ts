@@ -110,11 +110,11 @@ export class Connection {
     }
     const error = this.#request(callback === undefined ? 0 : this.#lastId + 1, method, request);
     if (error !== undefined) {
-      this.#rejectSoon(callback ?? { reject: () => this.close(error) }, error);
-    } else if (callback !== undefined) {
-      this.#lastId++;
-      this.#pending.push(callback);
+      return callback ? this.#rejectSoon(callback, error) : this.close(error);
     }
+    if (callback === undefined) return;
+    this.#lastId++;
+    this.#pending.push(callback);
   }
 
   /** Sends a request that has no response, and may be lost. It also works after {@link halt}. */
@@ -192,7 +192,7 @@ export class Connection {
     return error;
   }
 
-  #rejectSoon(callback: Pick<Callback<unknown>, "reject"> | undefined, error: Error): void {
+  #rejectSoon(callback: Callback<unknown> | undefined, error: Error): void {
     microtask(() => runStep(() => callback?.reject(error), this.#fail));
   }
 

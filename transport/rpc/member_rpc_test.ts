@@ -7,8 +7,9 @@ import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { StalledError } from "../liveness/monitor.ts";
 import { NotServedError } from "../protocols/negotiation.ts";
 import { UnreachableError } from "../transport.ts";
+import { MAX_MESSAGE_BYTES } from "./encoding.ts";
 import { MemberRpc } from "./member_rpc.ts";
-import { jsonMethod, NoResponseError } from "./method.ts";
+import { jsonMethod, NoResponseError, UnsendableError } from "./method.ts";
 
 const TIMEOUT_MS = 1_000;
 const [ECHO, HANG, NOTE, OTHER] = ["echo", "hang", "note", "other"].map((name) =>
@@ -59,6 +60,64 @@ function pair() {
   };
   return { time, network, a: member("a:1", "b:1"), b: member("b:1", "a:1") };
 }
+
+/** Sends words as symbols. `bad` cannot be encoded, and the response to `fail` has it. */
+const words = {
+  write(writer, list) {
+    writer.uint(list.length);
+    for (const word of list) {
+      if (word === "bad") throw new TypeError("a bad word");
+      writer.symbol(word);
+    }
+  },
+  read: (reader) => Array.from({ length: reader.count() }, () => reader.symbol()),
+};
+const WORDS = { name: "words", lane: "data", request: words, response: words };
+
+describe("a message that cannot be sent", () => {
+  const many = Array.from({ length: 1_500 }, (_, i) => `word ${i}`);
+  const setUp = () => {
+    const { a, b, time } = pair();
+    b.rpc.respond(WORDS, (list) => list.map((word) => word === "fail" ? "bad" : word));
+    return { a, b, time };
+  };
+
+  for (
+    const [side, last, message] of [["a", "bad", "a bad word"], ["b", "fail", "could not handle"]]
+  ) {
+    it(`fails only its own call, and leaves the symbols of ${side} as its peer knows them`, async () => {
+      const members = setUp(), { a } = members;
+      // The first defines the method's name too, and the last overflows the table.
+      for (const list of [["new"], ["x", "newer"], many]) {
+        const before = a.call(ECHO, 1);
+        const failing = a.call(WORDS, [...list, last]);
+        const after = a.call(WORDS, ["x", ...list.toReversed(), "x"]);
+        await assertRejects(() => failing, Error, message);
+        assertEquals([await before, await after], [1, ["x", ...list.toReversed(), "x"]]);
+      }
+      assertEquals([a.dialled.length, members[side].errors.length], [1, 3]);
+    });
+  }
+
+  it("may be too large", async () => {
+    const { a } = setUp();
+    const part = new Uint8Array(MAX_MESSAGE_BYTES + 1);
+    const request = { write: (writer) => writer.bytes(part) };
+    const before = a.call(ECHO, 1);
+    await assertRejects(() => a.call({ ...WORDS, request }), UnsendableError, "167772160 bytes");
+    assertEquals([await before, await a.call(ECHO, 2), a.dialled.length], [1, 2, 1]);
+  });
+
+  it("is dropped if it may be lost, and otherwise resets the stream", async () => {
+    const { a, time } = setUp();
+    const connection = a.rpc.connect("b:1", "data");
+    a.rpc.notify("b:1", WORDS, ["bad"]);
+    await time.advance(10);
+    assertEquals([connection.isClosed, a.errors.length], [false, 1]);
+    connection.call(WORDS, ["bad"]);
+    assertEquals([connection.isClosed, a.errors.length], [true, 2]);
+  });
+});
 
 describe("MemberRpc", () => {
   it("sends the requests of one turn in one write", async () => {

@@ -18,7 +18,7 @@ export function closedError(what: string, cause?: unknown): Error {
 
 /** By name, as the member may come from another copy of the package. */
 export function isStopped(error: unknown): boolean {
-  return (error as Error).name === "StoppedError";
+  return (error as Error).name === "StoppedError" || (error as Failed).reason === "failed";
 }
 
 export function mayHaveRun(error: unknown): boolean {

@@ -56,15 +56,21 @@ serveCalls({
   },
   async killEngine() {
     const signal = await hold();
-    const uncaught = new Promise<Error>((resolve) => process.once("uncaughtException", resolve));
+    const changed = new Promise((resolve) =>
+      cluster.addEventListener(
+        "healthChange",
+        ({ detail }) => detail.failed && resolve(detail.reasons[0]),
+      )
+    );
     const waiting = exclusive(cluster, "held", () => {}).catch(({ outcome }) => outcome);
     new BroadcastChannel("engine").postMessage("die");
     return [
       await waiting,
-      (await uncaught).message,
-      await cluster.store("s").get("k").catch(({ name }) => name),
+      await changed,
+      await cluster.store("s").get("k").catch(({ reason }) => reason),
       signal.aborted,
       cluster.isLeader("k") || cluster.health.ready,
+      (await cluster.api().request("/health")).status,
     ];
   },
 });
