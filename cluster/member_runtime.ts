@@ -467,7 +467,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
 
   /** Proposes a command in the background. */
   #send(command: Command): void {
-    this.application?.publish();
+    runStep(() => this.application?.publish(), this.fail);
     this.strategy.propose(command).catch((error) => {
       if (!(error instanceof StoppedError)) {
         this.#options.options.logger.error("a command was lost", { command: command.type, error });

@@ -7,7 +7,7 @@ import { microtask } from "../kit/scheduling/microtask.ts";
 import { callbackAbortController } from "./callback_signal.ts";
 import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
-import { type Faults, runStep } from "../kit/faults.ts";
+import type { Faults } from "../kit/faults.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
 import { changedPartitions } from "./core/replicas/changed_partitions.ts";
@@ -282,7 +282,7 @@ export class Leaderships {
         given.requested = true;
         epochs.push([partition, given.epoch]);
       }
-      if (epochs.length > 0) runStep(() => this.#options.release(epochs), this.#options.fail);
+      if (epochs.length > 0) this.#options.release(epochs);
     });
   }
 

@@ -131,9 +131,9 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
       const target = this.#target(key);
       if (target === undefined) {
         if (this.#part.host?.gateway.isDraining) throw new StoppedError("call an object");
-        if (this.#part.host) this.#internals.running("call an object"); // throws if the member has failed
         throw failureOf(labelOf({ kind: this.#kind.name, key }), "notRunning", false);
       }
+      if (this.#gateway.isClosed) this.#internals.running("call an object"); // names a failure
       if (this.#isRestoring) throw failureOf(labelOf(target), "restoring", false);
       const call = new PendingCall(target, method, args, this.#gateway.readers);
       this.#gateway.route(target.partition).submit(call);

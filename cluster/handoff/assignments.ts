@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Faults, runStep } from "../../kit/faults.ts";
+import type { Faults } from "../../kit/faults.ts";
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import { callbackAbortController } from "../../coordination/callback_signal.ts";
 import { detached } from "../../kit/context.ts";
@@ -226,7 +226,7 @@ export class HandoffCoordinator {
     microtask(() => {
       const copied = this.#copied;
       this.#copied = [];
-      if (!this.#closed) runStep(() => this.#options.copied(copied), this.#options.fail);
+      if (!this.#closed) this.#options.copied(copied);
     });
   }
 }

@@ -23,7 +23,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not reach the quorum, while others do."
           description: >-
-            It leads nothing. Its /cluster/health says whom it waits for.
+            It leads nothing. Its /cluster/health/detailed says whom it waits for.
 
       - alert: ClusterPartitionsWithoutLeader
         expr: |
@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: "Calls to the store {{ $labels.store }} keep failing with {{ $labels.reason }}."
           description: >-
-            The reason names the cause, and /cluster/health the remedy.
+            The reason names the cause, and /cluster/health/detailed the remedy.
 
       - alert: ClusterStoreSlow
         expr: |

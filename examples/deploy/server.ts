@@ -28,7 +28,6 @@ const app = new Hono().post("/visits/:page", async (c) => {
   return c.json(await visits.update(c.req.param("page"), (count = 0) => count + 1));
 });
 const operations = new Hono()
-  .get("/livez", (c) => c.text("ok"))
   .route("/cluster", cluster.api())
   .route("/", cluster.metricsRoutes());
 

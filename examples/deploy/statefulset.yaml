@@ -26,11 +26,11 @@ spec:
             - { name: http, containerPort: 8080 }
             - { name: operations, containerPort: 8081 }
           startupProbe:
-            httpGet: { path: /livez, port: operations }
+            httpGet: { path: /cluster/health, port: operations }
             periodSeconds: 2
             failureThreshold: 60
           livenessProbe:
-            httpGet: { path: /livez, port: operations }
+            httpGet: { path: /cluster/health, port: operations }
             timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /cluster/ready, port: operations }
