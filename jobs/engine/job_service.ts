@@ -152,7 +152,7 @@ export class JobService {
     ifAvailable = false,
   ): Promise<HeldLock | undefined> {
     signal?.throwIfAborted();
-    if (this.#isDraining) throw new StoppedError("take a lock");
+    if (this.#isDraining) throw this.#context.calls.errorOf("take a lock", false);
     if (ifAvailable) {
       const { state } = this.#context;
       if (!hasFeature(state, "inlineLocks")) {
