@@ -146,9 +146,10 @@ export class Machines {
       disk = false,
       thread = false,
       raft,
-      onFault = (error) => this.time.defer(() => {
-        throw error;
-      }),
+      onFault = (error) =>
+        this.time.defer(() => {
+          throw error;
+        }),
       ...own
     } = {
       ...this.#options,
