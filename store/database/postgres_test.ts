@@ -5,6 +5,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { after, describe, it } from "node:test";
 import { rateLimitStore } from "../../adapters/rate-limit.ts";
+import { internalsOf } from "../../cluster/internals.ts";
 import { eventually, sideBySide } from "../../coordination/etcd/client/_harness.ts";
 import { Members, settled } from "../../coordination/external/_harness.ts";
 import { needsPostgres, sharedPool, startPostgres } from "../../coordination/postgres/_harness.ts";
@@ -30,6 +31,18 @@ const ODD = [
   "NULL",
   randomBytes(2_000).toString("hex"),
 ];
+
+/** Members with this budget load at most 150 % of it, as in a process with little memory. */
+function withoutSpareMemory(maxDataBytes) {
+  const { start } = Cluster.prototype;
+  Cluster.prototype.start = function (...args) {
+    if (this.config.maxDataBytes === maxDataBytes) {
+      internalsOf(this, "test").onStart(({ data }) => data.budget.processLimitBytes = () => 0);
+    }
+    return start.apply(this, args);
+  };
+  return { [Symbol.dispose]: () => void (Cluster.prototype.start = start) };
+}
 
 describe("postgres({ persist })", () => {
   it("refuses options that it cannot work with", () => {
@@ -325,6 +338,7 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     await fill(a.store("s"), 400, "x".repeat(1_000));
     await a.close();
     const small = { maxDataBytes: 200_000, replicas: 1 };
+    using _ = withoutSpareMemory(small.maxDataBytes);
     const b = await join("b", small);
     await reports(b, /2 of 4 partitions are still loading.*exceeds its memory budget/);
     assertEquals([b.health.ready, await metric(b, "loading_partitions"), await rows()], [
