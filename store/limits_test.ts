@@ -31,7 +31,7 @@ describe("stores at their limits", () => {
     assertEquals(await append(`${group}large`, null), true);
     assertEquals(await append(`${group}more`, "z"), true);
     assertEquals(led.entries(group), [["more", "z"]]);
-    assertEquals(led.append([[group, "x".repeat(25 << 20)]]), "tooLarge");
+    assertEquals(led.append([[group, "品".repeat(54 << 20)]]), "tooLarge");
   });
 
   it("a write that cannot commit is unknown, and beyond 32 MiB none is appended", async () => {

@@ -5,6 +5,7 @@ import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harn
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { leaderOf, on, take } from "./_harness.ts";
+import { QueueIndex } from "./core/queue_index.ts";
 
 const BUDGET = { maxDataBytes: MIB };
 const shareOf = (member) => usageOf(member).pinnedBytes / MIB;
@@ -150,7 +151,7 @@ describe("a deploy above the memory budget", needs("env", "read", "sys"), () => 
   });
 });
 
-describe("BullMQ beyond the size of a message", needs("env", "read", "sys"), () => {
+describe("a command of BullMQ that cannot succeed", needs("env", "read", "sys"), () => {
   it("fails only the flow that is too large, and completes the other calls of its batch once", async () => {
     const { members, warnings } = await clusterOf("abc");
     const leader = leaderOf(members);
@@ -187,6 +188,25 @@ describe("BullMQ beyond the size of a message", needs("env", "read", "sys"), () 
       1,
     ]);
     assertMatch(warnings.join(), /too large to replicate/);
+  });
+
+  it("fails only the command that trips an assertion, and no member", async () => {
+    const { world, members } = await clusterOf("abc");
+    await using bull = on(members[0]);
+    const queue = bull.queue("q"), { add } = QueueIndex.prototype;
+    QueueIndex.prototype.add = function (kind, name, entry) {
+      add.call(this, kind, name, entry);
+      if (name === "bad") add.call(this, kind, name, entry);
+    };
+    using _ = { [Symbol.dispose]: () => QueueIndex.prototype.add = add };
+    const adds = await Promise.allSettled(
+      ["a", "bad", "b"].map((jobId) => queue.add("job", 1, { jobId })),
+    );
+    assertMatch(adds[1].reason.message, /failed in its leader.*share a place/);
+    await world.advance(5_000);
+    assertEquals((await queue.getWaiting()).map(({ id }) => id), ["a", "b"]);
+    assertEquals(members.map(({ health }) => health.ready), [true, true, true]);
+    assertMatch(reasonsOf(leaderOf(members)), /a command of BullMQ failed/);
   });
 
   it("shortens errors that exceed a command, so that the job fails instead of stalling", async () => {

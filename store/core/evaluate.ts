@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { utf8Length } from "../../kit/pure/utf8_length.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { KEEP_VALUE, type Write, writeOf } from "./change.ts";
 import { claimOf, isRevoked, revokeAll } from "./claims.ts";
@@ -114,7 +115,8 @@ function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
 
 /** Whether writes add to the size of the data. */
 export function grows(tail: LogTail, writes: readonly Write[]): boolean {
-  const sizeOf = (key: string, text: string | null) => text === null ? 0 : key.length + text.length;
+  const sizeOf = (key: string, text: string | null) =>
+    text === null ? 0 : utf8Length(key) + utf8Length(text);
   let growth = 0;
   for (const [key, text] of writes) {
     // The end of a claim makes no room for the value.

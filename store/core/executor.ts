@@ -251,18 +251,25 @@ export class Executor<Caller> {
       procedure.refused?.(operation);
       return this.#respond(caller, refusal, 0);
     }
-    let outcome = procedure.call(operation, now, full !== undefined);
-    if (!fitsMessage(outcome, limits.maxChangeBytes)) {
-      this.procedures.delete(namespaceOf(key));
-      // The failure is logged, or a delayed attempt could succeed after its sender has moved on.
-      outcome = { writes: [], result: procedure.abort(operation) };
-    }
-    const { writes, result = null } = outcome;
+    const { writes, result = null } = this.#evaluate(procedure, operation, now, full !== undefined);
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
     this.#lastCallIndex = position;
     if (stamp !== undefined) this.#order.markAppended(stamp);
     const response = result === null ? null : procedure.respond(operation, result);
     this.#respond(caller, done(response, position, epoch), position);
+  }
+
+  /** A failure is an outcome too. Unless it is logged, a delayed attempt could succeed after its sender has moved on. */
+  #evaluate(procedure: Procedure, operation: Operation, now: Now, isFull: boolean): Outcome {
+    let thrown;
+    try {
+      const outcome = procedure.call(operation, now, isFull);
+      if (fitsMessage(outcome, this.#options.limits.maxChangeBytes)) return outcome;
+    } catch (error) {
+      thrown = { error };
+    }
+    this.procedures.delete(namespaceOf(operation.key));
+    return { writes: [], result: procedure.abort(operation, thrown) };
   }
 
   #responseTo(operation: Operation, result: string | null): string | null {

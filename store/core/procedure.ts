@@ -15,13 +15,14 @@ export interface Procedure {
   /** The procedure may update its own indexes: the outcome is appended, or {@link abort} follows. */
   call(operation: Operation, now: Now, isFull: boolean): Outcome;
   /**
-   * The outcome of the last call is too large to replicate. None of its writes is appended, and the
+   * The last call has thrown, or its outcome is too large to replicate. None of its writes is appended, and the
    * executor has removed the procedure, whose indexes are now wrong. Its owner must load another, as
    * a new leader does.
    *
+   * @param thrown A bug, which the procedure must report. Stopping the member would pass it on to the next leader.
    * @returns The result that is logged instead. It must lead the sender to an end, not to the same call.
    */
-  abort(operation: Operation): string;
+  abort(operation: Operation, thrown: { readonly error: unknown } | undefined): string;
   /** Reports a call that a limit has refused. */
   refused?(operation: Operation): void;
   /** Whether a call with {@link NEEDS_BUDGET} would take more memory. If not, a full member accepts it. */

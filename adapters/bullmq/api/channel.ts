@@ -101,8 +101,12 @@ export class Channel {
       }
       this.#isOverlapping = false;
       let batch = this.#take(Math.min(count, MAX_BATCH_COMMANDS));
-      for (let failures = 0; batch.length > 0; failures++) {
-        batch = await this.#send(batch, failures);
+      try {
+        for (let failures = 0; batch.length > 0; failures++) {
+          batch = await this.#send(batch, failures);
+        }
+      } catch (error) {
+        for (const { isSettled, reject } of batch) if (!isSettled) reject(error);
       }
     }
     this.#isRunning = false;
@@ -183,6 +187,8 @@ export class Channel {
     const fail = (pending: Pending, isSent: boolean) => {
       if (pending.isSettled) return;
       if (isStopped(cause)) return pending.reject(closedError("the member or client", cause));
+      // It could fail the next leader too.
+      if (isSent && (cause as ClusterError).reason === "leaderFailed") return pending.reject(cause);
       if (!(isSent && isFinal) && !isMistake(cause) && nowMs - pending.sinceMs < TIMEOUT_MS) return;
       if (!pending.caller.isPatient) {
         return pending.reject(withOutcome(cause, isSent && isOpen && !pending.isRead));

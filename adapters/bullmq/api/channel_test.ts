@@ -36,6 +36,21 @@ async function timeOut(clock, ms) {
 }
 
 describe("a channel of BullMQ's backend", () => {
+  it("repeats no batch that has failed its leader, and outlasts an error of its own", async () => {
+    const failures = [new ClusterError("leaderFailed", "see its log"), undefined];
+    const { time, requests, worker } = setUp((request) =>
+      failures.length > 0 ? Promise.reject(failures.shift()) : succeed(request)
+    );
+    const outcomes = [];
+    for (let i = 0; i < 3; i++) {
+      worker.call("q", "addLog", "1", "row", 0).catch(({ name }) => name).then((one) =>
+        outcomes.push(one)
+      );
+      await time.advance(5_000);
+    }
+    assertEquals([outcomes, requests.length], [["ClusterError", "TypeError", 0], 3]);
+  });
+
   it("keeps a batch's id through a long outage, and drops the commands that timed out", async () => {
     let isDown = true;
     const { time, requests, worker, producer } = setUp((request, clock) =>

@@ -63,6 +63,10 @@ describe("a BullMQ job on a full member", () => {
       return [fields.failedReason, fields.stacktrace];
     };
     assertEquals(fail("503", '["a","b"]'), ["503", '["a","b"]']);
+    assertEquals([232, 233].map((length) => fail("x".repeat(length))[0].endsWith("]")), [
+      false,
+      true,
+    ]);
     const [reason, traces] = fail(`x${"😀".repeat(300)}`, LONG);
     assertEquals([reason.isWellFormed(), JSON.parse(traces)], [true, [SHORTENED]]);
     assertEquals(fail(reason, traces), [reason, traces]);
@@ -140,6 +144,15 @@ describe("a BullMQ queue on a full member", () => {
     ]);
   });
 
+  it("looks at one job even in a step that is full", () => {
+    const partition = new TestPartition();
+    partition.add(1, withOptions({ removeOnComplete: true }));
+    partition.add(1_002, { delay: 1 });
+    partition.advance(1);
+    partition.now.memory = memoryAt(1.2);
+    assertEquals(claim(partition).id, "1");
+  });
+
   it("that is small runs all its jobs up to 145 %", () => {
     const partition = new TestPartition();
     partition.batch([["addJobs", "small", [newJob(), newJob()]]]);
@@ -192,6 +205,9 @@ describe("a BullMQ queue on a full member", () => {
       "3456",
     ]);
     partition.advance(1_000);
+    claim(partition, { failed: { count: 2 } });
+    assertEquals(left(), "56");
+    // It looks again at once for as long as it finds something.
     claim(partition, { failed: { count: 1 } });
     assertEquals(left(), "6");
   });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InvariantError } from "../../../kit/pure/assert.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Entries, Table } from "../../../store/core/entries.ts";
@@ -57,9 +58,6 @@ export interface Step {
   /** The response to a retry, which the log stores. It has no reads, and no data of claimed jobs. */
   readonly storedResponse: string;
   readonly queues: readonly string[];
-  /** The commands in the batch, and how many of them have run. */
-  readonly commands: number;
-  readonly executed: number;
 }
 
 /** Options of {@link BullmqPartition.step}. */
@@ -71,13 +69,6 @@ export interface StepOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** The response to a step whose writes were too large. A command fails only if it has run alone. */
-export function abortedResponse({ commands, executed }: Step): string {
-  return JSON.stringify(
-    Array.from({ length: commands }, (_, i) => i === 0 && executed === 1 ? TOO_LARGE : null),
-  );
-}
-
 /** See the module. */
 export class BullmqPartition implements LeaderState {
   readonly read: LeaderState["read"];
@@ -87,6 +78,8 @@ export class BullmqPartition implements LeaderState {
   lastEventMs: number = 0;
   eventBytes: number = 0;
   #sweepDueMs = -Infinity;
+  /** The commands in the last batch, and how many of them have begun. */
+  #last = { commands: 0, executed: 0 };
 
   constructor(read: LeaderState["read"]) {
     this.read = read;
@@ -120,20 +113,24 @@ export class BullmqPartition implements LeaderState {
   /**
    * Executes the commands of a batch in order, until the step is full. Their sender repeats the rest.
    * Unless the writes are appended, this object is of no further use.
+   *
+   * @throws {InvariantError} When its indexes cannot be trusted.
    */
   step(batch: string, now: Moment, { mayWrite, isSingle, onError }: StepOptions): Step {
     const transaction = new Transaction(this, now);
     const commands = commandsOf(batch);
     const responses: string[] = [], stored: string[] = [];
-    let length = 0, executed = 0;
+    this.#last = { commands: commands.length, executed: 0 };
+    let length = 0;
     for (const sent of commands) {
       let response: Responses | undefined;
       try {
-        executed++;
+        this.#last.executed++;
         response = execute(transaction, sent, mayWrite, length >= FULL_RESPONSE_LENGTH);
       } catch (error) {
+        if (mayWrite && error instanceof InvariantError) throw error;
         onError(error);
-        response = refuse(`it failed in its leader: ${wordOf(error)}`);
+        response = refuse(describeBug(error));
       }
       if (response === undefined) break;
       length += response[0].length;
@@ -161,9 +158,19 @@ export class BullmqPartition implements LeaderState {
       response: `[${responses}]`,
       storedResponse: `[${stored}]`,
       queues: [...transaction.queues.keys()],
-      commands: commands.length,
-      executed,
     };
+  }
+
+  /**
+   * Ends the last step without its writes. A command fails only if it has run alone.
+   *
+   * @returns The response, and how many of the sender's commands must now run singly.
+   */
+  abort(thrown: { readonly error: unknown } | undefined): { response: string; singles: number } {
+    const { commands, executed } = this.#last;
+    const responses = Array<CommandResponse>(commands).fill(null);
+    if (executed === 1) responses[0] = thrown ? describeBug(thrown.error) : TOO_LARGE;
+    return { response: JSON.stringify(responses), singles: executed > 1 ? executed : 0 };
   }
 
   /** @returns Whether the entry is listed. */
@@ -223,6 +230,10 @@ function execute(
 
 function find(commands: Readonly<Record<string, Command>>, type: unknown): Command | undefined {
   return typeof type === "string" && Object.hasOwn(commands, type) ? commands[type] : undefined;
+}
+
+function describeBug(error: unknown): string {
+  return `it failed in its leader: ${wordOf(error)}`;
 }
 
 function refuse(why: string): Responses {

@@ -4,7 +4,6 @@ import { describe, it } from "node:test";
 import { fitsMessage } from "../../../store/core/change.ts";
 import { memoryAt, newJob, TestPartition } from "./_harness.ts";
 import { TOO_LARGE } from "./failures.ts";
-import { abortedResponse } from "./partition.ts";
 
 const STEP_BYTES = 64 * 1024;
 /** 30 kB, in a third as many characters. */
@@ -193,7 +192,13 @@ describe("a step of BullMQ", () => {
   });
 
   it("that is aborted fails a command only if that has run alone", () => {
-    const responses = [1, 2].map((executed) => abortedResponse({ commands: 2, executed }));
-    assertEquals(responses.map((text) => JSON.parse(text)), [[TOO_LARGE, null], [null, null]]);
+    const partition = new SmallSteps(), read = ["meta", "q"];
+    partition.batch([read, read]);
+    assertEquals(partition.core.abort(), { response: "[null,null]", singles: 2 });
+    partition.core.step(JSON.stringify([read, read]), partition.now, { isSingle: true });
+    assertEquals(partition.core.abort(), {
+      response: JSON.stringify([TOO_LARGE, null]),
+      singles: 0,
+    });
   });
 });

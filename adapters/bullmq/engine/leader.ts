@@ -12,7 +12,7 @@ import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
 import { type Operation, operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
-import { abortedResponse, BullmqPartition, type Step } from "../core/partition.ts";
+import { BullmqPartition, type Step } from "../core/partition.ts";
 import type { Queue } from "../core/queue.ts";
 import { JOB_STATES } from "../core/records.ts";
 import type { Moment } from "../core/transaction.ts";
@@ -81,12 +81,12 @@ export class BullmqLeader {
     this.#isTrimming = true;
     const sweep = operation("call", BULLMQ, "[]");
     // The caller may be within a step. After a failure, the next report of pressure calls again.
-    void Promise.resolve()
+    Promise.resolve()
       .then(() => this.#context.requests.run(this.#partition, sweep, {}, () => {}))
       .catch(() => {}).then(() => {
         this.#isTrimming = false;
         if (core.eventBytes < eventBytes) this.trimEvents();
-      });
+      }).catch(this.#context.fail);
   }
 
   close(): void {
@@ -97,16 +97,15 @@ export class BullmqLeader {
   readonly #isCurrent = (): boolean => !this.store.core.isClosed && !this.#closed.signal.aborted;
 
   #startLoad(): void {
-    const partition = this.#partition;
-    this.#load().catch((error) =>
-      this.#context.logger.error("BullMQ's jobs could not be loaded", { partition, error })
-    );
+    this.#load().catch((error) => {
+      if (this.#isCurrent()) this.#context.tolerate("loading BullMQ's jobs", error);
+    });
   }
 
   /** Until this ends the partition refuses batches, so its committed entries show the end of its log. */
   async #load(): Promise<void> {
     const { store } = this;
-    const { clock, data } = this.#context;
+    const { clock, data, tolerate } = this.#context;
     while (await data.lead(this.#partition, store.epoch) !== store) {
       if (!this.#isCurrent()) return;
       await pauseAtMost(clock, RETRY_MS, this.#closed.signal);
@@ -115,16 +114,19 @@ export class BullmqLeader {
     await loadsOf(this.#context).run(core.load(store.replica.entries), this.#isCurrent);
     if (!this.#isCurrent()) return;
     const lockClock = new LockClock(clock);
-    const waiters = new Waiters(clock, (name): Queue => core.view(name, this.#now(lockClock)));
+    const waiters = new Waiters(
+      clock,
+      (name): Queue => core.view(name, this.#now(lockClock)),
+      (error) => tolerate("waking BullMQ's workers", error),
+    );
     this.#loaded = { core, lockClock, waiters };
     store.core.executor.procedures.set(BULLMQ_NAMESPACE, this.#procedureOf(this.#loaded));
     this.trimEvents();
   }
 
   #procedureOf({ core, lockClock, waiters }: Loaded): Procedure {
-    const { logger, defer } = this.#context;
-    const onError = (error: unknown) =>
-      logger.error("a command of BullMQ failed in its leader", { error });
+    const { logger, defer, tolerate } = this.#context;
+    const onError = (error: unknown) => tolerate("a command of BullMQ", error);
     const step = ({ type, text }: Operation, wallMs: number, isSingle: boolean) => {
       const options = { mayWrite: type === "call", isSingle, onError };
       return core.step(text ?? "", this.#now(lockClock, wallMs), options);
@@ -140,19 +142,20 @@ export class BullmqLeader {
         waiters.changed(last.queues);
         return { writes: last.writes, result: last.storedResponse };
       },
-      abort: ({ request }) => {
-        const aborted = last!;
+      abort: ({ request }, thrown) => {
+        const { response, singles } = core.abort(thrown);
+        if (thrown !== undefined) onError(thrown.error);
+        else {
+          const fields = { partition: this.#partition, queues: last!.queues };
+          logger.warn("a step of BullMQ was too large to replicate, so its leader reloads", fields);
+        }
         last = this.#loaded = undefined;
         waiters.close();
-        if (aborted.executed > 1) {
-          trimOldest(this.#singleSteps.set(request![0], aborted.executed), MAX_SINGLE_SENDERS);
+        if (singles > 0) {
+          trimOldest(this.#singleSteps.set(request![0], singles), MAX_SINGLE_SENDERS);
         }
-        logger.warn("a step of BullMQ was too large to replicate, so its leader reloads", {
-          partition: this.#partition,
-          queues: aborted.queues,
-        });
         defer(() => this.#startLoad());
-        return abortedResponse(aborted);
+        return response;
       },
       refused: ({ request }) => lockClock.refuse(request![0]),
       respond(_, storedResponse) {

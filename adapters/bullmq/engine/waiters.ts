@@ -1,4 +1,5 @@
 import type { Clock } from "../../../kit/clock.ts";
+import { runStep } from "../../../kit/faults.ts";
 import { microtask } from "../../../kit/scheduling/microtask.ts";
 import { countClaimable, nextDueMs } from "../core/claims.ts";
 import type { Queue } from "../core/queue.ts";
@@ -22,11 +23,13 @@ interface Line {
 export class Waiters {
   readonly #clock: Clock;
   readonly #view: (queue: string) => Queue;
+  readonly #onError: (error: unknown) => void;
   readonly #lines = new Map<string, Line>();
   readonly #changed = new Set<string>();
   #size = 0;
 
-  constructor(clock: Clock, view: (queue: string) => Queue) {
+  constructor(clock: Clock, view: (queue: string) => Queue, onError: (error: unknown) => void) {
+    this.#onError = onError;
     this.#clock = clock;
     this.#view = view;
   }
@@ -71,7 +74,12 @@ export class Waiters {
     for (const { waiters } of this.#lines.values()) for (const { end } of waiters) end(null);
   }
 
+  /** A wait that is not ended still times out. */
   #check(name: string): void {
+    runStep(() => this.#wake(name), this.#onError);
+  }
+
+  #wake(name: string): void {
     const line = this.#lines.get(name);
     if (line === undefined) return;
     const queue = this.#view(name);

@@ -196,7 +196,13 @@ class Leader implements QueueLeader {
         this.#waiters.written(outcome.writes);
         return outcome;
       },
-      abort: ({ text }) => this.#abort(led, decodeCommand(text!) as Command),
+      abort: ({ text }, thrown) => {
+        const command = decodeCommand(text!) as Command, { queue, type } = command;
+        const { logger, tolerate } = this.#context;
+        if (thrown !== undefined) tolerate("a command of a queue", thrown.error);
+        else logger.warn("a queue's command was too large to replicate", { queue, type });
+        return this.#abort(led, command);
+      },
       grows({ text }) {
         const command = decodeCommand(text ?? "");
         return command?.type === "add" ? queues.grows(command) : command?.type === "addBatch";
@@ -226,7 +232,6 @@ class Leader implements QueueLeader {
 
   #abort({ partition, leader, maxTasks }: Led, command: Command): string {
     const { type, queue } = command;
-    this.#context.logger.warn("a queue's command was too large to replicate", { queue, type });
     const isDivisible = type === "claim" || type === "expire" || type === "recover";
     this.#reload(partition, leader, isDivisible ? 1 : maxTasks);
     for (const report of type === "report" ? smallerReports(command.reports) : []) {
