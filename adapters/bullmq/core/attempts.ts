@@ -67,7 +67,7 @@ export function finish(
   reportToParent(job, state === "failed", stored, nowMs);
   const attemptsMade = countAttempt(job, attempt);
   const field = state === "completed" ? "returnvalue" : "failedReason";
-  pace(queue, state === "failed" && isKept);
+  pace(job, state === "failed" && isKept);
   if (!isKept) discard(job);
   else {
     job.fields[field] = stored;
@@ -149,7 +149,7 @@ function heldJob(queue: Queue, { id, token }: Attempt): Job | Failure {
 }
 
 function countFailure(job: Job, attempt: Attempt): void {
-  pace(job.queue, true);
+  pace(job, true);
   countAttempt(job, attempt);
 }
 

@@ -50,7 +50,7 @@ export function claim(queue: Queue, request: Claim): Claimed {
   if (countClaimable(queue) === 0) {
     return hasDeleted ? { hasMissed: true } : { dueMs: nextDueMs(queue) };
   }
-  const next = nextJobOf(queue, retention);
+  const next = nextJobOf(queue, retention, nowMs);
   if (typeof next === "number") return hasDeleted ? { limitedMs: 1 } : { limitedMs: next };
   if (max) {
     const durationMs = Math.abs(request.durationMs ?? Number(queue.meta.duration)) || 0;

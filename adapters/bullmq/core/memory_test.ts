@@ -130,15 +130,18 @@ describe("a BullMQ queue on a full member", () => {
     partition.now.memory = memoryAt(1.2);
     const claims = Array.from({ length: 5 }, () => claim(partition));
     assertEquals(claims.map(({ id, limitedMs }) => id ?? limitedMs), [
+      scheduled,
       1,
       "own",
-      scheduled,
       "low",
       1_000,
     ]);
     // A job that returns to the front is found again.
     partition.run("giveBack", { id: "own", token: "t", nowMs: 1_000 });
     assertEquals(claim(partition).id, "own");
+    partition.run("continueScheduler", "s", scheduled, iteration(1_000));
+    partition.run("giveBack", { id: scheduled, token: "t", nowMs: 1_000 });
+    assertEquals(claim(partition).id, scheduled);
     assertEquals([claim(partition, { completed: { count: 0 } }).id, partition.claim().id], [
       ..."23",
     ]);
@@ -182,6 +185,42 @@ describe("a BullMQ queue on a full member", () => {
     assertEquals(claim(partition), { limitedMs: 1_000 });
     partition.now.memory = memoryAt(1.34);
     assertEquals(claim(partition).id, "6");
+  });
+
+  it("runs its clean-up ahead of failing jobs, which at 145 % get a turn in ten seconds", () => {
+    const partition = new TestPartition();
+    partition.add(9, withOptions({ removeOnComplete: true }));
+    partition.run("upsertScheduler", "ended", { every: 1e9 }, iteration(0));
+    const [id] = partition.run(
+      "upsertScheduler",
+      "s",
+      { every: 1e9, startDate: 1_005 },
+      iteration(0),
+    );
+    partition.now.memory = memoryAt(1.45);
+    partition.finish(claim(partition).id);
+    partition.finish(claim(partition).id, { state: "failed" });
+    assertEquals(claim(partition), { limitedMs: 1_000 });
+    partition.advance(5);
+    assertEquals([claim(partition).id, partition.finish(id)], [id, null]);
+    partition.advance(9_994);
+    assertEquals(claim(partition), { limitedMs: 1 });
+    partition.advance(1);
+    assertEquals(claim(partition).id, "2");
+  });
+
+  it("lets other jobs take turns with a scheduler that is always due", () => {
+    const partition = new TestPartition();
+    partition.add(2, withOptions({ removeOnComplete: true }));
+    partition.run("upsertScheduler", "s", { every: 1 }, iteration(1_000));
+    partition.now.memory = memoryAt(1.2);
+    const ids = [1, 2, 3, 4].map(() => {
+      const { id } = claim(partition);
+      partition.run("continueScheduler", "s", id, iteration(partition.now.wallMs));
+      partition.advance(5);
+      return id.slice(0, 6);
+    });
+    assertEquals(ids, ["repeat", "1", "repeat", "2"]);
   });
 
   it("applies the retention of its last jobs, or else of the worker, with each claim", () => {

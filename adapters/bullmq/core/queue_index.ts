@@ -20,8 +20,10 @@ export class QueueIndex {
   eventBytes: number = 0;
   /** On a full member, no claim applies the retention before this time. */
   retentionDueMs: number = -Infinity;
-  /** Set while attempts fail on a member near the end of its reserve: no claim gets a job before this time. */
-  pacedUntilMs: number | undefined;
+  /** Set while attempts fail on a member near the end of its reserve: when the first failed, or the last began. */
+  pacedSinceMs: number | undefined;
+  /** Whether the last claim has put a scheduler's job first. The next does not, or a frequent one would starve all others. */
+  hasPreferred: boolean = false;
   /** For each list, and each kind of worker: no job up to this place can free memory. */
   readonly passedOver: Map<string, Map<boolean, Place>> = new Map();
   readonly #lists = new Map<string, OrderedSet>();
