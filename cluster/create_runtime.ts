@@ -7,7 +7,8 @@ import { http2 } from "../transport/http2.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { ClusterAdmin } from "./facade.ts";
 import { type Backend, backendOf, type SimulatedHost } from "../coordination/coordination.ts";
-import { MemberRuntime, type MemberRuntimeOptions } from "./member_runtime.ts";
+import { MemberRuntime } from "./member_runtime.ts";
+import type { MemberRuntimeOptions } from "./runtime_options.ts";
 import { leaderHookWork, runAssignmentHook } from "./hook_calls.ts";
 import { serveOperators } from "./operator/serve.ts";
 import { profileOf, type ResolvedOptions } from "./resolved_options.ts";
@@ -79,6 +80,7 @@ export function createRuntime(
     clock,
     defer: deferBatched,
     logger,
+    fail,
     dir: simulatedHost?.openDisk ?? backendOf(coordination)!.dir,
     hasVolatileData: provide === undefined
       ? hooks.partitionAssigned !== undefined

@@ -31,6 +31,7 @@ import { routeGuardOf } from "../transport/secure/route_guard.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import { addListeners, type MemberLifecycle } from "./member_lifecycle.ts";
 import { countInWindow } from "../store/client/window_counts.ts";
+import { runStep } from "../kit/faults.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
 const MAX_STREAMS = 8_192;
@@ -238,7 +239,7 @@ export class Lifecycle implements MemberLifecycle {
     try {
       for (const attach of this.#startListeners.splice(0)) attach(runtime);
       if (!this.#claim?.hasData) {
-        awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
+        awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
       }
       await step("joining the cluster", () => runtime.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
@@ -289,12 +290,16 @@ export class Lifecycle implements MemberLifecycle {
     const { runtime, transport, direct } = this;
     if (!runtime || !transport || direct || !this.servesCalls) return;
     this.#serverWatch ??= import("./shutdown/server_watch.ts").then(({ watchServer }) =>
-      watchServer(this.addr, () => {
-        this.#serverClosed.abort();
-        runtime.shutdown.stop("responses");
-        monitorOf(this.#cluster).close();
-      })
-    );
+      watchServer(this.addr, () =>
+        runStep(() => {
+          this.#serverClosed.abort();
+          runtime.shutdown.stop("responses");
+          monitorOf(this.#cluster).close();
+        }, runtime.fail))
+    ).catch((error) => {
+      runtime.tolerate("watching the server", error);
+      return () => {};
+    });
   }
 
   #reportStreamLimit(): void {

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { hasFeature } from "../coordination/core/features.ts";
-import { describeFailure, type MemberFaults } from "../coordination/faults.ts";
+import { describeFailure } from "../coordination/faults.ts";
 import { runStep } from "../kit/faults.ts";
 import { haltMember } from "./shutdown/halt.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
@@ -18,17 +17,14 @@ import {
 } from "../coordination/core/state.ts";
 import { Backups } from "./backup/backups.ts";
 import { LocalInventory } from "./monitoring/inventory/local.ts";
-import { ClientService, type ClientServiceOptions } from "./clients/service.ts";
-import { confirmedView, downMembers } from "./monitoring/confirmed.ts";
-import type { ClusterEvent } from "./monitoring/event_map.ts";
+import { ClientService } from "./clients/service.ts";
 import { EventFeed, type LocalView } from "./monitoring/events.ts";
-import { type ClusterHealth, failedHealth, healthOf } from "./monitoring/health.ts";
+import { type ClusterHealth, failedHealth } from "./monitoring/health.ts";
 import { ClusterWarnings } from "./monitoring/cluster_warnings.ts";
 import { memberPacer } from "./monitoring/overload.ts";
-import { peerProblems } from "./monitoring/peer_health.ts";
 import { PeerMonitor } from "../coordination/peer_monitor.ts";
 import { backendOf } from "../coordination/coordination.ts";
-import { type AssignmentCall, HandoffCoordinator } from "./handoff/assignments.ts";
+import { HandoffCoordinator } from "./handoff/assignments.ts";
 import { LazyHeld } from "../coordination/lazy_held.ts";
 import { type Held, Leaderships } from "../coordination/leaderships.ts";
 import { ShutdownWork } from "../coordination/shutdown_work.ts";
@@ -44,12 +40,9 @@ import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import { StoreClient } from "../store/client/client.ts";
 import type { Transfer } from "../store/transfer.ts";
-import { JOBS } from "../jobs/engine/method.ts";
-import { serveBullmq } from "../adapters/bullmq/engine/endpoint.ts";
-import { serveQueues } from "../messaging/queue/engine/method.ts";
-import { MemberRpc } from "../transport/rpc/member_rpc.ts";
+import type { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
-import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
+import type { Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import { isTopicRequest } from "../compat/transport/topics.ts";
 import { Views } from "../coordination/view.ts";
 import { featureOf, permits } from "../coordination/core/levels.ts";
@@ -58,37 +51,9 @@ import type { Endpoint } from "../coordination/engine.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import type { MemberEngine } from "./runtime_context.ts";
 import { Services } from "../coordination/services.ts";
-
-/** Options of {@link MemberRuntime}. */
-export interface MemberRuntimeOptions extends Environment {
-  readonly options: ResolvedOptions;
-  readonly name: string;
-  readonly addr: string;
-  readonly faults: MemberFaults;
-  /** Creates the coordination strategy with the runtime's callbacks. */
-  readonly strategy: (
-    calls: Pick<
-      StrategyOptions,
-      | "changed"
-      | "sessionChanged"
-      | "unreachable"
-      | "suspect"
-      | "fault"
-      | "isOverloaded"
-      | "handleRequest"
-    >,
-  ) => Strategy;
-  /** A unique ID of this process, used to deduplicate store writes. */
-  readonly writer: string;
-  readonly persistence: Persistence;
-  /** Counts the open streams that neither the secret nor TLS encrypts. */
-  readonly unencryptedConnections: () => number;
-  /** Loads or deletes the application's data for a partition. */
-  readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
-  readonly emit: (event: ClusterEvent) => void;
-  readonly clients: ClientServiceOptions;
-  readonly application: ApplicationThread | undefined;
-}
+import { healthChangeOf, memberHealth } from "./monitoring/member_health.ts";
+import type { MemberRuntimeOptions } from "./runtime_options.ts";
+import { createMemberRpc, serveModules } from "./runtime_rpc.ts";
 
 /** A running member. */
 export class MemberRuntime implements DataContext, MemberEngine {
@@ -177,20 +142,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
           ? this.sender.handle(request)
           : this.data.report(request as ReplicaQuery),
     });
-    this.rpc = new MemberRpc({
-      transport: this.protocols.transport("rpc"),
-      addr: options.addr,
-      clock: this.strategy.turns ?? clock,
-      defer: options.defer,
-      timeoutMs: 2 * this.strategy.leaseMs,
-      faults,
-      onError: (error, peer) =>
-        logger.error("a member's message could not be handled", { peer, error }),
-      fallback: (addr, topic, question) =>
-        hasFeature(this.state, "binaryRpc")
-          ? undefined
-          : this.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
-    });
+    this.rpc = createMemberRpc(this, options);
     this.monitor = new PeerMonitor(this, {
       probes: backendOf(this.coordination)!.hasConsensus !== false,
       changed: () => this.#checkHealth(),
@@ -240,13 +192,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.#inventory = new LocalInventory(this);
     this.clients = new ClientService(this, options.clients);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
-    // A partition's leader coordinates its locks and jobs, even if this process declares none.
-    this.rpc.respond(JOBS, async (request) => {
-      const { jobServiceOf } = await import("../jobs/engine/job_service.ts");
-      return await jobServiceOf(this).handle(request);
-    });
-    serveQueues(this);
-    serveBullmq(this);
+    serveModules(this);
     this.#health = this.health;
   }
 
@@ -301,22 +247,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   /** The cluster's health as this member sees it. */
   get health(): ClusterHealth {
     if (this.failure !== undefined) return failedHealth(this.failure);
-    const { refusal, stalled } = this.strategy;
-    const outage = refusal ?? this.strategy.outage;
-    return healthOf({
-      ...(outage !== undefined && { outage }),
-      ...(stalled !== undefined && { stalled }),
-      state: this.#localView.state,
-      member: this.strategy.member,
-      operational: !this.#closed && this.#current && this.strategy.hasQuorum && !refusal,
-      waiting: this.strategy.waiting,
-      dataProblems: [
-        ...this.data.healthReasons,
-        ...this.requests.healthReasons,
-        ...this.backups.healthReasons,
-        ...peerProblems(this.state, memberOf(this.state, this.strategy.member), this.monitor),
-      ],
-    });
+    return memberHealth(this, !this.#closed && this.#current);
   }
 
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
@@ -363,15 +294,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   }
 
   #emitHealth(): void {
-    const { members } = confirmedView(this);
-    const detail = Object.freeze({
-      ...this.#health,
-      timestampMs: this.#wallMs,
-      clusterSize: members.length,
-      liveMembers: members.filter(({ live }) => live).length,
-      downMembers: Object.freeze(downMembers(this)),
-    });
-    this.#options.emit({ type: "healthChange", detail });
+    this.#options.emit(healthChangeOf(this, this.#health));
   }
 
   /** Stops the member after an error that leaves its state in doubt; see {@link haltMember}. */
@@ -390,18 +313,8 @@ export class MemberRuntime implements DataContext, MemberEngine {
   #closeParts(): void {
     const { pacer, monitor, requests, backups, clients, assignments, sender, data } = this;
     const { traffic } = this.#inventory;
-    const parts = [
-      pacer,
-      monitor,
-      this.#warnings,
-      requests,
-      backups,
-      traffic,
-      clients,
-      assignments,
-      sender,
-      data,
-    ];
+    const observers = [pacer, monitor, this.#warnings];
+    const parts = [...observers, requests, backups, traffic, clients, assignments, sender, data];
     // A halted member keeps its streams for its last messages.
     const rpc = this.failure === undefined ? [this.rpc] : [];
     for (const part of [...parts, ...rpc, this.leaderships]) runStep(() => part.close(), this.fail);

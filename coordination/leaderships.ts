@@ -11,6 +11,7 @@ import type { Faults } from "../kit/faults.ts";
 import type { Logger } from "../kit/logger.ts";
 import type { State } from "./core/state.ts";
 import { changedPartitions } from "./core/replicas/changed_partitions.ts";
+import { runStep } from "../kit/faults.ts";
 
 /** Exclusive ownership of a leadership, lock or singleton. */
 export interface Held {
@@ -274,16 +275,18 @@ export class Leaderships {
   #releaseSoon(): void {
     if (this.#releasing) return;
     this.#releasing = true;
-    microtask(() => {
-      this.#releasing = false;
-      const epochs: [number, number][] = [];
-      for (const [partition, given] of this.#givenUp) {
-        if (given.requested || this.#ending.has(partition)) continue;
-        given.requested = true;
-        epochs.push([partition, given.epoch]);
-      }
-      if (epochs.length > 0) this.#options.release(epochs);
-    });
+    microtask(() => runStep(() => this.#release(), this.#options.fail));
+  }
+
+  #release(): void {
+    this.#releasing = false;
+    const epochs: [number, number][] = [];
+    for (const [partition, given] of this.#givenUp) {
+      if (given.requested || this.#ending.has(partition)) continue;
+      given.requested = true;
+      epochs.push([partition, given.epoch]);
+    }
+    if (epochs.length > 0) this.#options.release(epochs);
   }
 
   /** Ends all leaderships when the lease expires. */

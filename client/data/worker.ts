@@ -52,6 +52,7 @@ function sharedRequestsOf(environment: WorkerEnvironment): SharedRequests {
     watches: new WatchBatches(
       (watch) => send({ kind: "watch", ...watch }).then(JSON.parse).catch(() => null),
       defer,
+      (what, error) => logger.error(`${what} failed`, { error }),
     ),
   };
   sharedRequests.set(environment, shared);
@@ -84,7 +85,7 @@ export class ClientWorker {
       settings,
       runnerOf(settings.handler, environment.wallMs),
     );
-    void sharedRequestsOf(environment).heartbeats.keepAlive({
+    sharedRequestsOf(environment).heartbeats.keepAlive({
       identity: this.#identity,
       signal: this.#closing.signal,
       received: (leaders) => {
@@ -92,7 +93,7 @@ export class ClientWorker {
         this.#leaders = leaders;
         this.#worker.update();
       },
-    });
+    }).catch((error) => this.#fail(error));
   }
 
   /** See {@link TaskWorker.close}. */
@@ -117,6 +118,15 @@ export class ClientWorker {
     this.#worker.stop(reason);
   }
 
+  /** A client has no member to stop. */
+  #fail(error: unknown): void {
+    const { queue } = this.#identity;
+    this.#environment.logger.error("a worker failed: restart it, and report this error", {
+      queue,
+      error,
+    });
+  }
+
   #hostOf(stopped: AbortSignal): WorkerHost {
     const { clock, wallMs, defer, logger, isolation, pacer, request } = this.#environment;
     const { session } = this.#identity;
@@ -130,6 +140,7 @@ export class ClientWorker {
       stopped,
       isolation,
       pacer,
+      fail: (error) => this.#fail(error),
       canClaim: true,
       sessionLeaseMs: Infinity,
       lateClaimMs: LATE_CLAIM_MS,

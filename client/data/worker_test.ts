@@ -14,6 +14,7 @@ import { EMPTY, gated, keyLedBy } from "../../messaging/queue/api/_harness.ts";
 import { settingsOf } from "../../messaging/queue/api/handle.ts";
 import { clusterOf, range } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
+import { Backlogs } from "../../messaging/queue/engine/backlogs.ts";
 import { ClientWorker } from "./worker.ts";
 
 const lost = () => new ClusterError("unreachable", "no response", { outcome: "unknown" });
@@ -22,7 +23,7 @@ const lost = () => new ClusterError("unreachable", "no response", { outcome: "un
 function workerAt(member, handler, options = {}) {
   const { clock, wallMs, random, defer } = runtimeOf(member);
   const relay = new WorkerRelay(runtimeOf(member));
-  const link = { send: (request) => relay.handle(request), blockedMs: 0, commands: 0 };
+  const link = { send: (request) => relay.handle(request), blockedMs: 0, commands: 0, errors: [] };
   const environment = {
     clock: { ...clock, now: () => clock.now() + link.blockedMs },
     wallMs: () => wallMs() + link.blockedMs,
@@ -30,7 +31,7 @@ function workerAt(member, handler, options = {}) {
     defer,
     isolation: new Isolation(),
     pacer: new Pacer({ clock, defer }),
-    logger: SILENT,
+    logger: { ...SILENT, error: (message) => link.errors.push(message) },
     async request(request, { timeoutMs }) {
       if (request.kind === "command") link.commands++;
       return await within(clock, timeoutMs, link.send(request)) ?? Promise.reject(lost());
@@ -42,6 +43,21 @@ function workerAt(member, handler, options = {}) {
 }
 
 describe("a client's worker", () => {
+  it("logs an error of its own code, as it has no member to stop", async () => {
+    const { world, members: [a] } = await clusterOf("ab");
+    await queue(a, "q").add(1);
+    const { add } = Backlogs.prototype;
+    Backlogs.prototype.add = () => {
+      Backlogs.prototype.add = add;
+      throw new TypeError("a bug");
+    };
+    const { worker, link } = workerAt(a, () => {});
+    await world.advance(3_000).finally(() => Backlogs.prototype.add = add);
+    assertEquals(link.errors, ["a worker failed: restart it, and report this error"]);
+    assertEquals(a.health.ready, true);
+    await Promise.all([worker.close(), world.advance(1_000)]);
+  });
+
   it("batches claims and reports, and counts in its member's inventory", async () => {
     const { world, members: [a] } = await clusterOf("ab");
     await Promise.all(range(1_000).map((i) => queue(a, "q").add(i)));

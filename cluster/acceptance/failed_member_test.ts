@@ -77,6 +77,7 @@ describe("a member that cannot trust its state", () => {
     "a timer": ({ a }) => engineOf(a).clock.setTimer(1, bug),
     "a deferred action": ({ a }) => engineOf(a).defer(bug),
     "a paced action": ({ a }) => engineOf(a).pacer.resume(bug),
+    "a batched action": ({ a }) => engineOf(a).pacer.batch(bug),
     "a watcher": ({ a }) => {
       engineOf(a).watchers.subscribe(bug, () => {});
       engineOf(a).watchers.changedSoon();

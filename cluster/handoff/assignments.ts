@@ -13,6 +13,7 @@ import type { MarkInSync } from "../../coordination/core/commands.ts";
 import { type HookEffect, HookQueue, type Task } from "../core/hook_queue.ts";
 import type { MemberId, State } from "../../coordination/core/state.ts";
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
+import { runStep } from "../../kit/faults.ts";
 
 /** A replica to load or delete. */
 export interface AssignmentTask extends Task {
@@ -226,7 +227,7 @@ export class HandoffCoordinator {
     microtask(() => {
       const copied = this.#copied;
       this.#copied = [];
-      if (!this.#closed) this.#options.copied(copied);
+      if (!this.#closed) runStep(() => this.#options.copied(copied), this.#options.fail);
     });
   }
 }

@@ -11,6 +11,7 @@ import { Suspects } from "./core/suspects.ts";
 import type { Holder } from "./controller_key.ts";
 import { SecretVerifier } from "./secret_verifier.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
+import { runStep } from "../../kit/faults.ts";
 
 /** After a failover, running members may stay on the old primary for this many leases. */
 const OTHER_DATABASE_LEASES = 4;
@@ -40,7 +41,7 @@ export class EntryChecks {
             { cause },
           );
         }
-        onUpdate();
+        runStep(onUpdate, options.fail);
       },
     );
   }

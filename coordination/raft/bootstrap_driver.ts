@@ -17,6 +17,7 @@ import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { textOf } from "./bootstrap_status.ts";
+import { runStep } from "../../kit/faults.ts";
 
 /** Options of {@link BootstrapDriver}. */
 export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> {
@@ -74,7 +75,10 @@ export class BootstrapDriver {
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
     this.#candidates = new Candidates(options.seeds);
-    this.#watch = new SeedWatch(options.watching, () => this.changed());
+    this.#watch = new SeedWatch(
+      options.watching,
+      () => runStep(() => this.changed(), options.fail),
+    );
     this.#list = new SeedList({
       ...options,
       listed: (seeds) => {

@@ -18,16 +18,18 @@ export async function heldLocksOf(
 ): Promise<readonly LockGrant[] | undefined> {
   const request = { type: "heldLocks", partition, epoch, session } as const;
   const { promise, resolve } = Promise.withResolvers<readonly LockGrant[]>();
-  const ask = async (to: number, relay: boolean) => {
-    const held = await sessions.send<readonly LockGrant[]>(to, { ...request, relay });
-    if (held !== null) resolve(held);
+  const ask = (to: number, relay: boolean): void => {
+    sessions.send<readonly LockGrant[]>(to, { ...request, relay }).then(
+      (held) => held !== null && resolve(held),
+      (error) => context.tolerate("asking for held locks", error),
+    );
   };
   for (let tries = 0; !signal.aborted; tries++) {
     if (sessions.hasEnded(session)) return [];
-    void ask(session, false);
+    ask(session, false);
     const relays = context.state.members.flatMap((member) => member.session?.number ?? [])
       .filter((number) => number !== session && number !== context.local.session);
-    if (tries > 0 && relays.length > 0) void ask(relays[tries % relays.length]!, true);
+    if (tries > 0 && relays.length > 0) ask(relays[tries % relays.length]!, true);
     const held = await within(context.clock, backoffMs(SKIPPED_BACKOFFS + tries), promise);
     if (held !== undefined) return held;
   }

@@ -301,7 +301,9 @@ export class JobService {
   #watchSkew(): void {
     const { signal } = this.#closed;
     const options = { context: this.#context, sessions: this.#sessions, warn: this.#warn, signal };
-    this.#skewWatch ??= watchClockSkew(options);
+    this.#skewWatch ??= watchClockSkew(options).catch((error) =>
+      this.#context.tolerate("comparing clocks", error)
+    );
   }
 
   #joinShutdown(): void {

@@ -73,7 +73,7 @@ export class LockClient {
   declare(declaration: Declaration): () => void {
     const changed = () => {
       this.#mustDeclare = true;
-      void this.#flush();
+      this.#flush().catch(this.#options.context.fail);
     };
     this.#hadJobs ||= declaration.kind === "job";
     this.#declarations.add(declaration);
@@ -85,7 +85,7 @@ export class LockClient {
   wait(id: number, waiter: Waiter): void {
     this.#waiters.set(id, waiter);
     this.#unacknowledged.set(id, this.#options.context.clock.now());
-    void this.#flush();
+    this.#flush().catch(this.#options.context.fail);
   }
 
   /** Removes and returns a waiter, if it is still waiting. */
@@ -102,13 +102,13 @@ export class LockClient {
     if (waiter === undefined) return;
     waiter.fail(error);
     this.#cancels.add(id);
-    void this.#flush();
+    this.#flush().catch(this.#options.context.fail);
   }
 
   /** Reports the release of an inline grant with the next update, which is sent soon unless the leader asks first. */
   releaseLazily(id: number): void {
     this.#released.add(id);
-    if (!this.#isReportDue) void this.#reportReleases();
+    if (!this.#isReportDue) this.#reportReleases().catch(this.#options.context.fail);
   }
 
   /** The leader has asked about a ticket that is released. */
@@ -149,7 +149,7 @@ export class LockClient {
     if (this.#hadJobs && this.#isBlocked !== (context.application?.isBlocked ?? false)) {
       this.#isBlocked = !this.#isBlocked;
       this.#mustDeclare = true;
-      void this.#flush();
+      this.#flush().catch(this.#options.context.fail);
     }
     if (state === this.#seen?.state && member === this.#seen.member) return;
     this.#seen = { state, member };
@@ -168,7 +168,7 @@ export class LockClient {
     this.#mustDeclare ||= this.#declarations.size + this.#waiters.size > 0;
     // An empty list tells the leader that a member which disposed of its jobs is still running.
     this.#mustDeclare ||= this.#hadJobs && this.#declarations.size === 0;
-    void this.#flush();
+    this.#flush().catch(this.#options.context.fail);
   }
 
   /**

@@ -36,7 +36,12 @@ export class LockWaits {
   add(name: string, outer: HeldGrant | undefined): () => void {
     const wait = { name, outer, sinceMs: this.#options.context.clock.now() };
     this.#waits.add(wait);
-    if (!this.#isChecking) void this.#check();
+    if (!this.#isChecking) {
+      this.#check().catch((error) => {
+        this.#isChecking = false;
+        this.#options.context.tolerate("watching lock waits", error);
+      });
+    }
     return () => void this.#waits.delete(wait);
   }
 

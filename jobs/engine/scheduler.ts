@@ -88,7 +88,9 @@ export class Scheduler {
     schedulers.add(progress);
     signal.addEventListener("abort", () => schedulers.delete(progress));
     this.#stepLocks({ type: "begin" });
-    for (const session of this.#locks.unreported) void this.#recoverLocks(session);
+    for (const session of this.#locks.unreported) {
+      this.#recoverLocks(session).catch(this.#options.context.fail);
+    }
     for (const core of [this.#singletons, this.#runs]) {
       this.#perform(() => core.step({ type: "begin" }, this.#wallMs));
     }
@@ -276,7 +278,7 @@ export class Scheduler {
         this.#polls.get(effect.key)?.();
       } else if (effect.grant.kind === "lock" && effect.grant.leaseMs !== undefined) {
         this.#polls.get(keyOf(effect.grant))?.();
-      } else void this.#offer(effect.grant, effect.after);
+      } else this.#offer(effect.grant, effect.after).catch(this.#options.context.fail);
     }
   }
 

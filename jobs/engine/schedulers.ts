@@ -166,7 +166,7 @@ export class Schedulers {
       const isLast = context.shutdown.hasBegun &&
         context.leaderships.epochOf(partition) === held.token &&
         context.state.partitions[partition]!.nextLeader === undefined;
-      if (isLast) void finish().then(end);
+      if (isLast) finish().then(end).catch(context.fail);
       else end();
     };
     held.signal.addEventListener("abort", onLeadershipEnd);

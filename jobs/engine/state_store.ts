@@ -59,7 +59,10 @@ export class StateStore {
 
   /** `undefined` deletes. */
   save(key: string, value: unknown): void {
-    if (this.#batch === undefined) this.#latest = this.#write(this.#batch = new Map());
+    if (this.#batch === undefined) {
+      this.#latest = this.#write(this.#batch = new Map());
+      this.#latest.catch(this.#options.context.fail);
+    }
     for (const one of this.#lazyDeletes.splice(0)) this.#batch.set(one, undefined);
     this.#batch.set(key, value);
     this.#uncommitted.set(key, this.#latest);

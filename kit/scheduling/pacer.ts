@@ -9,6 +9,7 @@
 import type { Clock } from "../clock.ts";
 import { microtask } from "./microtask.ts";
 import { Queue } from "../pure/queue.ts";
+import { runStep } from "../faults.ts";
 
 /** Shorter slices let Node accept more connections than it can serve, as it accepts one in each turn. */
 const SLICE_MS = 25;
@@ -31,7 +32,7 @@ export interface PacerOptions {
   readonly defer: (act: () => void) => void;
   /** Called about once a second while an overload lasts, with the current wait. */
   readonly onOverload?: (waitMs: number) => void;
-  /** Gets the errors of the callbacks of {@link Pacer.resume}. @default {they are thrown} */
+  /** Gets the errors of the callbacks of {@link Pacer.resume} and {@link Pacer.batch}. @default {they are thrown} */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -137,8 +138,10 @@ export class Pacer {
 
   /** Calls `act` in this turn, after the results that fit its slice, so that their handlers' calls form one batch. */
   batch(act: () => void): void {
-    if (this.#isReleasing) this.#afterResults.push(act);
-    else microtask(act);
+    const { onError } = this.#options;
+    const step = onError === undefined ? act : () => runStep(act, onError);
+    if (this.#isReleasing) this.#afterResults.push(step);
+    else microtask(step);
   }
 
   /** Stops pacing, as there is no lease left to protect. */

@@ -19,7 +19,7 @@ export class MemberChannels {
     this.broker = engine.connect(CHANNELS);
     this.broker.receive((messages) =>
       messages === undefined ? subscribers.reportGap() : subscribers.deliver(messages)
-    ).then(close, close);
+    ).then(close, close).catch(engine.fail);
   }
 
   /** @throws {ClusterError} `overloaded` */

@@ -67,7 +67,7 @@ export class ObjectData {
     if (typeof outcome === "string") this.#refusals.set(writer, outcome);
     else if (growthBytes > 0) {
       this.#pendingBytes += growthBytes;
-      void outcome.then(() => this.#pendingBytes -= growthBytes);
+      outcome.then(() => this.#pendingBytes -= growthBytes, this.#context.fail);
     }
     return outcome;
   }

@@ -131,14 +131,14 @@ export class Pipes {
       if (handled === undefined) return;
       const size = bytes.length + MESSAGE_OVERHEAD_BYTES;
       this.#waitingBytes += size;
-      void handled.catch(ended).then(() => this.#waitingBytes -= size);
+      handled.catch(ended).then(() => this.#waitingBytes -= size, this.#context.fail);
     };
     this.#pipes.set(id, open({ received, ended }));
   }
 
   #emit(id: number, ...event: PipeEvent): void {
     const handled = this.#listener(id, ...event);
-    if (handled !== undefined) handled.catch(() => this.close(id));
+    if (handled !== undefined) handled.catch(() => this.close(id)).catch(this.#context.fail);
   }
 
   /** Responds for a blocked application, or its peers would end their links, and with them its WebSockets. */

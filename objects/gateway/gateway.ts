@@ -49,6 +49,10 @@ export class Gateway implements ConnectionHost, RouteHost {
     this.#processId = Math.floor(context.random() * 2 ** 52);
   }
 
+  get tolerate(): Engine["tolerate"] {
+    return this.#context.tolerate;
+  }
+
   get pacer(): Engine["pacer"] {
     return this.#context.pacer;
   }

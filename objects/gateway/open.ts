@@ -10,10 +10,12 @@ import type { Channel } from "../wire/bodies.ts";
 import type { Gateway } from "./gateway.ts";
 import { PendingRequest, type Target } from "./pending.ts";
 import { GatewaySocket, type SocketRoute } from "./socket.ts";
+import { type Faults, runStep } from "../../kit/faults.ts";
+import type { SocketListener } from "../../transport/websocket/env.ts";
 
 /** Connects a client with an object. @throws {TypeError} When the server cannot upgrade this request. */
 export async function openAt(
-  gateway: Pick<Gateway, "throttleSocket" | "route">,
+  gateway: Pick<Gateway, "throttleSocket" | "route" | "tolerate">,
   target: Target,
   resends: boolean,
   request: Request,
@@ -29,11 +31,25 @@ export async function openAt(
   const socket = await pending.promise;
   if (!(socket instanceof GatewaySocket)) return socket;
   try {
-    return accept(socket);
+    return accept(guarded(socket, gateway.tolerate));
   } catch (error) {
     socket.closed(1006, "");
     throw error;
   }
+}
+
+/** The server calls a listener from its socket's events. An error there ends only that socket. */
+function guarded(socket: GatewaySocket, tolerate: Faults["tolerate"]): SocketListener {
+  const report = (error: unknown): void => tolerate("serving a WebSocket", error);
+  const onError = (error: unknown): void => {
+    report(error);
+    runStep(() => socket.close(1011, ""), report);
+  };
+  return {
+    opened: (client) => runStep(() => socket.opened(client), onError),
+    message: (data) => runStep(() => socket.message(data), onError),
+    closed: (code, reason) => runStep(() => socket.closed(code, reason), report),
+  };
 }
 
 class PendingOpen extends PendingRequest<GatewaySocket | Response> {

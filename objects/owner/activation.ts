@@ -261,7 +261,7 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
     const failed = (error: unknown) => {
       const buffering = bufferResponseOf(error);
       if (buffering === undefined) finish(threw, error);
-      else void buffering.then(() => finish(threw, error));
+      else buffering.then(() => finish(threw, error)).catch(this.#services.fail);
     };
     // Reading the result runs user code too: getters, thenables and the streams of bodies.
     detached(() => {
@@ -270,7 +270,8 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
         result = chains.run(chain, code);
         if (isPromise(result)) {
           this.#services.reportIfBlocked(this.#slot, sinceMs);
-          return void Promise.resolve(result).then((value) => finish(returned, value), failed);
+          return void Promise.resolve(result).then((value) => finish(returned, value), failed)
+            .catch(this.#services.fail);
         }
       } catch (error) {
         return failed(error);

@@ -121,14 +121,19 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     if (this.#isOpeningData) return;
     this.#isOpeningData = true;
     const data = new OwnedData(this.#options.engine, this.partition, this.token);
-    void data.open().then(async (isOpen) => {
+    data.open().then(async (isOpen) => {
       const alarms = isOpen ? await data.entries(ALARMS_GROUP) : undefined;
       if (alarms === undefined) return this.drop();
-      await this.#services.loads.run(this.alarms.load(alarms), () => this.phase !== "ended");
+      try {
+        await this.#services.loads.run(this.alarms.load(alarms), () => this.phase !== "ended");
+      } catch (error) {
+        // The next owner would read the same records.
+        return this.#options.engine.tolerate("loading alarms", error);
+      }
       if (this.phase === "ended") return;
       this.data = data;
       this.#advance();
-    });
+    }).catch(this.#services.fail);
   }
 
   /** Starts draining, as the leadership is being handed off or has ended. */

@@ -24,6 +24,7 @@ type Context = Pick<
   | "monitor"
   | "services"
   | "pacer"
+  | "fail"
 >;
 
 /** Time, logging and counters, shared by all objects on a member. */
@@ -33,6 +34,7 @@ export class OwnerServices {
   readonly wallMs: Engine["wallMs"];
   readonly defer: Engine["defer"];
   readonly pacer: Engine["pacer"];
+  readonly fail: Engine["fail"];
   readonly logger: Logger;
   readonly loads: Loads;
   /** Everything that has a deadline. */
@@ -52,6 +54,7 @@ export class OwnerServices {
     this.wallMs = context.dateMs ?? context.wallMs; // alarms are dates of the application
     this.defer = context.defer;
     this.pacer = context.pacer;
+    this.fail = context.fail;
     this.logger = context.logger;
     this.loads = loadsOf(context);
     this.#tickedMs = this.clock.now();

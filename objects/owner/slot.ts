@@ -205,7 +205,7 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     };
     if (!(entries instanceof Promise)) return keep(entries);
     this.#entries = "loading";
-    void entries.then((loaded) => keep(loaded) && this.advance());
+    entries.then((loaded) => keep(loaded) && this.advance()).catch(this.services.fail);
     return false;
   }
 

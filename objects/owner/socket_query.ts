@@ -35,14 +35,13 @@ export class SocketQuery {
     const partitions = queries.map(({ partition }) => partition);
     for (const { name, addr } of this.#context.view.members) {
       if (!queries.some(({ awaited }) => awaited.has(name))) continue;
-      void this.#context.connect(OBJECT_QUERIES).askForSockets(addr, partitions).catch(() =>
-        partitions
-      ).then((response) => {
-        const withSockets = new Set(Array.isArray(response) ? response : []);
-        for (const { partition, awaited, changed } of queries) {
-          if (!withSockets.has(partition) && awaited.delete(name)) changed();
-        }
-      });
+      this.#context.connect(OBJECT_QUERIES).askForSockets(addr, partitions).catch(() => partitions)
+        .then((response) => {
+          const withSockets = new Set(Array.isArray(response) ? response : []);
+          for (const { partition, awaited, changed } of queries) {
+            if (!withSockets.has(partition) && awaited.delete(name)) changed();
+          }
+        }).catch(this.#context.fail);
     }
   }
 }

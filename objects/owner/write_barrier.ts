@@ -73,7 +73,7 @@ export class WriteBarrier {
       this.#changes.push(this.#open);
       this.#activation.retain();
       this.#services.ticking.add(this);
-      void Promise.resolve().then(() => this.#flush());
+      Promise.resolve().then(() => this.#flush()).catch(this.#services.fail);
     }
     this.#open.sets.set(key, text);
     this.#open.growthBytes += growthBytes;
@@ -134,7 +134,7 @@ export class WriteBarrier {
       else if (this.#activation.isGone) slot.advance();
       else if (this.#partition.checkLease()) this.#committed();
     };
-    appended.then(settled, () => settled(false));
+    appended.then(settled, () => settled(false)).catch(this.#services.fail);
   }
 
   /** The engine also refuses all later changes, whose alarms were set in advance. */

@@ -8,6 +8,7 @@ import { detached } from "../../kit/context.ts";
 import { REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
 import { Decoder, Encoder } from "./codec.ts";
 import type { Message } from "./messages.ts";
+import type { Faults } from "../../kit/faults.ts";
 
 /** The handler at one end of a link. */
 export interface Receiver {
@@ -66,21 +67,21 @@ export class LocalLink extends Link {
   readonly isStalled: boolean = false;
   /** The other end. */
   readonly other: LocalLink;
-  readonly #environment: Environment;
+  readonly #environment: Environment & Faults;
   #busySinceMs: number | undefined;
 
-  constructor(environment: Environment, other?: LocalLink) {
+  constructor(environment: Environment & Faults, other?: LocalLink) {
     super();
     this.#environment = environment;
     this.other = other ?? new LocalLink(environment, this);
   }
 
   protected flushSoon(): void {
-    const { clock, defer } = this.#environment;
+    const { clock, defer, fail } = this.#environment;
     const nowMs = clock.now();
     if (this.#busySinceMs === undefined) defer(() => this.#busySinceMs = undefined);
     if (nowMs - (this.#busySinceMs ??= nowMs) > YIELD_AFTER_MS) defer(this.#flush);
-    else void Promise.resolve().then(this.#flush);
+    else Promise.resolve().then(this.#flush).catch(fail);
   }
 
   readonly #flush = () => {

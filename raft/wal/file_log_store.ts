@@ -32,6 +32,7 @@ import { openLog, RESERVE_FILE } from "./open_log.ts";
 import { parseSegmentName } from "./core/segment.ts";
 import type { DiskJob } from "./core/step.ts";
 import type { WalEffect, WalInput } from "./core/wal_contract.ts";
+import { callGuarded } from "../../kit/guard.ts";
 
 export type { FileLogStoreOptions } from "./file_log_options.ts";
 
@@ -74,6 +75,7 @@ export class FileLogStore implements LogStore {
   #closing: Promise<void> | undefined;
   #ended: (() => void) | undefined;
   #failure: StoragePoisonedError | undefined;
+  #isBroken = false;
   #flushing = false;
   readonly #inline: InlineSync;
   /** Whether a job may run synchronously. */
@@ -298,6 +300,7 @@ export class FileLogStore implements LogStore {
       this.#jobs.delete(performed);
       failed(error);
     });
+    performed.catch((error) => this.#break(error, disk));
     this.#jobs.add(performed);
   }
 
@@ -341,6 +344,13 @@ export class FileLogStore implements LogStore {
     this.#waiterHead = 0;
   }
 
+  /** Gives up a core that has thrown. The node halts at its next write. */
+  #break(error: unknown, disk: DiskDriver): void {
+    this.#isBroken = true;
+    this.#poison(error, disk);
+    this.#ended?.();
+  }
+
   #poison(cause: unknown, disk: DiskDriver): void {
     const failure = new StoragePoisonedError(cause);
     this.#failure = failure;
@@ -358,7 +368,9 @@ export class FileLogStore implements LogStore {
       this.#idleTimer = undefined;
       if (this.#failure !== undefined || this.#closing !== undefined) return;
       if (this.#appendedSinceTimer) this.#armIdle();
-      else this.#step({ type: "idle" });
+      else {callGuarded(() =>
+          this.#step({ type: "idle" }), (error) =>
+          this.#break(error, this.#running!.disk));}
     }, this.#options.idleMs);
     this.#idleTimer.unref();
   }
@@ -369,8 +381,10 @@ export class FileLogStore implements LogStore {
     clearTimeout(this.#idleTimer);
     if (running === undefined) return;
     const ended = new Promise<void>((resolve) => this.#ended = resolve);
-    this.#step({ type: "close" });
-    await ended;
+    if (!this.#isBroken) {
+      this.#step({ type: "close" });
+      await ended;
+    }
     await Promise.allSettled([...this.#jobs]);
     await running.disk.close().finally(running.lock.close);
   }

@@ -172,19 +172,22 @@ export class Database implements DatabaseAccess {
   announce(): void {
     if (this.#isAnnouncing) return;
     this.#isAnnouncing = true;
-    this.host.context.defer(async () => {
-      const { partitions } = this.host.assignments.state;
-      const epochs = [...this.writer.replicas.values()].filter(
-        ({ partition, epoch, isRequired, hasCopy }) => {
-          const { persistedGeneration, unwritten, loading, leader } = partitions[partition] ?? {};
-          return isRequired && leader?.epoch === epoch &&
-            (persistedGeneration === undefined || loading || (unwritten && hasCopy));
-        },
-      ).map(({ partition, epoch }) => [partition, epoch] as const);
-      const isDone = epochs.length > 0 && await this.#propose({ type: "persisted", epochs });
-      this.#isAnnouncing = false;
-      if (isDone) this.announce();
-    });
+    const { defer, fail } = this.host.context;
+    defer(() => void this.#announceNow().catch(fail));
+  }
+
+  async #announceNow(): Promise<void> {
+    const { partitions } = this.host.assignments.state;
+    const epochs = [...this.writer.replicas.values()].filter(
+      ({ partition, epoch, isRequired, hasCopy }) => {
+        const { persistedGeneration, unwritten, loading, leader } = partitions[partition] ?? {};
+        return isRequired && leader?.epoch === epoch &&
+          (persistedGeneration === undefined || loading || (unwritten && hasCopy));
+      },
+    ).map(({ partition, epoch }) => [partition, epoch] as const);
+    const isDone = epochs.length > 0 && await this.#propose({ type: "persisted", epochs });
+    this.#isAnnouncing = false;
+    if (isDone) this.announce();
   }
 
   close(): void {

@@ -253,7 +253,7 @@ export class PartitionLeader implements PartitionData {
           this.replicationStep({ type: "synced", index: effect.index })
         );
       case "snapshot":
-        return void this.#transfer(effect);
+        return void this.#transfer(effect).catch(this.#host.context.fail);
       default:
         return this.#host.proposals.add(this.#partition, effect, this.core.replicator.assignment);
     }

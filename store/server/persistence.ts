@@ -16,7 +16,8 @@ export type OpenDisk = (clock: JournalOptions["clock"]) => JournalOptions["files
 const SIMULATED_LOG = { directory: "data", slackBytes: 1_024, aheadBytes: 1_024 };
 
 /** Options of {@link Persistence}. */
-export interface PersistenceOptions extends Pick<JournalOptions, "clock" | "defer" | "logger"> {
+export interface PersistenceOptions
+  extends Pick<JournalOptions, "clock" | "defer" | "logger" | "fail"> {
   /** The member's directory; `undefined`: all data is in memory. */
   readonly dir: string | OpenDisk | undefined;
   /** Whether the application has partition data of its own that a restart loses. */
@@ -77,7 +78,7 @@ export class Persistence {
     this.#options.announce(profile).then(() => {
       this.#isAnnouncing = false;
       if (this.profile.disk !== profile.disk) this.#announce();
-    }, () => {}); // the member has closed
+    }, () => {/* The member has closed. */}).catch(this.#options.fail);
   }
 
   #adopt(lineage: string): void {

@@ -11,6 +11,7 @@ import { LATEST_FORMAT } from "./batches.ts";
 import { recover, type Recovered, removeObsolete } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
 import { writeSnapshot } from "./snapshot.ts";
+import type { Faults } from "../../kit/faults.ts";
 
 /** The state that a journal persists. */
 export interface JournalContent {
@@ -27,6 +28,8 @@ export interface JournalOptions extends LogFileOptions {
   readonly content: JournalContent;
   readonly logger: Logger;
   readonly defer: (act: () => void) => void;
+  /** Gets the errors of listeners and of the journal's own code, but not those of the disk. */
+  readonly fail: Faults["fail"];
   /** {@link Journal.hasFailed} has changed. */
   readonly changed: () => void;
   /** The files are compacted when they have this much more than twice the content. @default {33554432} */
@@ -121,7 +124,9 @@ export class Journal {
   /** Starts new files with the current content, and keeps the old ones under other names. */
   archive(prefix: string): void {
     this.#archivePrefix = prefix;
-    this.#compacting ??= this.#compact().finally(() => this.#compacting = undefined);
+    this.#compacting ??= this.#compact().catch(this.#options.fail).finally(() =>
+      this.#compacting = undefined
+    );
   }
 
   /** Flushes the remaining records, if the disk accepts them. */
@@ -160,7 +165,9 @@ export class Journal {
   /** In a microtask, so that a listener's error is not taken for the disk's. */
   #acknowledge(batch: Batch): void {
     if (this.#lastUrgent === batch) this.#lastUrgent = undefined;
-    void Promise.resolve().then(() => batch.listeners.forEach((listener) => listener()));
+    Promise.resolve().then(() => batch.listeners.forEach((listener) => listener())).catch(
+      this.#options.fail,
+    );
   }
 
   #requestSync(batch: Batch): void {
@@ -171,7 +178,9 @@ export class Journal {
   }
 
   #writeUrgent(): void {
-    if (!this.hasFailed && this.#batches.some(({ isUrgent }) => isUrgent)) void this.#write();
+    if (!this.hasFailed && this.#batches.some(({ isUrgent }) => isUrgent)) {
+      this.#write().catch(this.#options.fail);
+    }
   }
 
   #write(): Promise<void> {
@@ -241,10 +250,12 @@ export class Journal {
       }
     }
     if (!this.#isSealed && !this.hasFailed) this.#batch();
-    if (this.#batches.length > 0) void this.#write();
+    if (this.#batches.length > 0) this.#write().catch(this.#options.fail);
     if (this.hasFailed || clock.now() < this.#nextCompactionMs) return;
     if (this.#bytes < 2 * (content.bytes + this.#extraBytes) + slackBytes) return;
-    this.#compacting ??= this.#compact().finally(() => this.#compacting = undefined);
+    this.#compacting ??= this.#compact().catch(this.#options.fail).finally(() =>
+      this.#compacting = undefined
+    );
   }
 
   async #compact(): Promise<void> {

@@ -44,7 +44,11 @@ export class SocketConn implements Conn {
       this.#drained = undefined;
     });
     socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
-      this.#receive(new Uint8Array(buffer, byteOffset, length));
+      try {
+        this.#receive(new Uint8Array(buffer, byteOffset, length));
+      } catch (error) {
+        lost(error);
+      }
     });
     socket.resume();
   }

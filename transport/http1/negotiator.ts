@@ -99,7 +99,7 @@ export class Negotiator {
     const abort = () => attempt.abort(scope.signal.reason);
     scope.signal.addEventListener("abort", abort);
     let isSettled = false;
-    let timer = setTimeout(async () => {
+    const probe = async (): Promise<void> => {
       // A dead session is about to be replaced, and says nothing about the server.
       if (!await this.#http2.responds(to) || isSettled) return;
       // A peer that is only busy responds to both at about the same time.
@@ -109,7 +109,9 @@ export class Negotiator {
       const stalled =
         `${to} holds back streams: mount routes() before middleware that reads bodies`;
       timer = setTimeout(() => attempt.abort(new VersionError(to, stalled)), STALL_MS);
-    }, STALL_MS);
+    };
+    // A failed probe says nothing, and the dial has its own timeout.
+    let timer = setTimeout(() => probe().catch(() => {}), STALL_MS);
     try {
       return await this.#http2.dial(to, scope, attempt.signal).finally(() => {
         isSettled = true;

@@ -292,7 +292,7 @@ export class ThreadLifecycle implements MemberLifecycle {
       shared: this.#shared,
     }, status);
     for (const attach of this.#startListeners.splice(0)) attach(runtime);
-    awaitPartitionTable(runtime).then(() => this.early.release(), () => {});
+    awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
     if (this.simulatedHost === undefined) {
       this.#undo.push(onProcessExit((isCertain) => this.#exit(runtime, isCertain)));
     }

@@ -2,6 +2,7 @@ import type { Returned } from "../../../coordination/engine.ts";
 import { Inboxes } from "./inboxes.ts";
 import { MAX_BACKLOG_BYTES } from "./limits.ts";
 import { type Counts, type Message, sizeOf } from "./wire.ts";
+import type { Faults } from "../../../kit/faults.ts";
 
 /** Takes messages to the application side, or `undefined` for a gap. */
 export type Deliver = (messages: readonly Message[] | undefined) => Returned<void>;
@@ -16,6 +17,11 @@ export class Audience {
   /** Whether the report of a gap is on its way, and whether another gap has followed it. */
   #isReporting = false;
   #hasLaterGap = false;
+  readonly #fail: Faults["fail"];
+
+  constructor(fail: Faults["fail"]) {
+    this.#fail = fail;
+  }
 
   get counts(): Counts {
     const channels = new Set([...this.#counts.keys(), ...this.inboxes.counts.keys()]);
@@ -71,7 +77,7 @@ export class Audience {
     reported.then(() => {
       this.#isReporting = false;
       if (this.#hasLaterGap) this.#sendGap();
-    }, () => {});
+    }, () => {}).catch(this.#fail);
   }
 
   close(): void {

@@ -37,17 +37,19 @@ export const CHANNELS: Endpoint<Channels> = {
 
 /** The engine's side of a member's channels. */
 export class Broker {
-  readonly subscribers: Audience = new Audience();
+  readonly #fail = (error: unknown): void => this.#context.fail(error);
+  readonly subscribers: Audience = new Audience(this.#fail);
   readonly #outbox: Outbox = new Outbox(
     (message) => this.#send(message),
     () => this.#watchers.changedSoon(),
+    this.#fail,
   );
   readonly #left = Promise.withResolvers<void>();
   readonly #context: MeshContext;
 
   readonly #mesh: Mesh;
   /** The calls that wait for links. */
-  readonly #watchers = new Watchers();
+  readonly #watchers = new Watchers(this.#fail);
   #turn: Turn | undefined;
   #isLeaving = false;
 
@@ -155,10 +157,10 @@ export class Broker {
     this.subscribers.deliver(turn.messages);
     const isCongested = () => this.#mesh.peers.some(({ outbound }) => outbound?.isCongested);
     if (!isCongested()) return turn.resolve();
-    void this.#waitBriefly(isCongested).then(() => {
+    this.#waitBriefly(isCongested).then(() => {
       for (const { outbound } of this.#mesh.peers) outbound?.stopWaiting();
       turn.resolve();
-    });
+    }).catch(this.#fail);
   }
 
   async #leave(signal: AbortSignal): Promise<void> {

@@ -2,19 +2,26 @@ import { ClusterError } from "../../../coordination/errors.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
 import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES } from "./limits.ts";
 import { type Message, sizeOf } from "./wire.ts";
+import type { Faults } from "../../../kit/faults.ts";
 
 /** Applies back-pressure for a publisher that cannot await: it releases a burst slice by slice. */
 export class Outbox {
   readonly #send: (message: Message) => Promise<void>;
   readonly #onProgress: () => void;
+  readonly #fail: Faults["fail"];
   readonly #queue = new Queue<Message>();
   #queuedBytes = 0;
   #sliceBytes = 0;
 
   /** @param send Resolves when the peers can take more. It never rejects. */
-  constructor(send: (message: Message) => Promise<void>, onProgress: () => void) {
+  constructor(
+    send: (message: Message) => Promise<void>,
+    onProgress: () => void,
+    fail: Faults["fail"],
+  ) {
     this.#send = send;
     this.#onProgress = onProgress;
+    this.#fail = fail;
   }
 
   get isEmpty(): boolean {
@@ -39,7 +46,7 @@ export class Outbox {
     while (!this.isEmpty && this.#sliceBytes < OUTBOX_SLICE_BYTES) {
       const message = this.#queue.shift();
       const sent = this.#send(message);
-      if (this.#sliceBytes === 0) void sent.then(() => this.#nextSlice());
+      if (this.#sliceBytes === 0) sent.then(() => this.#nextSlice()).catch(this.#fail);
       this.#sliceBytes += sizeOf(message.text);
       this.#queuedBytes -= sizeOf(message.text);
     }

@@ -64,7 +64,9 @@ export class Backlogs {
   watch(): void {
     const { leaders } = this.#host;
     if (this.#sessions !== leaders) this.#setLeaders(this.#sessions = leaders);
-    for (const leader of this.#leaders.values()) if (!leader.isWatching) void this.#watch(leader);
+    for (const leader of this.#leaders.values()) {
+      if (!leader.isWatching) this.#watch(leader).catch(this.#host.fail);
+    }
   }
 
   #setLeaders(sessions: readonly number[]): void {

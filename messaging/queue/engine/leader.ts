@@ -136,7 +136,7 @@ class Leader implements QueueLeader {
     // After an abort, the same leader may have commands that are not committed yet.
     const lastIndex = before?.leader === leader ? leader.replica.log.lastIndex : 0;
     detached(() => this.#load(led, lastIndex)).catch((error) =>
-      this.#context.logger.error("a partition's tasks could not be loaded", { partition, error })
+      this.#context.tolerate("loading tasks", error)
     );
   }
 
@@ -235,7 +235,9 @@ class Leader implements QueueLeader {
     const isDivisible = type === "claim" || type === "expire" || type === "recover";
     this.#reload(partition, leader, isDivisible ? 1 : maxTasks);
     for (const report of type === "report" ? smallerReports(command.reports) : []) {
-      void detached(() => this.#repeat(partition, queue, report));
+      detached(() => this.#repeat(partition, queue, report)).catch((error) =>
+        this.#context.tolerate("reporting a task", error)
+      );
     }
     return JSON.stringify(abortedResultOf(command));
   }
@@ -293,7 +295,7 @@ class Leader implements QueueLeader {
       for (const index of led.queues?.indexes.values() ?? []) {
         if (index.pace && this.#shareOf(led) < LARGE_PACE_SHARE) index.pace = undefined;
         index.promote(wallMs, MAX_PROMOTED);
-        if (index.nextExpiryMs <= wallMs) void this.#expire(led, index.queue);
+        if (index.nextExpiryMs <= wallMs) this.#expire(led, index.queue).catch(this.#context.fail);
         this.#publish(led, index.queue);
       }
     }

@@ -83,11 +83,13 @@ export class LeaseKeeper {
       if (this.#renewing.has(lease) || !this.#core.isRenewalDue(lease, cover, nowMs)) continue;
       const { partition } = live[0]![0];
       const batch = due.get(partition) ?? [];
-      if (batch.push(...live) >= MAX_RENEWED) void this.#renew(partition, batch.splice(0), nowMs);
+      if (batch.push(...live) >= MAX_RENEWED) {
+        this.#renew(partition, batch.splice(0), nowMs).catch(this.#host.fail);
+      }
       due.set(partition, batch);
     }
     for (const [partition, batch] of due) {
-      if (batch.length > 0) void this.#renew(partition, batch, nowMs);
+      if (batch.length > 0) this.#renew(partition, batch, nowMs).catch(this.#host.fail);
     }
     if (nextMs < Infinity) this.scheduleCheck(nextMs);
     this.#options.checked();

@@ -9,7 +9,8 @@ import type { StoreContext } from "../../../store/client/member.ts";
 
 /** Creates the host of all workers of a member. */
 export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerHost {
-  const { clock, local, logger, monitor, wallMs, defer, application, pacer } = context;
+  const { clock, local, logger, monitor, wallMs, defer, application, pacer, fail, tolerate } =
+    context;
   let lastClaimId = 0;
   let firstSession = Infinity;
   let known: { readonly state: State; readonly leaders: readonly number[] } | undefined;
@@ -21,6 +22,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     logger,
     application,
     pacer,
+    fail,
     stopped,
     isolation: new Isolation(),
     sessionLeaseMs: local.leaseMs,
@@ -53,7 +55,7 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
       }
       return monitor.exits.has(session) ? "exited" : 0;
     },
-    watch: new WatchBatches((request) => sendWatch(context, request), defer).watch,
+    watch: new WatchBatches((request) => sendWatch(context, request), defer, tolerate).watch,
     send: (partition, command) => sendCommand(context, partition, command),
   };
 }

@@ -83,6 +83,6 @@ export function serveQueues(
     const leader = context.services.find(QUEUE_SERVICE);
     if (leader !== undefined) return leader.update(partition);
     if (!isCalled && !context.data.replica(partition)?.entries.tableOf(TASKS)?.size) return;
-    load().catch((error) => context.logger.error("queues could not be loaded", { error }));
+    load().catch((error) => context.tolerate("loading tasks", error));
   });
 }

@@ -105,7 +105,7 @@ export class Policies {
     };
     const ended = new AbortController();
     detached(() => calls.run(CONFIGURE, {}, () => this.#apply(name, policy, ended.signal)))
-      .finally(() => ended.abort()).then(release, release);
+      .finally(() => ended.abort()).then(release, release).catch(this.#context.fail);
   }
 
   /** Calls `send` now, or in call order once the policy that this process has declared is in force. */

@@ -52,7 +52,9 @@ export class Recovery {
     for (const index of queues.indexes.values()) {
       for (const session of index.active.keys()) {
         if (session >= MIN_CLIENT_SESSION) continue;
-        void verifyClaims(this.#context, { partition, index, session, isCurrent, signal });
+        verifyClaims(this.#context, { partition, index, session, isCurrent, signal }).catch(
+          this.#tolerate,
+        );
       }
     }
     this.#check(led);
@@ -111,8 +113,8 @@ export class Recovery {
           if (this.#expiry.check(claim!, status)) hasAbandoned = true;
           else addr = claim![4];
         }
-        if (addr !== undefined) void this.#silent.probe(session, addr);
-        if (hasAbandoned) void this.#recover(led, queue, session);
+        if (addr !== undefined) this.#silent.probe(session, addr).catch(this.#tolerate);
+        if (hasAbandoned) this.#recover(led, queue, session).catch(this.#tolerate);
         this.#checkSoon();
       }
     }
@@ -126,4 +128,6 @@ export class Recovery {
       .catch(() => pauseAtMost(this.#context.clock, RETRY_MS, this.#signal));
     recovering.delete(id);
   }
+
+  readonly #tolerate = (error: unknown): void => this.#context.tolerate("recovering tasks", error);
 }

@@ -57,7 +57,9 @@ export class Reports {
   }
 
   flush(): void {
-    for (const [partition, reports] of this.#batches) void this.#sendBatch(partition, reports);
+    for (const [partition, reports] of this.#batches) {
+      this.#sendBatch(partition, reports).catch(this.#host.fail);
+    }
     this.#batches.clear();
     this.#unsentLength = 0;
   }

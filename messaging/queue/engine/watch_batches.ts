@@ -5,6 +5,7 @@
  * @module
  */
 import { MAX_BATCHED_WATCHES, type Ready, type Watch } from "./method.ts";
+import type { Faults } from "../../../kit/faults.ts";
 
 interface Waiting {
   readonly watch: Watch;
@@ -16,20 +17,33 @@ interface Waiting {
 export class WatchBatches {
   readonly #send: (watch: Watch) => Promise<Ready | null>;
   readonly #defer: (act: () => void) => void;
+  readonly #tolerate: Faults["tolerate"];
   /** The watches to repeat in this turn. */
   #idle: Waiting[] = [];
 
   /** @param send Never rejects. */
-  constructor(send: (watch: Watch) => Promise<Ready | null>, defer: (act: () => void) => void) {
+  constructor(
+    send: (watch: Watch) => Promise<Ready | null>,
+    defer: (act: () => void) => void,
+    tolerate: Faults["tolerate"],
+  ) {
     this.#send = send;
     this.#defer = defer;
+    this.#tolerate = tolerate;
   }
 
   /** Resolves as `WATCH` does, but need not time out. It is not repeated once `signal` has aborted. */
   readonly watch = (watch: Watch, signal: AbortSignal): Promise<Ready | null> =>
-    new Promise((resolve) => void this.#request([{ watch, signal, resolve }]));
+    new Promise((resolve) => this.#request([{ watch, signal, resolve }]));
 
-  async #request(
+  #request(batch: readonly Waiting[], others?: Watch["others"]): void {
+    this.#exchange(batch, others).catch((error) => {
+      this.#tolerate("watching queues", error);
+      for (const { resolve } of batch) resolve(null);
+    });
+  }
+
+  async #exchange(
     batch: readonly Waiting[],
     others: Watch["others"] = batch.slice(1).map(({ watch }) => [watch.queue, watch.version]),
   ): Promise<void> {
@@ -41,7 +55,7 @@ export class WatchBatches {
     const partitionsOf = new Map(ready.others);
     const isQuiet = partitionsOf.size === 0 && ready.partitions.length === 0;
     if (isQuiet && batch.length === MAX_BATCHED_WATCHES && !batch.some(isAborted)) {
-      return void this.#request(batch, others);
+      return this.#request(batch, others);
     }
     batch.forEach((waiting, i) => {
       const partitions = i === 0 ? ready.partitions : partitionsOf.get(i - 1);
@@ -68,7 +82,7 @@ export class WatchBatches {
       }
       for (const layer of layers) {
         for (let at = 0; at < layer.length; at += MAX_BATCHED_WATCHES) {
-          void this.#request(layer.slice(at, at + MAX_BATCHED_WATCHES));
+          this.#request(layer.slice(at, at + MAX_BATCHED_WATCHES));
         }
       }
     }

@@ -134,7 +134,7 @@ export class TaskWorker {
       }
       const share = Math.floor(freeSlots / this.#backlogs.size);
       this.#backlogs.delete(partition);
-      void this.#claim(partition, Math.min(freeSlots, Math.max(count, share)));
+      this.#claim(partition, Math.min(freeSlots, Math.max(count, share))).catch(this.#host.fail);
     }
   };
 
@@ -185,7 +185,7 @@ export class TaskWorker {
     const turn = isolation.request(this, this.#settings.stalledAfterMs, clock.now());
     if (turn === undefined) return this.#leases.scheduleCheck();
     suspects.delete(partition);
-    void this.#claim(partition, 1, turn);
+    this.#claim(partition, 1, turn).catch(this.#host.fail);
   }
 
   async #claim(partition: number, limit: number, turn?: Turn): Promise<void> {
@@ -217,7 +217,7 @@ export class TaskWorker {
       this.#freeSlotsOf(claim);
       if (turn) host.isolation.end(turn, clock.now());
       if ((error as ClusterError).outcome === "unknown") {
-        void this.#reports.cancel(partition, claimant, leaseMs);
+        this.#reports.cancel(partition, claimant, leaseMs).catch(host.fail);
       }
       if (!this.#closing.signal.aborted) this.#log("warn", "tasks could not be claimed", { error });
       this.update();
@@ -274,7 +274,7 @@ export class TaskWorker {
       }
       if (holdsLease && attempt.abortReason === undefined && !this.#closing.signal.aborted) {
         attempt.startedMs = nowMs;
-        void detached(() => this.#run(attempt));
+        detached(() => this.#run(attempt)).catch(this.#host.fail);
       } else this.#end(attempt, [attempt.name, attempt.token, "released"]);
     }
   }
@@ -293,11 +293,13 @@ export class TaskWorker {
         attempt.abort(error);
       });
     };
+    let report: Report;
     try {
-      this.#end(attempt, await attempt.run(this.#runner, startByMs, onStart));
+      report = await attempt.run(this.#runner, startByMs, onStart);
     } catch (error) {
-      this.#fail(attempt, error);
+      return this.#fail(attempt, error);
     }
+    this.#end(attempt, report);
   }
 
   #fail(attempt: Attempt, error: unknown): void {
@@ -325,10 +327,10 @@ export class TaskWorker {
   /** A suspect stays isolated until its report is committed, or the next crash would count against it. */
   #report(partition: number, report: Report, turn: Turn | undefined): void {
     if (turn === undefined) return this.#reports.add(partition, report);
-    void this.#reports.commit(partition, report).then(() => {
+    this.#reports.commit(partition, report).then(() => {
       this.#host.isolation.end(turn, this.#host.clock.now());
       this.#updateSoon();
-    });
+    }).catch(this.#host.fail);
   }
 
   /** Tasks that end in one turn share a report and a claim. */

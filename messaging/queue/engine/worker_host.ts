@@ -25,8 +25,11 @@ export interface Claimant {
 }
 
 /** See the module. */
-export interface WorkerHost
-  extends Pick<MemberContext, "clock" | "wallMs" | "defer" | "logger" | "application" | "pacer"> {
+export interface WorkerHost extends
+  Pick<
+    MemberContext,
+    "clock" | "wallMs" | "defer" | "logger" | "application" | "pacer" | "fail"
+  > {
   /** Aborts when nothing more can be sent. */
   readonly stopped: AbortSignal;
   /** Shared by all workers of the member or client. */

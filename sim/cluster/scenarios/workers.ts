@@ -69,7 +69,7 @@ export const scenario: Scenario = {
     ]),
     bug("lost-claim-kept", "A worker does not cancel a claim whose response was lost.", [
       "messaging/queue/engine/worker.ts",
-      "void this.#reports.cancel(partition, claimant, leaseMs);",
+      "this.#reports.cancel(partition, claimant, leaseMs).catch(host.fail);",
       "",
     ]),
   ],

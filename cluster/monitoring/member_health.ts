@@ -1,0 +1,56 @@
+/**
+ * Collects the health of a running member from its components.
+ *
+ * @module
+ */
+import { memberOf } from "../../coordination/core/state.ts";
+import type { PeerMonitor } from "../../coordination/peer_monitor.ts";
+import type { RuntimeContext } from "../runtime_context.ts";
+import { confirmedView, downMembers } from "./confirmed.ts";
+import type { ClusterEvent } from "./event_map.ts";
+import { type ClusterHealth, healthOf } from "./health.ts";
+import { peerProblems } from "./peer_health.ts";
+
+type HealthSources =
+  & RuntimeContext
+  & { readonly monitor: PeerMonitor }
+  & Readonly<
+    Record<"data" | "requests" | "backups", { readonly healthReasons: readonly string[] }>
+  >;
+
+/** @param isCurrent Whether the member is open, and its replay has caught up. */
+export function memberHealth(runtime: HealthSources, isCurrent: boolean): ClusterHealth {
+  const { refusal, stalled } = runtime.strategy;
+  const outage = refusal ?? runtime.strategy.outage;
+  return healthOf({
+    ...(outage !== undefined && { outage }),
+    ...(stalled !== undefined && { stalled }),
+    state: runtime.state,
+    member: runtime.strategy.member,
+    operational: isCurrent && runtime.strategy.hasQuorum && !refusal,
+    waiting: runtime.strategy.waiting,
+    dataProblems: [
+      ...runtime.data.healthReasons,
+      ...runtime.requests.healthReasons,
+      ...runtime.backups.healthReasons,
+      ...peerProblems(
+        runtime.state,
+        memberOf(runtime.state, runtime.strategy.member),
+        runtime.monitor,
+      ),
+    ],
+  });
+}
+
+/** The event that announces a new health status. */
+export function healthChangeOf(runtime: RuntimeContext, health: ClusterHealth): ClusterEvent {
+  const { members } = confirmedView(runtime);
+  const detail = Object.freeze({
+    ...health,
+    timestampMs: Math.round(runtime.wallMs()),
+    clusterSize: members.length,
+    liveMembers: members.filter(({ live }) => live).length,
+    downMembers: Object.freeze(downMembers(runtime)),
+  });
+  return { type: "healthChange", detail };
+}

@@ -1,0 +1,45 @@
+/**
+ * A member's requests to and from its peers.
+ *
+ * @module
+ */
+import { serveBullmq } from "../adapters/bullmq/engine/endpoint.ts";
+import { hasFeature } from "../coordination/core/features.ts";
+import { JOBS } from "../jobs/engine/method.ts";
+import { serveQueues } from "../messaging/queue/engine/method.ts";
+import type { StoreContext } from "../store/client/member.ts";
+import type { DataContext } from "../store/partition_data.ts";
+import { MemberRpc } from "../transport/rpc/member_rpc.ts";
+import { PAGE } from "./handoff/entries.ts";
+import type { RuntimeContext } from "./runtime_context.ts";
+import type { MemberRuntimeOptions } from "./runtime_options.ts";
+
+/** Until all members support binary RPC, requests go through the strategy. */
+export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeOptions): MemberRpc {
+  const { clock, logger } = runtime;
+  return new MemberRpc({
+    transport: runtime.protocols.transport("rpc"),
+    addr: options.addr,
+    clock: runtime.strategy.turns ?? clock,
+    defer: options.defer,
+    timeoutMs: 2 * runtime.strategy.leaseMs,
+    faults: options.faults,
+    onError: (error, peer) =>
+      logger.error("a member's message could not be handled", { peer, error }),
+    fallback: (addr, topic, question) =>
+      hasFeature(runtime.state, "binaryRpc")
+        ? undefined
+        : runtime.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
+  });
+}
+
+/** Serves jobs, queues and BullMQ, whose code is loaded on first use. */
+export function serveModules(context: StoreContext & DataContext): void {
+  // A partition's leader coordinates its locks and jobs, even if this process declares none.
+  context.rpc.respond(JOBS, async (request) => {
+    const { jobServiceOf } = await import("../jobs/engine/job_service.ts");
+    return await jobServiceOf(context).handle(request);
+  });
+  serveQueues(context);
+  serveBullmq(context);
+}
