@@ -5,6 +5,7 @@ import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harn
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { leaderOf, on, take } from "./_harness.ts";
+import { BullmqPartition } from "./core/partition.ts";
 import { QueueIndex } from "./core/queue_index.ts";
 
 const BUDGET = { maxDataBytes: MIB };
@@ -194,9 +195,19 @@ describe("a command of BullMQ that cannot succeed", needs("env", "read", "sys"),
     const { world, members } = await clusterOf("abc");
     await using bull = on(members[0]);
     const queue = bull.queue("q"), { add } = QueueIndex.prototype;
+    const { load } = BullmqPartition.prototype;
+    let loads = 0;
     QueueIndex.prototype.add = function (kind, name, entry) {
       add.call(this, kind, name, entry);
-      if (name === "bad") add.call(this, kind, name, entry);
+      if (name !== "bad") return;
+      // The first reload fails too.
+      if (loads++ === 0) {
+        BullmqPartition.prototype.load = () => {
+          BullmqPartition.prototype.load = load;
+          throw new TypeError("a bug");
+        };
+      }
+      add.call(this, kind, name, entry);
     };
     using _ = { [Symbol.dispose]: () => QueueIndex.prototype.add = add };
     const adds = await Promise.allSettled(
@@ -206,7 +217,10 @@ describe("a command of BullMQ that cannot succeed", needs("env", "read", "sys"),
     await world.advance(5_000);
     assertEquals((await queue.getWaiting()).map(({ id }) => id), ["a", "b"]);
     assertEquals(members.map(({ health }) => health.ready), [true, true, true]);
-    assertMatch(reasonsOf(leaderOf(members)), /a command of BullMQ failed/);
+    assertMatch(
+      reasonsOf(leaderOf(members)),
+      /a command of BullMQ failed.*loading BullMQ's jobs failed/,
+    );
   });
 
   it("shortens errors that exceed a command, so that the job fails instead of stalling", async () => {

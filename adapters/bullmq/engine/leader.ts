@@ -23,6 +23,7 @@ import type { Wait, Wakeup } from "./method.ts";
 import { Waiters } from "./waiters.ts";
 
 const RETRY_MS = 50;
+const FAILED_LOAD_PAUSE_MS = 5_000;
 const MAX_SINGLE_SENDERS = 1_024;
 
 interface Loaded {
@@ -97,9 +98,13 @@ export class BullmqLeader {
   readonly #isCurrent = (): boolean => !this.store.core.isClosed && !this.#closed.signal.aborted;
 
   #startLoad(): void {
-    this.#load().catch((error) => {
-      if (this.#isCurrent()) this.#context.tolerate("loading BullMQ's jobs", error);
-    });
+    const { clock, tolerate, fail } = this.#context;
+    this.#load().catch(async (error) => {
+      if (!this.#isCurrent()) return;
+      tolerate("loading BullMQ's jobs", error);
+      await pauseAtMost(clock, FAILED_LOAD_PAUSE_MS, this.#closed.signal);
+      if (this.#isCurrent()) this.#startLoad();
+    }).catch(fail);
   }
 
   /** Until this ends the partition refuses batches, so its committed entries show the end of its log. */
