@@ -119,6 +119,24 @@ describe("BullMQ within the memory budget", needs("env", "read", "sys"), () => {
   });
 });
 
+describe("a check for stalled jobs", needs("env", "read", "sys"), () => {
+  it("recovers more than one step holds, and reports each job once", async () => {
+    const { world, members: [a] } = await clusterOf("a", BUDGET);
+    await using bull = on(a);
+    const queue = bull.queue("q"),
+      worker = bull.manual("q", { lockDuration: 100, stalledInterval: 1_000 });
+    await queue.addBulk(jobs(8));
+    for (const _ of range(8)) await (await take(worker)).updateProgress("x".repeat(20_000));
+    const pages = [];
+    for (const _ of range(3)) {
+      pages.push(await worker.getBackend().moveStalledJobsToWait());
+      await world.advance(1_100);
+      if (pages.length === 2) assertEquals(await queue.getWaitingCount(), 8);
+    }
+    assertEquals(pages.map((ids) => ids.join("")), ["", "1234", "5678"]);
+  });
+});
+
 describe("a deploy above the memory budget", needs("env", "read", "sys"), () => {
   /** Members whose BullMQ partition has 200 % of their budget, as release 0.5.0 could leave it. */
   async function overfull(names) {

@@ -35,6 +35,8 @@ interface Finished {
 
 /** The methods of a backend by which workers take jobs and end their attempts. */
 export class BackendAttempts extends BackendReads {
+  readonly #furtherStalled: string[] = [];
+
   async moveToActive(token: string, name?: string): Promise<NextJob> {
     try {
       // As while it connects to Redis, a new worker leaves the jobs to those that were waiting.
@@ -120,16 +122,12 @@ export class BackendAttempts extends BackendReads {
     checked(result, { command: "retryJob", jobId, state: "active" });
   }
 
-  /** The leader returns after a page, and with nothing once the check is over. */
+  /** Returns the leader's first page at once, before its jobs run again. The next check reports the others. */
   async moveStalledJobsToWait(): Promise<string[]> {
-    const { maxStalledCount, stalledInterval } = this.opts;
-    const maxStalls = numberOf(maxStalledCount) ?? Number.MAX_SAFE_INTEGER;
-    for (const ids = new Set<string>();;) {
-      const { size } = ids;
-      const page = await this.call("recoverStalled", maxStalls, numberOf(stalledInterval) ?? 0);
-      for (const id of page) ids.add(id);
-      if (ids.size === size || this.closing) return [...ids];
-    }
+    const page = await this.#recoverStalled();
+    // After a failure, the next check finds the rest.
+    if (page.length > 0) this.#recoverFurtherStalled().catch(() => {});
+    return [...this.#furtherStalled.splice(0), ...page];
   }
 
   extendLock(jobId: string, token: string, duration: number): Promise<number> {
@@ -172,6 +170,19 @@ export class BackendAttempts extends BackendReads {
     }
     this.hasMissedJob = result?.hasMissed === true;
     return { result: await this.#nextJobOf(result), finishedOn: attempt.nowMs };
+  }
+
+  #recoverStalled(): Promise<string[]> {
+    const { maxStalledCount, stalledInterval } = this.opts;
+    const maxStalls = numberOf(maxStalledCount) ?? Number.MAX_SAFE_INTEGER;
+    return this.call("recoverStalled", maxStalls, numberOf(stalledInterval) ?? 0);
+  }
+
+  /** The leader responds with nothing once its check is over. */
+  async #recoverFurtherStalled(): Promise<void> {
+    for (let page; (page = await this.#recoverStalled()).length > 0;) {
+      this.#furtherStalled.push(...page);
+    }
   }
 
   #claim(token: string, name: string | undefined = this.opts.name): Claim {
