@@ -13,3 +13,8 @@ export function utf8Length(text: string): number {
   }
   return bytes;
 }
+
+/** An upper bound of {@link utf8Length} that is exact for ASCII, and far cheaper for other text. */
+export function maxUtf8Length(text: string): number {
+  return NOT_ASCII.test(text) ? 3 * text.length : text.length;
+}

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { utf8Length } from "../../../kit/pure/utf8_length.ts";
+import { maxUtf8Length } from "../../../kit/pure/utf8_length.ts";
 import { addJob, type NewJob } from "./add.ts";
 import { countChildren, type JobAddress, linkOf, reportToParent } from "./children.ts";
 import { type Claim, claim, type Claimed, isHeld, limitedMsOf } from "./claims.ts";
@@ -71,7 +71,7 @@ export function finish(
   if (!isKept) discard(job);
   else {
     job.fields[field] = stored;
-    queue.transaction.spend(utf8Length(stored));
+    queue.transaction.spend(maxUtf8Length(stored));
     job.fields.finishedOn = nowMs;
     if (state === "failed") job.fields.deferredFailure = undefined;
     queue.move(job, state, nowMs);
@@ -161,7 +161,7 @@ function countAttempt({ queue, fields }: Job, { failedReason, stacktrace }: Atte
   }
   if (failedReason !== undefined || stacktrace !== undefined) {
     queue.transaction.spend(
-      utf8Length(fields.failedReason ?? "") + utf8Length(fields.stacktrace ?? ""),
+      maxUtf8Length(fields.failedReason ?? "") + maxUtf8Length(fields.stacktrace ?? ""),
     );
   }
   return fields.attemptsMade = (fields.attemptsMade ?? 0) + 1;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { utf8Length } from "../../../kit/pure/utf8_length.ts";
+import { maxUtf8Length, utf8Length } from "../../../kit/pure/utf8_length.ts";
 import { link, linkOf, parentOf } from "./children.ts";
 import { FAILURE, type Failure } from "./failures.ts";
 import { isExhausted, storedJson } from "./memory.ts";
@@ -40,7 +40,7 @@ export function setProgress(queue: Queue, id: string, progress: string): Failure
     return FAILURE.full;
   }
   job.fields.progress = storedJson(queue.transaction.now.memory, progress, old);
-  queue.transaction.spend(utf8Length(job.fields.progress));
+  queue.transaction.spend(maxUtf8Length(job.fields.progress));
   queue.save(job);
   queue.events.emit("progress", "jobId", id, "data", progress);
   return null;

@@ -1,5 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
-import { utf8Length } from "../../../kit/pure/utf8_length.ts";
+import { maxUtf8Length, utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { Member } from "./ordered_set.ts";
 import type { Queue } from "./queue.ts";
 import type { QueueIndex } from "./queue_index.ts";
@@ -66,7 +66,7 @@ export class EventStream {
     }
     leader.lastOrder = Math.max(leader.lastOrder, this.#firstPending + this.#pending.length);
     const text = JSON.stringify([event, ...fields]);
-    this.#queue.transaction.spend(utf8Length(text));
+    this.#queue.transaction.spend(maxUtf8Length(text));
     this.#pending.push(text);
   }
 
@@ -156,7 +156,7 @@ export class EventStream {
     queue.index.add(KIND.events, name, entry);
     queue.put(KIND.events, name, encodeListed(entry));
     if (events.length === 0) return;
-    const bytes = ENTRY_OVERHEAD_BYTES + queue.bytesOf(name, text);
+    const bytes = ENTRY_OVERHEAD_BYTES + queue.bytesOf(name) + utf8Length(text);
     countEvents(queue.transaction.leader, queue.index, name, bytes);
   }
 

@@ -1,5 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
-import { utf8Length } from "../../../kit/pure/utf8_length.ts";
+import { maxUtf8Length } from "../../../kit/pure/utf8_length.ts";
 import { type Write, writeOf } from "../../../store/core/change.ts";
 import { EventStream } from "./event_stream.ts";
 import type { List, QueueIndex } from "./queue_index.ts";
@@ -44,7 +44,7 @@ export class Queue {
     this.name = name;
     this.index = index;
     this.transaction = transaction;
-    this.#keyBytes = WRITE_OVERHEAD_BYTES + utf8Length(name);
+    this.#keyBytes = WRITE_OVERHEAD_BYTES + maxUtf8Length(name);
   }
 
   /** BullMQ's metadata, such as `paused` and `concurrency`. */
@@ -63,7 +63,7 @@ export class Queue {
 
   /** An estimate of an entry's write. */
   bytesOf(name: string, text: string = ""): number {
-    return this.#keyBytes + utf8Length(name) + utf8Length(text);
+    return this.#keyBytes + maxUtf8Length(name) + maxUtf8Length(text);
   }
 
   read(kind: Kind, name: string): string | null {
