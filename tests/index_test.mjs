@@ -173,6 +173,7 @@ import "../kit/pure/ip_test.ts";
 import "../kit/pure/names_test.ts";
 import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
+import "../kit/pure/utf8_length_test.ts";
 import "../kit/runtime_version_test.ts";
 import "../kit/scheduling/clock_waits_test.ts";
 import "../kit/scheduling/next_turn_test.ts";
