@@ -7,6 +7,9 @@ import type { Usage } from "./usage.ts";
 const MIN_PACKED_WRITES = 256;
 const MAX_PACKED_WRITE_BYTES = 512;
 
+/** With appends of 1 MiB, any smaller change fits a message behind the others. */
+const LONE_CHANGE_FACTOR = 16;
+
 /** `writes` is JSON. */
 type Packed = Omit<Change, "writes"> & { readonly writes: string };
 
@@ -63,13 +66,13 @@ export class ChangeLog {
     return position >= this.#trimmedIndex;
   }
 
-  /** The changes after a position, until they exceed `maxBytes`. A larger one comes alone, as it may fill a message. */
+  /** The changes after a position, until they exceed `maxBytes`. A far larger one comes alone, as it may fill a message. */
   after(position: number, maxBytes: number): readonly Change[] {
     assert(this.reaches(position), "the requested changes are retained");
     const start = position - this.#trimmedIndex;
     let end = start;
     for (let bytes = 0; end < this.#sizes.size && bytes < maxBytes;) {
-      if (end > start && this.#sizes.at(end)! > maxBytes) break;
+      if (end > start && this.#sizes.at(end)! > LONE_CHANGE_FACTOR * maxBytes) break;
       bytes += this.#sizes.at(end++)!;
     }
     const changes = this.#changes.slice(start, end);

@@ -33,7 +33,7 @@ describe("the size of a change", () => {
 
   it("keeps a large one apart from those before it in an append", () => {
     const log = new ChangeLog(new Usage());
-    for (const [i, length] of [1, 1, 2_000, 1].entries()) {
+    for (const [i, length] of [1, 1, 16_000, 1].entries()) {
       log.put({ position: i + 1, epoch: 1, writes: [["k", "x".repeat(length)]] });
     }
     assertEquals([0, 2, 3].map((position) => log.after(position, 1_000).length), [2, 1, 1]);
