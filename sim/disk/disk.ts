@@ -294,12 +294,22 @@ export class SimDisk {
   }
 }
 
+/** The buffers that hold one file, followed by zeros. Without that room each append would copy its file. */
+const SPACIOUS = new WeakSet<ArrayBufferLike>();
+
 /** Writes bytes at an offset, in place unless the file has to grow. */
 function written(file: Uint8Array, offset: number, bytes: Uint8Array): Uint8Array {
   let all = file;
-  if (offset + bytes.length > file.length) {
-    all = new Uint8Array(offset + bytes.length);
-    all.set(file);
+  const end = offset + bytes.length;
+  if (end > file.length) {
+    const hasRoom = SPACIOUS.has(file.buffer) && end <= file.buffer.byteLength;
+    all = new Uint8Array(
+      hasRoom ? file.buffer : new ArrayBuffer(Math.max(end, 2 * file.length)),
+      0,
+      end,
+    );
+    if (!hasRoom) all.set(file);
+    SPACIOUS.add(all.buffer);
   }
   all.set(bytes, offset);
   return all;
