@@ -14,6 +14,9 @@ import { withThread } from "../../cluster/thread/join.ts";
 
 preloadRuntime(runtimeModule);
 
+/** Keeps the log of a replay readable when handlers fail with long errors. */
+const MAX_STACK_LENGTH = 2_000;
+
 /** Options of {@link memberIn}. */
 export interface MemberInOptions {
   readonly slot: Slot;
@@ -51,9 +54,12 @@ export function memberIn(
     simulatedHost: () => place,
   });
   const write = (level: string) => (message: string, fields?: object) => {
-    if (level === "debug" || !world.logs) return;
     const error = (fields as { error?: Error } | undefined)?.error;
-    world.log(`  ${name} ${level}: ${message} ${error?.stack ?? ""}`);
+    if (level === "error") {
+      for (const one of world.workloads) one.loggedError?.(process(), message, error);
+    }
+    if (level === "debug" || !world.logs) return;
+    world.log(`  ${name} ${level}: ${message} ${error?.stack?.slice(0, MAX_STACK_LENGTH) ?? ""}`);
   };
   const options = {
     name,

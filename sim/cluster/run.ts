@@ -73,13 +73,19 @@ async function finish(world: ClusterWorld, workload: Workload): Promise<void> {
   let end: { readonly violation: string | undefined } | undefined;
   Promise.resolve(workload.finish()).catch((error) => `the final checks failed: ${error}`)
     .then((violation) => end = { violation });
-  if (!await until(world, () => end !== undefined)) throw new Error("the final checks timed out");
+  if (!await until(world, () => end !== undefined, workload.finishMs)) {
+    throw new Error("the final checks timed out");
+  }
   if (end!.violation !== undefined) throw new Error(end!.violation);
 }
 
-/** Advances time until a condition holds. Returns `false` after `RECOVERY_MS`. */
-async function until({ time }: ClusterWorld, holds: () => boolean): Promise<boolean> {
-  for (const endMs = time.nowMs + RECOVERY_MS; time.nowMs < endMs; await time.advance(250)) {
+/** Advances time until a condition holds. Returns `false` after `timeoutMs`. */
+async function until(
+  { time }: ClusterWorld,
+  holds: () => boolean,
+  timeoutMs = RECOVERY_MS,
+): Promise<boolean> {
+  for (const endMs = time.nowMs + timeoutMs; time.nowMs < endMs; await time.advance(250)) {
     if (holds()) return true;
   }
   return false;

@@ -27,6 +27,8 @@ export interface Workload {
   expectsRefusal?(process: Process, error: unknown): boolean;
   /** A member observed a state. */
   committed?(state: State, process: Process): void;
+  /** A member logged an error. */
+  loggedError?(process: Process, message: string, error: unknown): void;
   /** A process was killed. */
   killed?(process: Process): void;
   /** Called after every instant, so it must be cheap. */
@@ -37,6 +39,8 @@ export interface Workload {
   unsettled?(): string | undefined;
   /** Runs the final checks on a healthy cluster, while virtual time advances. */
   finish?(): Promise<string | undefined> | string | undefined;
+  /** The deadline of `finish`, in virtual milliseconds. @default {60000} */
+  readonly finishMs?: number;
 }
 
 /** Workloads, and the bugs that they must find. Leaderships, states and events are checked in every scenario. */

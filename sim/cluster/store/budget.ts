@@ -2,6 +2,7 @@ import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { queue } from "../../../messaging/mod.ts";
 import { exclusive } from "../../../objects/mod.ts";
+import type { Replicas } from "../../../store/server/replicas.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import {
@@ -27,8 +28,12 @@ const SKEW_MS = 2_000;
 const valueOf = (key: string) => key.padEnd(VALUE_BYTES, ".");
 const keptOn = ({ cluster }: Process) => cluster.store<string>("kept");
 const cacheOn = ({ cluster }: Process) => cluster.store<string>("cache", { evict: "lru" });
-const replicasOf = (process: Process) => runtimeOf(process)!.data.replicas;
-const isFull = (error: unknown) => (error as { readonly reason?: string })?.reason === "full";
+
+/** The replicas of a member that has started. */
+export const replicasOf = (process: Process): Replicas => runtimeOf(process)!.data.replicas;
+/** Whether a write was refused for lack of memory. */
+export const isFull = (error: unknown): boolean =>
+  (error as { readonly reason?: string })?.reason === "full";
 
 /** Fills the members' memory budgets. Memory stays bounded, and only caches and expired entries are lost. */
 export class Budget implements Workload {
@@ -219,7 +224,7 @@ async function checkReserve(processes: readonly Process[]): Promise<string | und
 }
 
 /** The largest share of its budget that any member uses. */
-function fullestOf(processes: readonly Process[]): number {
+export function fullestOf(processes: readonly Process[]): number {
   return Math.max(
     ...processes.map(replicasOf).map(({ usage, maxBytes }) => usage.pinnedBytes / maxBytes),
   );
