@@ -22,7 +22,12 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
 
 /** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
 export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  bounds: { "events-unbounded": 5, "large-frame-refused": 76, "retention-needs-finish": 6 },
+  bounds: {
+    "errors-kept-in-full": 6,
+    "events-unbounded": 5,
+    "large-frame-refused": 76,
+    "retention-needs-finish": 6,
+  },
   members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
   network: {
     "backoff-too-long": 9203239,
