@@ -197,8 +197,8 @@ export class BackendAttempts extends BackendReads {
       max: numberOf(limiter?.max),
       durationMs: numberOf(limiter?.duration),
       retention: {
-        completed: retentionOf(undefined, removeOnComplete),
-        failed: retentionOf(undefined, removeOnFail),
+        completed: removeOnComplete === undefined ? undefined : retentionOf(removeOnComplete, null),
+        failed: removeOnFail === undefined ? undefined : retentionOf(removeOnFail, null),
       },
     };
   }
