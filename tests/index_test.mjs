@@ -218,6 +218,7 @@ import "../messaging/queue/core/commands_test.ts";
 import "../messaging/queue/core/controls_test.ts";
 import "../messaging/queue/core/isolation_test.ts";
 import "../messaging/queue/core/key_line_test.ts";
+import "../messaging/queue/core/oversized_test.ts";
 import "../messaging/queue/core/partition_queues_test.ts";
 import "../messaging/queue/core/room_test.ts";
 import "../messaging/queue/core/suspects_test.ts";

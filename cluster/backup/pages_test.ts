@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { inflateRawSync } from "node:zlib";
+import { groupOf } from "../../store/core/keys.ts";
 import { Replica } from "../../store/core/replica.ts";
 import { Usage } from "../../store/core/usage.ts";
 import { pagesOf } from "./pages.ts";
@@ -28,5 +29,14 @@ describe("the pages of a backup", () => {
     assert(String(frames.sort()) === String(all.map((entry) => JSON.stringify([entry]))));
     assertEquals(pages.reduce((sum, page) => sum + (page.isContinued ? 0 : page.entries), 0), 3);
     assert(pages.some(({ isContinued }) => isContinued));
+  });
+
+  it("carry the largest token of their entries, and the last one says so", () => {
+    const { entries } = new Replica(true, new Usage(), () => 7);
+    for (const token of [3, 9, 5]) {
+      entries.apply(`${groupOf("jobs")}job ${token}`, `{"token":${token}}`, 1);
+    }
+    const pages = [...pagesOf(entries.openView())];
+    assertEquals([Math.max(...pages.map(({ token }) => token)), pages.at(-1).isLast], [9, true]);
   });
 });

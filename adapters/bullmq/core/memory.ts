@@ -5,7 +5,7 @@
  */
 import { MAX_SHARE, RESERVE_SHARE } from "../../../store/core/reserve.ts";
 
-/** Ends a text that was shortened, and stands for one that was dropped. */
+/** Ends a shortened string, and stands for a dropped one. */
 export const SHORTENED = "[shortened: memory budget full]";
 /** The JSON that replaces a result or a progress. */
 const NOT_STORED = '"[not stored: memory budget full]"';

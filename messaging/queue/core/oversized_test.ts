@@ -1,0 +1,19 @@
+// @ts-nocheck: test code
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { abortedResultOf, smallerReports } from "./oversized.ts";
+
+describe("a queue's command that is too large", () => {
+  it("has a result that says that it changed nothing", () => {
+    const commands = [{ type: "claim" }, { type: "expire" }, { type: "addBatch", names: ["a"] }];
+    assertEquals(commands.map(abortedResultOf), [[[], [0, 0]], false, ["full"]]);
+  });
+
+  it("repeats a report once with a shorter text, and a release never", () => {
+    for (const outcome of ["done", "failed"]) {
+      const shorter = smallerReports([["task", 1, outcome, "long"]]);
+      assertEquals([shorter.map((one) => one[2]), smallerReports(shorter)], [[outcome], []]);
+    }
+    assertEquals(smallerReports([["task", 1, "released"]]), []);
+  });
+});
