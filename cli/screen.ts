@@ -5,6 +5,7 @@
  */
 import {
   contactOf,
+  describeHeld,
   findingsOf,
   progressOf,
   roleOf,
@@ -74,13 +75,14 @@ function members(status: Status): readonly string[] {
   );
 }
 
-function moves({ moves, rebalance, pausedForMs }: Status): readonly string[] {
+function moves({ moves, rebalance, pausedForMs, held }: Status): readonly string[] {
   const rows = moves.slice(0, MAX_MOVES)
     .map((move) => [move.partition, move.from ?? "new replica", move.to, progressOf(move)]);
   return [
     ...pausedForMs === undefined
       ? []
       : [`Rebalancing is paused for ${duration(pausedForMs)} more.`],
+    ...describeHeld(held).map((line) => printable(line)),
     ...rebalance === undefined
       ? []
       : [`Rebalancing: ${rebalance.done} of ${rebalance.total} done.`],

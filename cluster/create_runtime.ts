@@ -88,6 +88,7 @@ export function createRuntime(
     announce: (profile) => runtime.propose({ type: "update", name, profile }),
   });
   const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);
+  const establishedMs = clock.now() + rest.probationMs;
   const runtime: MemberRuntime = new MemberRuntime({
     options: options(),
     name,
@@ -124,7 +125,11 @@ export function createRuntime(
           newTransport: () =>
             memberTransport(http2(rest.tls && { tls: rest.tls }), options(), clock),
         }),
-        profile: () => ({ ...profileOf(options(), addr, false), ...persistence.profile }),
+        profile: () => ({
+          ...profileOf(options(), addr, false),
+          ...persistence.profile,
+          ...(clock.now() < establishedMs && { onProbation: true }),
+        }),
         seeds: simulatedHost?.seeds ?? seeds,
       }),
     applyAssignment: async (partition, call) => {

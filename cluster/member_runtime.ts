@@ -130,6 +130,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       changed: (state) => runStep(() => this.#changed(state), this.fail),
       sessionChanged: () => runStep(() => this.#sessionChanged(), this.fail),
       unreachable: () => this.monitor.unreachable,
+      fullMembers: () => this.data.budget.fullMembers,
       suspect: (member) => this.monitor.suspect(member),
       fault: () => application?.fault,
       isOverloaded: () => this.pacer.hasBacklog,

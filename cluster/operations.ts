@@ -6,6 +6,7 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import { isMoving, Rebalancer } from "../coordination/core/replicas/rebalancer.ts";
 import { canHostReplicas } from "../coordination/core/replicas/planning.ts";
+import { awaitsAbsentDisk } from "../coordination/core/replicas/recovery.ts";
 import {
   memberNamed,
   nameOf,
@@ -153,9 +154,9 @@ export async function awaitLeaders(runtime: Engine, signal?: AbortSignal): Promi
       const { members, partitions } = state;
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
       const anyHolds = members.some(canHostReplicas);
-      return partitions.length > 0 && partitions.every(({ leader, inSync, lagging }) => {
+      return partitions.length > 0 && partitions.every(({ leader, inSync, lagging }, id) => {
         const holders = [...inSync, ...lagging];
-        return leader !== undefined ||
+        return leader !== undefined || awaitsAbsentDisk(state, id) ||
           !(holders.length === 0 ? anyHolds : holders.some(({ member }) => live.has(member)));
       });
     },

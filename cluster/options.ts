@@ -63,6 +63,12 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly rebalanceDelayMs?: number;
   /**
+   * How long this member runs before it counts as established. Until then, rebalancing keeps a replica of each partition on an
+   * established member, so a release that crashes soon after its start loses no data. 0 turns this off; not with `gossip()`.
+   * 0 to 86,400,000 ms. @default {600000}
+   */
+  readonly probationMs?: number;
+  /**
    * The memory budget of this member's replicas, in bytes, from 65,536. When it is used up, caches are evicted, and then writes that add
    * data fail with `full`. The default is a quarter of the heap limit or of the container's memory, whichever is less.
    */
@@ -118,6 +124,7 @@ export const MEMBER_OPTIONS: { readonly [Option in keyof Required<ClusterOptions
   minReplicas: true,
   evictAfterMs: true,
   rebalanceDelayMs: true,
+  probationMs: true,
   maxDataBytes: true,
   maxProtocol: true,
   drainTimeoutMs: true,
@@ -210,6 +217,10 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (rebalanceDelayMs !== 0 && backend.hasConsensus === false) {
     fail("rebalanceDelayMs", "must be 0 with gossip(), which rebalances at once", rebalanceDelayMs);
   }
+  const { probationMs = backend.hasConsensus === false ? 0 : 600_000 } = options;
+  if (probationMs !== 0 && backend.hasConsensus === false) {
+    fail("probationMs", "must be 0 with gossip(), which keeps no extra replicas", probationMs);
+  }
   if (
     backend.persists &&
     !hasFeature({ level: options.maxProtocol ?? MAX_PROTOCOL }, "databasePersistence")
@@ -253,6 +264,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       ? undefined
       : integer("maxDataBytes", options.maxDataBytes, 65_536, Number.MAX_SAFE_INTEGER),
     rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
+    probationMs: integer("probationMs", probationMs, 0, 86_400_000),
     maxProtocol: integer("maxProtocol", options.maxProtocol ?? MAX_PROTOCOL, 1, MAX_PROTOCOL),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
     hooks,

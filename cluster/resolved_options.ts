@@ -38,6 +38,7 @@ export interface ResolvedOptions {
   readonly minReplicas: number;
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs: number;
+  readonly probationMs: number;
   readonly maxDataBytes: number | undefined;
   readonly maxProtocol: number;
   readonly drainTimeoutMs: number;

@@ -25,6 +25,7 @@ export interface MemberRuntimeOptions extends Environment {
       | "changed"
       | "sessionChanged"
       | "unreachable"
+      | "fullMembers"
       | "suspect"
       | "fault"
       | "isOverloaded"

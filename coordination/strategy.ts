@@ -59,6 +59,8 @@ export interface StrategyOptions extends Environment, Faults {
   readonly hasSlowHops?: boolean;
   /** The live members that do not respond to this one. */
   readonly unreachable?: () => readonly MemberId[];
+  /** The members whose memory budget is full. */
+  readonly fullMembers?: () => readonly MemberId[];
   /** Makes a member count as unreachable unless it responds to a large probe. */
   readonly suspect?: (member: MemberId) => void;
   /** Handles another member's {@link Strategy.request}. */

@@ -103,11 +103,19 @@ export interface MoveStatus {
   readonly progress?: number | undefined;
 }
 
+/** An extra replica that an established member keeps while the partition's other members are on probation. */
+export interface HeldReplica {
+  readonly partition: number;
+  readonly member: string;
+}
+
 /** What `GET /plan` answers. */
 export interface Planned {
   readonly moves: readonly MoveStatus[];
   /** Replicas of drained members that are dropped because every other member has one. */
   readonly dropped: readonly { readonly partition: number; readonly from: string }[];
+  /** The replicas that are held now, and that the change would not release. Absent if there are none. */
+  readonly held?: readonly HeldReplica[] | undefined;
 }
 
 /** A journal entry. */
@@ -147,6 +155,8 @@ export interface Status {
   readonly rebalance?: { readonly done: number; readonly total: number } | undefined;
   /** The remaining pause in rebalancing. Repairs continue. */
   readonly pausedForMs?: number | undefined;
+  /** Absent if no replica is held. */
+  readonly held?: readonly HeldReplica[] | undefined;
   /** The latest last. */
   readonly events: readonly EventStatus[];
   /** What the application keeps. Not for a `Node`, with `gossip()`, or below protocol level 2. */

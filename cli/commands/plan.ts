@@ -1,3 +1,4 @@
+import { describeHeld } from "../../dashboard/core/reading.ts";
 import { counted } from "../../dashboard/core/words.ts";
 import type { Planned } from "../../dashboard/status.ts";
 import { compareNumbered } from "../../kit/pure/names.ts";
@@ -5,7 +6,7 @@ import { listed } from "../../kit/pure/words.ts";
 import type { Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
-import { print, printJson, table } from "../terminal.ts";
+import { print, printable, printJson, table } from "../terminal.ts";
 
 /** `plan`: the member's own planner answers. */
 export async function plan(invocation: Invocation): Promise<Outcome> {
@@ -14,16 +15,19 @@ export async function plan(invocation: Invocation): Promise<Outcome> {
     ["drain", "add"].flatMap((option) => invocation.all(option).map((name) => [option, name])),
   );
   await remote.clusterStatus();
-  const { moves, dropped } = await remote.read(`/plan?${query}`) as unknown as Planned;
-  if (invocation.has("json")) printJson({ moves, dropped });
-  else if (moves.length + dropped.length === 0) print(["Nothing would move."]);
-  else print(linesOf({ moves, dropped }));
+  const { moves, dropped, held } = await remote.read(`/plan?${query}`) as unknown as Planned;
+  if (invocation.has("json")) printJson({ moves, dropped, held });
+  else {print([
+      ...linesOf({ moves, dropped }),
+      ...describeHeld(held).map((line) => printable(line)),
+    ]);}
   return "done";
 }
 
 /** One row per source and target. */
 function linesOf({ moves, dropped }: Planned): readonly string[] {
   const all = [...moves, ...dropped.map((copy) => ({ ...copy, to: "(dropped)" }))];
+  if (all.length === 0) return ["Nothing would move."];
   const rows = [...Map.groupBy(all, ({ from, to }) => `${from}\n${to}`)]
     .sort(([a], [b]) => compareNumbered(a, b)).map(([, same]) => {
       const ids = same.map(({ partition }) => partition).sort((a, b) => a - b).map(String);

@@ -9,7 +9,7 @@ import type { Faults } from "../../kit/faults.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { Pauses } from "../../kit/scheduling/clock_waits.ts";
 import { type Command, type Outcome, outdated } from "../core/commands.ts";
-import { partitionsInRecovery } from "../core/replicas/rebalancer.ts";
+import { partitionsInRecovery } from "../core/replicas/recovery.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
 import { isControllerRequest } from "./request_validation.ts";
@@ -56,6 +56,7 @@ export interface ControllerOptions {
   readonly leaseMs: number;
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs?: number | undefined;
+  readonly fullMembers?: (() => readonly MemberId[]) | undefined;
   /** Caps protocol upgrades, for the sake of members that are about to join. */
   readonly maxLevel?: () => number;
   readonly logger: Logger;
@@ -319,6 +320,7 @@ export class Controller {
         this.#dirty = false;
         const term = this.#term;
         if (term === undefined) return;
+        term.setFull(this.#options.fullMembers?.() ?? []);
         const command = term.next(
           state(),
           clock.now(),

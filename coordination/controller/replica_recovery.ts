@@ -4,7 +4,7 @@
  * @module
  */
 import type { PartitionChange } from "../core/commands.ts";
-import { partitionsInRecovery } from "../core/replicas/rebalancer.ts";
+import { absentDisks, awaitedMembers, partitionsInRecovery } from "../core/replicas/recovery.ts";
 import type { MemberId, State } from "../core/state.ts";
 import type { ReplicaQuery, ReplicaReport } from "./replica_query.ts";
 
@@ -14,17 +14,18 @@ export type QueryReplicas = (addr: string, request: ReplicaQuery) => Promise<unk
 /**
  * Queries all members for their replicas of the partitions in recovery.
  *
- * @returns The changes to commit. Empty while a member is down, since it may have the newest
- * replica: recovery continues when it returns or is evicted.
+ * @returns The changes to commit. Empty while a member is down and not known to be gone, since it
+ * may have the newest replica: recovery continues when it returns or is evicted.
  */
 export async function recoverReplicas(
   state: State,
   ask: QueryReplicas,
 ): Promise<readonly PartitionChange[]> {
   const partitions = partitionsInRecovery(state);
-  const { members, version, rebootstrapped } = state;
+  const { version, rebootstrapped } = state;
   if (partitions.length === 0 || rebootstrapped === true) return [];
-  if (members.some(({ session }) => session === undefined)) return [];
+  if (awaitedMembers(state).length > 0) return [];
+  const members = state.members.filter(({ session }) => session !== undefined);
   const request: ReplicaQuery = { type: "replicas", partitions, epoch: version };
   const responses = await Promise.all(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
@@ -41,6 +42,13 @@ export async function recoverReplicas(
     // An outdated replica never continues a partition that can be loaded.
     if (persistedGeneration !== undefined && !copies.some(isKnown)) {
       return { partition, expectedVersion, recovered: true, inSync: [], lagging: [] };
+    }
+    const absent = absentDisks(state, partition);
+    if (absent.length > 0 && !copies.some(isKnown)) {
+      // The partition waits, and its record shows for whom.
+      return absent.length === inSync.length
+        ? []
+        : { partition, expectedVersion, inSync: absent, replicaLost: true };
     }
     if (newest === undefined) {
       return { partition, expectedVersion, recovered: true, empty: true, lost: true };

@@ -56,6 +56,8 @@ const isProfile = shape({
   leaseMs: optional(within(1, 60_000)),
   protocols: isProtocolRange,
   persists: optional((value) => value === true),
+  onProbation: optional(isFlag),
+  isGone: absent,
   session: absent,
   quarantine: absent,
 });

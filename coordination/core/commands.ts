@@ -118,7 +118,8 @@ export interface BeginStore {
 export interface Update {
   readonly type: "update";
   readonly name: string;
-  readonly profile: Partial<Profile>;
+  /** Every release copies these fields to the member's record, also those that it does not know. */
+  readonly profile: Partial<Profile> & { readonly isGone?: true };
 }
 
 /** Starts the handoff of a member's replicas, or only of its leaderships. */

@@ -9,10 +9,10 @@ import type { Command, End } from "./commands.ts";
 import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
+import { isEvictable } from "./replicas/recovery.ts";
 import type { ReplicaRetention } from "./replicas/replica_retention.ts";
 import { ExpiryTracker } from "./sessions/session_expiry.ts";
 import {
-  hasOnlyDurableReplica,
   incarnationOf,
   type MemberId,
   memberNamed,
@@ -50,7 +50,7 @@ interface Requester {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
-  readonly profile: Pick<Profile, "protocols" | "persists" | "leaseMs">;
+  readonly profile: Pick<Profile, "protocols" | "persists" | "leaseMs" | "onProbation">;
 }
 
 /** A request to renew a session. */
@@ -76,6 +76,8 @@ export class ControllerTerm {
   readonly #departed = new Set<string>();
   /** Until when each process that has announced its exit gets no session, as a renewal may still be in flight. */
   readonly #exited = new Map<string, number>();
+  /** The records that still show a probation whose end a renewal has announced. */
+  readonly #established = new WeakSet<MemberRecord>();
 
   constructor(
     state: State,
@@ -106,6 +108,11 @@ export class ControllerTerm {
     return this.#rebalancer.retention;
   }
 
+  /** Takes the members whose memory budget is full. */
+  setFull(members: readonly MemberId[]): void {
+    this.#rebalancer.setFull(members);
+  }
+
   /** Records a renewal. @returns The response, unless a session must be opened first. */
   renewed(
     state: State,
@@ -126,6 +133,7 @@ export class ControllerTerm {
       return this.#nameConflict(record, requester.processId, nowMs);
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
+    if (record.onProbation && !requester.profile.onProbation) this.#established.add(record);
     const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
     if (!this.#sessions.renew(record.session.number, nowMs)) return { type: "wait" };
     assert(!this.#sessions.hasExpired(record.session.number), "an expired session gets no lease");
@@ -200,13 +208,18 @@ export class ControllerTerm {
     if (state.cluster === "") return undefined;
     this.#extensions.prune(state);
     const live = new Map<number, MemberRecord>();
-    const down: MemberId[] = [];
+    const down: MemberRecord[] = [];
     for (const member of state.members) {
       if (member.session !== undefined) live.set(member.session.number, member);
-      else if (!hasOnlyDurableReplica(state, member.id)) down.push(member.id);
+      else if (isEvictable(state, member)) down.push(member);
     }
     const [session] = this.#sessions.tick(live.keys(), nowMs, (one) => live.get(one)!.leaseMs);
-    const [gone = replacedMember(state)] = this.#down.tick(down, nowMs);
+    // While old leases run out, a member that was given up can still return.
+    const known = state.rebootstrapped ? undefined : down.find(({ isGone }) => isGone)?.id;
+    const [gone = known ?? replacedMember(state)] = this.#down.tick(
+      down.map(({ id }) => id),
+      nowMs,
+    );
     const revoked = this.#expiredRevocation(state, nowMs);
     if (session !== undefined) {
       assert(
@@ -223,6 +236,8 @@ export class ControllerTerm {
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
     if (isPersistenceDue(state)) return { type: "persist" };
+    const name = state.members.find((member) => this.#established.has(member))?.name;
+    if (name !== undefined) return { type: "update", name, profile: { onProbation: false } };
     return (hasFeature(state, "quarantines") ? this.#quarantines.next(state, nowMs) : undefined) ??
       this.#rebalancer.next(state, nowMs, wallMs);
   }

@@ -38,6 +38,8 @@ export interface Profile {
   readonly protocols?: ProtocolRange;
   /** Whether it can persist data in the database. */
   readonly persists?: true;
+  /** Whether its process has run for less than `probationMs`. Otherwise the member is established. */
+  readonly onProbation?: boolean;
 }
 
 /** A session makes a member live and eligible to lead. */
@@ -65,6 +67,8 @@ export interface MemberRecord extends Profile {
   readonly lastSeenMs?: number;
   /** While it is down: which process had the last session. */
   readonly lastProcessId?: string;
+  /** While it is down: a re-bootstrap has proved its process gone, or `recover()` has given it up. */
+  readonly isGone?: true;
   /** How long it was offline before this session, if it has returned. */
   readonly offlineMs?: number;
   /** No member of this name has had a session yet, so the application does not see it. */

@@ -12,7 +12,7 @@ import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
 import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
 import { type Hello, readHello } from "../core/bootstrap/hello.ts";
-import type { MemberRecord } from "../core/state.ts";
+import type { MemberId, MemberRecord } from "../core/state.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
@@ -32,7 +32,8 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly members: () => readonly MemberRecord[];
   readonly join: (addrs: readonly string[]) => void;
   readonly observeHello: (hello: Hello) => void;
-  readonly bootstrap: () => void;
+  /** Called with the members of a lost cluster that are proved gone. */
+  readonly bootstrap: (gone: readonly MemberId[]) => void;
   readonly advanceIncarnation: (incarnation: number) => void;
   readonly evicted: (cluster: string) => void;
   /** Called with the address of a member that is in contact with this cluster's leader. */
@@ -112,6 +113,12 @@ export class BootstrapDriver {
     return this.#bootstrap.responses(-Infinity);
   }
 
+  /** The members that `recover()` would continue without. */
+  get givenUp(): readonly MemberId[] {
+    const now = this.#options.clock.now();
+    return [...this.#bootstrap.absentVoters(now), ...this.#bootstrap.provedGone(now)];
+  }
+
   get candidates(): readonly Candidate[] {
     return this.#candidates.list(this.#options.clock.now());
   }
@@ -179,6 +186,7 @@ export class BootstrapDriver {
       memberAddrs: new Set(
         this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
       ),
+      members: members.map(({ id, addr }) => [id, addr]),
       probesSeeds: live.findIndex(({ name }) => name === hello.name) < MAX_PROBERS,
     };
   }
@@ -221,7 +229,7 @@ export class BootstrapDriver {
           this.#options.join(effect.addrs);
           break;
         case "bootstrap":
-          this.#options.bootstrap();
+          this.#options.bootstrap(this.#bootstrap.provedGone(now));
           break;
         case "outlive":
           this.#options.advanceIncarnation(effect.incarnation);

@@ -4,7 +4,7 @@ import { nameOf } from "../core/state.ts";
 
 /** Its process may well run, so advising `recover()` could split the cluster. */
 const SLOW =
-  "may be overloaded, paused or unreachable: check its load and the network, and for a host that is permanently lost, see ClusterNoMajority in the runbook";
+  "may be overloaded, paused or unreachable: check its load and the network, and if its host is permanently lost, take it out of discovery (for a pod that stays Terminating: kubectl delete pod NAME --force) and see ClusterNoMajority in the runbook";
 
 /**
  * Cause and remedy of a blocked start, in one line.

@@ -38,6 +38,8 @@ export interface RaftGroupOptions {
   readonly isResumed: boolean;
   /** At a bootstrap: the protocol level that the waiting peers support. */
   readonly peerLevel: number | undefined;
+  /** At a re-bootstrap: the members that it does not wait for. */
+  readonly gone: readonly MemberId[];
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
   readonly strategyOptions: StrategyOptions & { readonly turns: Clock };
@@ -149,6 +151,7 @@ export class RaftGroup {
       leaseMs,
       evictAfterMs,
       rebalanceDelayMs,
+      fullMembers: strategyOptions.fullMembers,
       logger,
       fail: strategyOptions.fail,
       queryReplicas,
@@ -278,7 +281,7 @@ export class RaftGroup {
 async function completeBootstrap(
   node: RaftNode<Outcome>,
   machine: ClusterStateMachine,
-  { cluster, member, isResumed, strategyOptions }: RaftGroupOptions,
+  { cluster, member, isResumed, gone, strategyOptions }: RaftGroupOptions,
 ): Promise<void> {
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   if (machine.state.cluster !== cluster) {
@@ -287,6 +290,9 @@ async function completeBootstrap(
     await node.propose(
       encodeCommand({ type: "bootstrap", cluster, baseVersion, partitions, hash }),
     );
+    for (const { name } of machine.state.members.filter(({ id }) => gone.includes(id))) {
+      await node.propose(encodeCommand({ type: "update", name, profile: { isGone: true } }));
+    }
   }
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
@@ -317,9 +323,7 @@ export async function forceSoleVoter(
     logger: { ...logger, warn: logger.debug }, // its warnings are for manual recovery
   });
   logger.warn(
-    "re-bootstrapping without the lost majority: data that only those members had is lost",
-    {
-      cluster: before.cluster,
-    },
+    "re-bootstrapping without the missing majority: each partition continues from its newest remaining replica",
+    { cluster: before.cluster },
   );
 }

@@ -123,8 +123,9 @@ export class RaftIdentity {
    * Bootstraps a one-member cluster, or re-bootstraps from the local state.
    *
    * @param peerLevel The protocol level that the waiting peers support.
+   * @param gone The members that a re-bootstrap does not wait for.
    */
-  async bootstrap(peerLevel: number): Promise<void> {
+  async bootstrap(peerLevel: number, gone: readonly MemberId[]): Promise<void> {
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
     const former = this.#former;
@@ -141,7 +142,7 @@ export class RaftIdentity {
       // Save the new id first: after a crash, this member must not be sole voter under the old one.
       await stores.save({ ...this.#identity, cluster: next, raftId: id });
       await forceSoleVoter({ cluster, id, addr: profile().addr }, stores.reopen(), logger);
-      await this.#open(next, { id, peerLevel });
+      await this.#open(next, { id, peerLevel, gone });
     }
     const group = this.#group!;
     await group.bootstrap();
@@ -203,8 +204,8 @@ export class RaftIdentity {
 
   async #open(
     cluster: string,
-    { bootstraps = false, isResumed = false, id, peerLevel }: Partial<
-      Pick<RaftGroupOptions, "bootstraps" | "isResumed" | "id" | "peerLevel">
+    { bootstraps = false, isResumed = false, id, peerLevel, gone = [] }: Partial<
+      Pick<RaftGroupOptions, "bootstraps" | "isResumed" | "id" | "peerLevel" | "gone">
     >,
   ): Promise<void> {
     const { stores, profile, leaseMs, groupChanged, led, logger } = this.#options;
@@ -222,6 +223,7 @@ export class RaftIdentity {
       bootstraps,
       isResumed,
       peerLevel,
+      gone,
       snapshotEntries: this.#options.snapshotEntries,
       leaseMs,
       queryReplicas: this.#options.queryReplicas,

@@ -136,7 +136,7 @@ export class RaftStrategy implements Strategy {
       members: () => this.#identity.state.members,
       join: (addrs) => void this.#session.transition(() => this.#session.join(addrs)),
       observeHello: (hello) => this.#identity.group?.observeHello(hello),
-      bootstrap: () => void this.#session.transition(() => this.#bootstrap()),
+      bootstrap: (gone) => void this.#session.transition(() => this.#bootstrap(gone)),
       advanceIncarnation: (incarnation) =>
         void this.#session.transition(() => this.#identity.advanceIncarnation(incarnation)),
       evicted: (cluster) => void this.#session.transition(() => this.#identity.forget(cluster)),
@@ -301,7 +301,7 @@ export class RaftStrategy implements Strategy {
 
   async recover(): Promise<void> {
     await this.#loaded.promise.catch(() => {});
-    if (!this.hasQuorum && !this.#closed) await this.#bootstrap();
+    if (!this.hasQuorum && !this.#closed) await this.#bootstrap(this.#bootstrapDriver.givenUp);
   }
 
   abandon(): void {
@@ -365,8 +365,8 @@ export class RaftStrategy implements Strategy {
     };
   }
 
-  async #bootstrap(): Promise<void> {
-    await this.#identity.bootstrap(commonLevel(this.#bootstrapDriver.answering));
+  async #bootstrap(gone: readonly MemberId[]): Promise<void> {
+    await this.#identity.bootstrap(commonLevel(this.#bootstrapDriver.answering), gone);
     await this.#session.renewOnce(this.#identity.group!);
     this.#session.renew();
     this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap

@@ -107,7 +107,8 @@ export class VoterReconciler {
     if (status.role !== "leader") return;
     const raftPeers = this.#raftPeers();
     const own = raftPeers.find(({ id }) => id === status.id);
-    const others = raftPeers.filter(({ id, votes, stays }) => id !== status.id && votes && stays);
+    const others = raftPeers.filter(({ id, votes, stays }) => id !== status.id && votes && stays)
+      .sort((a, b) => +a.onProbation - +b.onProbation);
     // Only to a member that stays: leaving members would pass leadership around forever.
     const successor = others.find(({ ready }) => ready) ?? others[0];
     if (own?.leaving && successor !== undefined) return await node.transferLeadership(successor.id);
@@ -160,6 +161,7 @@ export class VoterReconciler {
         leaving: record?.leaving !== undefined,
         gone: record === undefined,
         zone: record?.zone,
+        onProbation: record?.onProbation === true,
       };
     });
   }

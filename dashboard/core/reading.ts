@@ -108,3 +108,12 @@ export function conditionsOf(status: Status): readonly Condition[] {
     return isReplicated(partition) ? "whole" : "short";
   });
 }
+
+/** A sentence for each member that holds replicas back. */
+export function describeHeld(held: Status["held"] = []): readonly string[] {
+  return [...Map.groupBy(held, ({ member }) => member)].map(([member, replicas]) => {
+    const ids = listed(replicas.map(({ partition }) => String(partition)), ", ");
+    const noun = replicas.length === 1 ? "partition" : "partitions";
+    return `${member} holds an extra replica of ${noun} ${ids} while new members are on probation.`;
+  });
+}

@@ -3,20 +3,21 @@
  *
  * @module
  */
-import { progressOf, toneOf } from "../core/reading.ts";
+import { describeHeld, progressOf, toneOf } from "../core/reading.ts";
 import { counted, duration } from "../core/words.ts";
 import type { MoveStatus, Status } from "../status.ts";
 import { type Markup, markup, time } from "./markup.ts";
 
 /** The moves in progress. */
-export function moves({ moves, rebalance, pausedForMs }: Status): Markup {
+export function moves({ moves, rebalance, pausedForMs, held }: Status): Markup {
   const count = rebalance &&
     markup`<small>${rebalance.done} of ${counted(rebalance.total, "replica")} done</small>`;
   const whole = rebalance &&
     markup`<progress aria-label="All replicas" max="${rebalance.total}" value="${rebalance.done}"></progress>`;
   const pause = pausedForMs !== undefined &&
     markup`<p class="warn">Paused for ${duration(pausedForMs)} more, except for repairs.</p>`;
-  return markup`<div class="head"><h2>Moves</h2>${count}</div><div>${whole}${pause}</div>
+  const holds = describeHeld(held).map((text) => markup`<p class="plain">${text}</p>`);
+  return markup`<div class="head"><h2>Moves</h2>${count}</div><div>${whole}${pause}${holds}</div>
 ${list("Moves under way", moves.map(move), "Nothing is moving.")}`;
 }
 

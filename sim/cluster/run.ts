@@ -25,7 +25,7 @@ export interface ClusterRunOptions {
   readonly scenario?: Scenario;
   /** Receives the run's log. */
   readonly log?: (atMs: number, text: string) => void;
-  /** Duration of the fault phase, in virtual milliseconds. @default {12000} */
+  /** Duration of the fault phase, in virtual milliseconds. @default {the scenario's} */
   readonly faultsMs?: number;
 }
 
@@ -35,7 +35,7 @@ const RECOVERY_MS = 60_000;
 /** Runs one seed. */
 export async function runCluster(
   seed: number,
-  { log, scenario = members, faultsMs = 12_000 }: ClusterRunOptions = {},
+  { log, scenario = members, faultsMs = scenario.faultsMs ?? 12_000 }: ClusterRunOptions = {},
 ): Promise<ClusterRunResult> {
   const world = new ClusterWorld(seed, scenario, log);
   let violation: string | undefined;

@@ -49,6 +49,8 @@ export interface Scenario {
   workloads(world: ClusterWorld): readonly Workload[];
   /** The fraction of seeds in which members have disks. @default {0.35} */
   readonly diskChance?: number;
+  /** The duration of the random faults, in virtual milliseconds. @default {12000} */
+  readonly faultsMs?: number;
   /** Creates the coordination strategy of one process. @default {Raft} */
   strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy | undefined;
   /** Paths in patches are relative to the repository's root. */

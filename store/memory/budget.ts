@@ -73,12 +73,14 @@ export class MemoryBudget {
     return this.#own;
   }
 
+  /** The members whose last report says that their budget is full, this one included. */
+  get fullMembers(): readonly MemberId[] {
+    return [...this.pressures].flatMap(([id, { full }]) => full.includes(ALL_DATA) ? id : []);
+  }
+
   /** Whether another member's last report says that its budget is full. */
   get hasFullPeer(): boolean {
-    const { member } = this.#context.local;
-    return this.pressures.entries().some(([id, { full }]) =>
-      id !== member && full.includes(ALL_DATA)
-    );
+    return this.fullMembers.some((id) => id !== this.#context.local.member);
   }
 
   /** What an operator should know, with the remedy. */

@@ -7,6 +7,7 @@ import type { Context } from "hono";
 import type { MoveStatus, Planned } from "../../../dashboard/status.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
 import { shown } from "../../../kit/pure/words.ts";
+import { heldReplicasOf } from "../../../coordination/core/replicas/probation.ts";
 import { Rebalancer } from "../../../coordination/core/replicas/rebalancer.ts";
 import {
   memberId,
@@ -50,7 +51,8 @@ export class Plans {
         c.req.queries("add") ?? [],
       );
       const moves = reporter.hasConsensus ? plannedMoves(state) : computedMoves(state);
-      return c.json({ moves, dropped: droppedOf(state, moves) });
+      const held = heldReplicasOf(state);
+      return c.json({ moves, dropped: droppedOf(state, moves), ...(held.length > 0 && { held }) });
     } catch (error) {
       if (error instanceof RangeError) return c.json({ error: error.message }, 400);
       throw error;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { heldReplicasOf } from "../../../coordination/core/replicas/probation.ts";
 import type {
   MemberState,
   MemberStatus,
@@ -29,7 +30,7 @@ export interface Observations {
 type Moves = Pick<Status, "moves" | "rebalance">;
 type Tables =
   & Moves
-  & Pick<Status, "hash" | "wantedReplicas" | "members" | "partitions" | "pausedForMs">;
+  & Pick<Status, "hash" | "wantedReplicas" | "members" | "partitions" | "pausedForMs" | "held">;
 
 /** Builds the status tables from a state and the members' reports. */
 export function tablesOf(state: State, found: Observations): Tables {
@@ -46,6 +47,7 @@ export function tablesOf(state: State, found: Observations): Tables {
   });
   const holders = state.members.filter(({ weight, isNew }) => weight > 0 && !isNew);
   const pausedForMs = Math.round((state.pausedUntilMs ?? 0) - found.atMs);
+  const held = heldReplicasOf(state);
   return {
     hash: state.hash || undefined,
     wantedReplicas: Math.min(
@@ -56,6 +58,7 @@ export function tablesOf(state: State, found: Observations): Tables {
     partitions,
     ...movesOf(state, found.round),
     pausedForMs: pausedForMs > 0 ? pausedForMs : undefined,
+    held: held.length > 0 ? held : undefined,
   };
 }
 

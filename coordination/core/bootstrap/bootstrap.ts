@@ -17,6 +17,7 @@ import {
 } from "./contract.ts";
 import {
   DiscoveryHistory,
+  goneBy,
   incarnationToExceed,
   isBefore,
   isLost,
@@ -25,7 +26,7 @@ import {
   withQuorum,
 } from "./evidence.ts";
 import { belongsTo, type Hello, isAfter } from "./hello.ts";
-import { memberId } from "../state.ts";
+import { type MemberId, memberId } from "../state.ts";
 
 /** With more addresses than this, probes from all to all would keep an overloaded cluster from recovering. */
 const MAX_FULL_PROBE = 16;
@@ -155,7 +156,7 @@ export class Bootstrap {
       nowMs + BOOTSTRAP_TIMES.roundMs,
       nowMs < earliestMs ? earliestMs : Infinity,
     );
-    const { hello, memberAddrs, probesSeeds } = this.#local;
+    const { hello, memberAddrs, members = [], probesSeeds } = this.#local;
     const works = hello.cluster?.hasLeader === true;
     const addrs = works
       ? probesSeeds ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
@@ -163,6 +164,8 @@ export class Bootstrap {
         ...new Set([
           ...this.#relevantAddrs(nowMs),
           ...votersOf(hello.cluster).map(([, addr]) => addr),
+          // A recovery need not wait for a learner that refuses the connection.
+          ...members.length > MAX_FULL_PROBE ? [] : members.map(([, addr]) => addr),
         ]),
       ];
     this.#rounds.set(++this.#round, nowMs);
@@ -318,6 +321,34 @@ export class Bootstrap {
     return this.#replies.get(addr)?.refused === true;
   }
 
+  /** The members whose processes are proved to have ended. With persistence, they could still return. */
+  provedGone(nowMs: number): readonly MemberId[] {
+    const { hello, members = [] } = this.#local;
+    if (hello.disk) return [];
+    const isGone = goneBy(this.#currentHellos(nowMs), (addr) => this.#isVacant(addr, nowMs));
+    return members.filter(isGone).map(([id]) => id);
+  }
+
+  /** The voters that are not in contact with this member, which `recover()` gives up. */
+  absentVoters(nowMs: number): readonly MemberId[] {
+    const here = this.#currentHellos(nowMs).map(({ name, incarnation }) =>
+      memberId(name, incarnation)
+    );
+    return votersOf(this.#local.hello.cluster).map(([id]) => id).filter((id) => !here.includes(id));
+  }
+
+  #currentHellos(nowMs: number): readonly Hello[] {
+    return [
+      this.hello(nowMs),
+      ...this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs),
+      ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
+    ];
+  }
+
+  #isVacant(addr: string, nowMs: number): boolean {
+    return this.hasRefused(addr) || this.#listing.lacks(addr, nowMs);
+  }
+
   #waitingFor(id: string, hellos: readonly Hello[]): readonly WaitReason[] {
     return [waitingFor(id, [this.#local.hello, ...hellos])];
   }
@@ -326,7 +357,7 @@ export class Bootstrap {
     return isLost(
       id,
       [{ ...this.#local.hello, probers: [] }, ...hellos],
-      (addr) => this.#replies.get(addr)?.refused === true || this.#listing.lacks(addr, nowMs),
+      (addr) => this.#isVacant(addr, nowMs),
     );
   }
 }

@@ -21,6 +21,8 @@ export interface LocalStatus {
   readonly hello: Omit<Hello, "probers" | "seeds" | "isRequesterMember">;
   /** Addresses of its cluster's members, which need no probes while it has a leader. */
   readonly memberAddrs: ReadonlySet<string>;
+  /** All members of its cluster, with their addresses. */
+  readonly members?: ClusterSummary["voters"];
   /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
   readonly probesSeeds: boolean;
 }

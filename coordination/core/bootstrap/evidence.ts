@@ -56,6 +56,28 @@ export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReas
 }
 
 /**
+ * Tests whether a member's process is proved to have ended.
+ *
+ * @param isVacant Whether an address is proved to have no member.
+ */
+export function goneBy(
+  hellos: readonly Omit<Hello, "seeds">[],
+  isVacant: (addr: string) => boolean,
+): (member: readonly [id: MemberId, addr: string]) => boolean {
+  const here = hellos.map(({ name, incarnation }) => memberId(name, incarnation));
+  const incarnations = new Map<string, number>();
+  for (const member of [...here, ...hellos.flatMap(({ probers }) => probers.map(([one]) => one))]) {
+    const name = nameOf(member);
+    incarnations.set(name, Math.max(incarnations.get(name) ?? 0, incarnationOf(member)));
+  }
+  // A port at which another member answers is as good as closed.
+  return ([member, addr]) =>
+    (incarnations.get(nameOf(member)) ?? 0) > incarnationOf(member) ||
+    (!here.includes(member) &&
+      (isVacant(addr) || hellos.some((one) => one.addr === addr)));
+}
+
+/**
  * Whether so many voters lost their state that the quorum is permanently lost. This cannot be
  * proved with persistence.
  *
@@ -70,16 +92,7 @@ export function isLost(
   const latest = newest(id, hellos)?.cluster;
   if (latest === undefined || hellos.some(({ disk }) => disk)) return false;
   const here = hellos.map(({ name, incarnation }) => memberId(name, incarnation));
-  const incarnations = new Map<string, number>();
-  for (const member of [...here, ...hellos.flatMap(({ probers }) => probers.map(([one]) => one))]) {
-    const name = nameOf(member);
-    incarnations.set(name, Math.max(incarnations.get(name) ?? 0, incarnationOf(member)));
-  }
-  // A port at which another member answers is as good as closed.
-  const isGone = ([member, addr]: readonly [MemberId, string]) =>
-    (incarnations.get(nameOf(member)) ?? 0) > incarnationOf(member) ||
-    (!here.includes(member) &&
-      (isVacant(addr) || hellos.some((one) => one.addr === addr)));
+  const isGone = goneBy(hellos, isVacant);
   const lacksQuorum = (known: ClusterSummary) => {
     const outgoing = known.outgoing ?? [];
     if (outgoing.length > 0 && outgoing.filter(isGone).length >= outgoing.length / 2) return true;

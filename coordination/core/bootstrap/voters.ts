@@ -1,5 +1,6 @@
 /**
- * Chooses 1, 3 or 5 Raft voters, spread over zones. All other members are learners.
+ * Chooses 1, 3 or 5 Raft voters, spread over zones. Established members keep a majority of the votes
+ * where there are enough of them. All other members are learners.
  *
  * @module
  */
@@ -17,6 +18,7 @@ export interface RaftPeer {
   /** Whether it was evicted or replaced by a new incarnation. */
   readonly gone: boolean;
   readonly zone: string | undefined;
+  readonly onProbation: boolean;
 }
 
 /** One atomic configuration change. */
@@ -49,7 +51,7 @@ export function nextVoterChange(
   leader: string,
 ): VoterChange | undefined {
   return removeDeparting(raftPeers, leader) ?? addVoters(raftPeers) ?? shrinkVoters(raftPeers) ??
-    spreadOverZones(raftPeers, leader);
+    preferEstablished(raftPeers, leader) ?? spreadOverZones(raftPeers, leader);
 }
 
 /** Removes departed learners, and demotes voters that are leaving. */
@@ -108,21 +110,44 @@ function shrinkVoters(raftPeers: readonly RaftPeer[]): VoterChange | undefined {
     : undefined;
 }
 
+/** The established voters' lead over those on probation. */
+function establishedLead(raftPeers: readonly RaftPeer[]): number {
+  return raftPeers.filter(({ votes }) => votes)
+    .reduce((lead, { onProbation }) => lead + (onProbation ? -1 : 1), 0);
+}
+
+/** Moves a vote to an established member while a crash of all new members would cost the majority. */
+function preferEstablished(
+  raftPeers: readonly RaftPeer[],
+  leader: string,
+): VoterChange | undefined {
+  if (establishedLead(raftPeers) > 0) return undefined;
+  const counts = votesByZone(raftPeers);
+  const spare = spares(raftPeers).find(({ onProbation }) => !onProbation);
+  const [voter] = raftPeers.filter(({ id, votes, onProbation }) =>
+    votes && onProbation && id !== leader
+  )
+    .sort((a, b) => counts(b) - counts(a));
+  return spare && voter && { promote: [spare.id], demote: [voter.id], remove: [] };
+}
+
 /** Moves a vote to a zone that has at least two fewer. */
 function spreadOverZones(raftPeers: readonly RaftPeer[], leader: string): VoterChange | undefined {
   const counts = votesByZone(raftPeers);
   const spare = spares(raftPeers)[0];
   if (spare === undefined) return undefined;
+  const keepsEstablished = spare.onProbation && establishedLead(raftPeers) <= 2;
   const crowded = raftPeers.filter(({ votes, id }) => votes && id !== leader)
+    .filter(({ onProbation }) => onProbation || !keepsEstablished)
     .find((peer) => counts(peer) - counts(spare) >= 2);
   return crowded && { promote: [spare.id], demote: [crowded.id], remove: [] };
 }
 
-/** Learners that can be promoted, those in zones with the fewest voters first. */
+/** Learners that can be promoted, first by the voters in their zones, then the established ones. */
 function spares(raftPeers: readonly RaftPeer[]): readonly RaftPeer[] {
   const counts = votesByZone(raftPeers);
   return raftPeers.filter(({ votes, stays, ready, gone }) => !votes && stays && ready && !gone)
-    .sort((a, b) => counts(a) - counts(b));
+    .sort((a, b) => counts(a) - counts(b) || +a.onProbation - +b.onProbation);
 }
 
 /** Counts the voters in a peer's zone. A member without a zone is its own zone. */

@@ -31,6 +31,16 @@ export function canHostReplicas(member: MemberRecord): boolean {
     quarantine === undefined;
 }
 
+/** Whether a member can be assigned replicas, and has passed its probation. */
+export function isEstablishedHost(member: MemberRecord): boolean {
+  return !member.onProbation && canHostReplicas(member);
+}
+
+/** The largest `replicas` of any member. */
+export function replicationFactor({ members }: State): number {
+  return Math.max(1, ...members.map(({ replicas }) => replicas));
+}
+
 /** Whether the same members hold the same shares. */
 export function samePlacementInputs(
   a: readonly MemberRecord[],
@@ -72,8 +82,21 @@ function replicaSetOf(
   };
 }
 
+/**
+ * A member without a disk that fails during its probation is unlikely to return with its replicas. It
+ * loses its share at once, provided that the established members can hold all replicas.
+ */
+function withoutFailedProbation({ members }: State, replicas: number): readonly MemberRecord[] {
+  if (members.filter(isEstablishedHost).length < replicas) return members;
+  return members.map((member) =>
+    member.onProbation && member.session === undefined && member.disk === undefined
+      ? { ...member, weight: 0 }
+      : member
+  );
+}
+
 export function planOf(state: State): Plan {
-  const replicas = Math.max(1, ...state.members.map((member) => member.replicas));
+  const replicas = replicationFactor(state);
   const minReplicas = Math.min(
     replicas,
     Math.max(1, ...state.members.map((member) => member.minReplicas)),
@@ -81,7 +104,7 @@ export function planOf(state: State): Plan {
   const hosts = state.members.filter(canHostReplicas);
   const eligible = new Set(hosts.map(({ id }) => id));
   const planned = plan({
-    members: placementMembers(state.members),
+    members: placementMembers(withoutFailedProbation(state, replicas)),
     partitions: state.partitions.length,
     replicas,
     minReplicas,

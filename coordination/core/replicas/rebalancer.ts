@@ -18,6 +18,7 @@ import {
   samePlacementInputs,
 } from "./planning.ts";
 import { levelOf } from "../levels.ts";
+import { heldReplicas } from "./probation.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
 import type { MemberId, MemberRecord, Move, Replica, State } from "../state.ts";
 import { TransferWindow } from "./transfer_window.ts";
@@ -37,6 +38,7 @@ export class Rebalancer {
   #pausedUntilMs: number | undefined;
   #members: readonly MemberRecord[] = [];
   #changedMs = -Infinity;
+  #full: readonly MemberId[] = [];
   /** The last input that needed no command. */
   #idle: { readonly state: State; readonly mayBalance: boolean } | undefined;
   #plan: { readonly state: State; readonly value: Plan } | undefined;
@@ -64,6 +66,12 @@ export class Rebalancer {
   /** Takes a round trip, which may allow more transfers. */
   pinged(name: string, roundTripMs: number): void {
     if (this.#window.pinged(name, roundTripMs)) this.#idle = undefined;
+  }
+
+  /** Takes the members whose memory budget is full. */
+  setFull(members: readonly MemberId[]): void {
+    if (members.join() !== this.#full.join()) this.#idle = undefined;
+    this.#full = members;
   }
 
   /** New leaders for the partitions of an ending session. */
@@ -225,7 +233,9 @@ export class Rebalancer {
       change(partition, { lagging: [...lagging, ids.get(to)!] });
     }
     const removals = new Map<number, MemberId>();
-    for (const { partition, member } of surplus) {
+    const held = new Set(heldReplicas(state, surplus, this.#full));
+    const unwanted = surplus.filter((replica) => !held.has(replica));
+    for (const { partition, member } of unwanted) {
       const record = state.partitions[partition]!;
       const isAwaited = ({ member: id }: Replica) =>
         id !== ids.get(member) && members.get(id)!.quarantine === undefined;
@@ -265,7 +275,7 @@ export class Rebalancer {
         ...(fresh.length > 0 && { moves: fresh }),
       };
     }
-    const idle = transfers.length === 0 && surplus.length === 0 &&
+    const idle = transfers.length === 0 && unwanted.length === 0 &&
       state.partitions.every(({ lagging, nextLeader }) =>
         lagging.length === 0 && nextLeader === undefined
       );
@@ -315,16 +325,6 @@ function requestHandoffs(
         change(partition, { next: wanted });
       }
     },
-  );
-}
-
-/** Partitions with store data whose in-sync set is unknown. */
-export function partitionsInRecovery({ partitions }: State): readonly number[] {
-  return partitions.flatMap(({ storeGeneration, recovering, inSync, persistedGeneration }, id) =>
-    storeGeneration !== undefined &&
-      (recovering === true || (inSync.length === 0 && persistedGeneration === undefined))
-      ? [id]
-      : []
   );
 }
 
