@@ -88,12 +88,13 @@ export class StoreCalls<V> {
     return this.#context;
   }
 
-  /** The member's wall clock, which is virtual with `memory()`. */
+  /** The time by which entries expire, which is virtual with `memory()`. */
   wallMs(): number {
-    return this.#context?.wallMs() ?? Date.now();
+    const context = this.#context;
+    return context === undefined ? Date.now() : context.wallMs() - context.data.clockSkewMs;
   }
 
-  /** Converts a time of the member's clock for a library, which compares it with `Date.now()`. */
+  /** Converts an entry's expiry for a library, which compares it with `Date.now()`. */
   onSystemClock(time: Date): Date {
     const beforeMs = Date.now();
     const wallMs = this.wallMs();

@@ -5,6 +5,7 @@ import { rateLimit } from "express-rate-limit";
 import { Hono } from "hono";
 import { rateLimiter } from "hono-rate-limiter";
 import { describe, it } from "node:test";
+import { Machines } from "../cluster/acceptance/_harness.ts";
 import { Cluster } from "../cluster/mod.ts";
 import { range } from "../store/_harness.ts";
 import { needs } from "../tests/_needs.ts";
@@ -31,6 +32,29 @@ function initialized(member, options, limit = 1) {
   store.init({ windowMs, limit });
   return store;
 }
+
+describe("rateLimitStore on a member with a wrong clock", () => {
+  for (const [byMs, weight] of [[3_600_000, 1], [-3_600_000, 0]]) {
+    it(`ends windows on time at ${byMs} ms and weight ${weight}`, async () => {
+      const world = await Machines.with("ab");
+      const { cluster: c, sim, started } = world.start("c", { weight });
+      sim.setWall(byMs);
+      await world.time.during(started);
+      const stores = [0, 0.5].map((tolerance) => initialized(c, { tolerance }, 100));
+      await world.time.during(stores[0].increment("first"));
+      for (let round = 0; round < 2; round++) {
+        await world.advance(windowMs + 2_000);
+        const hits = stores.flatMap((store) =>
+          range(12).map(async (key) => {
+            const { totalHits, resetTime } = await store.increment(key);
+            return [totalHits, Math.round((resetTime - Date.now()) / windowMs)];
+          })
+        );
+        assertEquals(await world.time.during(Promise.all(hits)), hits.map(() => [1, 1]));
+      }
+    });
+  }
+});
 
 describe("rateLimitStore with the libraries", needs("net", "env", "read"), () => {
   it("lets exactly the limit pass each of two stacked Express limiters", async () => {

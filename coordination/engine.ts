@@ -44,6 +44,8 @@ export interface Engine extends
   readonly data: {
     /** The protocol level of the data plane. */
     readonly level: number;
+    /** How far `wallMs` is ahead of the time by which entries expire; 0 unless the clock is wrong. */
+    readonly clockSkewMs: number;
     /** Whether a partition that this member leads refuses more data of objects. */
     isFull(partition: number): boolean;
   };

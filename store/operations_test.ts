@@ -1,8 +1,8 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
-import { isThreaded } from "../tests/support/mode.ts";
+import { Machines } from "../cluster/acceptance/_harness.ts";
 import { clusterOf, range, usageOf } from "./_harness.ts";
 import { StoreClient } from "./client/client.ts";
 import { operation } from "./core/operation.ts";
@@ -48,22 +48,40 @@ describe("expiry", () => {
     }
   });
 
-  it("is suspended on a leader whose clock jumps, and health says so", async () => {
-    const { world, members } = await clusterOf("abc");
-    const leader = members.find((member) => member.isLeader("k"));
-    const [store, runtime] = [leader.store("s"), runtimeOf(leader)];
-    const { wallMs } = runtime;
-    await store.set("k", 1, { ttlMs: 60_000 });
-    runtime.wallMs = () => wallMs() + 3_600_000;
-    assertEquals(await store.get("k"), 1);
-    await store.touch("k", { ttlMs: 1_000 });
-    await world.advance(5_000);
-    assertEquals([await store.get("k"), leader.health.status], [1, "degraded"]);
-    assertMatch(leader.health.reasons.join(), /3600 s ahead/);
-    runtime.wallMs = wallMs;
-    if (isThreaded()) await world.advance(50); // until health is mirrored
-    assertEquals([await store.get("k"), leader.health.status], [undefined, "healthy"]);
-  });
+  for (const [byMs, text] of [[3_600_000, "3600 s ahead of"], [-8_000, "8 s behind"]]) {
+    it(`follows the majority on a leader whose clock jumps ${text} it, and all members say so`, async () => {
+      const world = await Machines.with("abc");
+      const members = [..."abc"].map((name) => world.of(name).cluster);
+      const leader = members.find((member) => member.isLeader("k"));
+      const [store, { sim }] = [leader.store("s"), world.of(leader.self.name)];
+      const run = (call) => world.time.during(call);
+      const reads = async () => [
+        await store.get("k", { from: "nearest" }),
+        (await Array.fromAsync(store.entries()))[0]?.[1],
+        await store.get("k"),
+      ];
+      const reasons = () => members.map(({ health }) => health.reasons.join());
+      await run(store.set("k", 1, { ttlMs: 60_000 }));
+      sim.setWall(byMs);
+      await run(store.touch("k", { ttlMs: 1_000 }));
+      assert(leader.isLeader("k"));
+      await world.advance(990);
+      assertEquals(await run(reads()), [1, 1, 1]);
+      await world.advance(20);
+      assertEquals(await run(reads()), [undefined, undefined, undefined]);
+      await run(store.set("k", "unread", { ttlMs: 1_000 }));
+      await world.advance(5_000);
+      assertEquals(members.map((member) => usageOf(member).entryBytes), [0, 0, 0]);
+      const reason = `the clock of ${leader.self.name} is ${text} most members': synchronize it`;
+      assertEquals(reasons(), [reason, reason, reason]);
+      const metrics = await (await leader.metricsRoutes().request("/metrics")).text();
+      const [, seconds] = /^clusterkit_clock_skew_seconds\S* (.*)/m.exec(metrics);
+      assertEquals(Math.round(seconds), byMs / 1_000);
+      sim.setWall(-byMs);
+      await world.advance(6_000);
+      assertEquals(reasons(), ["", "", ""]);
+    });
+  }
 
   it("is protected from a jump soon after a peer's clock could not be read", async () => {
     const { world, members } = await clusterOf("abc");

@@ -67,6 +67,7 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ],
   ClusterStoreNearlyFull: ['store_bytes{store="carts"}', "900000+0x20"],
   ClusterMemoryNearlyFull: ["data_pinned_bytes", "1e12+0x20"],
+  ClusterClockSkew: ["clock_skew_seconds", "-8+0x20", "0+0x20"],
   ClusterJobFailing: ['job_runs_total{name="report",outcome="failed"}', "0+0x15 1+0x5"],
   ClusterJobMissed: ['job_runs_total{name="report",outcome="missed"}', "0+0x15 1+0x5"],
   ClusterJobOverdue: ['job_overdue_seconds{name="report"}', "0+60x20"],

@@ -155,7 +155,7 @@ export class LocalLimiter {
 
   #count(key: string, nowMs: number, wallMs: number, isAtLimit: boolean): LocalHit | undefined {
     this.#cancelSweep ??= this.#scheduleSweep();
-    return this.#counts.hit(key, nowMs, wallMs, isAtLimit);
+    return this.#counts.hit(key, nowMs, wallMs - this.#engine.data.clockSkewMs, isAtLimit);
   }
 
   #nowMs(wallMs: number = this.#engine.wallMs()): number {

@@ -148,6 +148,7 @@ export class ShareHolder {
     const { state: { members, version }, local: { session } } = engine;
     const sessions = members.flatMap((member) => member.session?.number ?? []);
     if (session === undefined || !sessions.includes(session)) return undefined;
-    return { excess, retentionMs, wallMs: engine.wallMs(), sessions, version, session };
+    const wallMs = engine.wallMs() - engine.data.clockSkewMs;
+    return { excess, retentionMs, wallMs, sessions, version, session };
   }
 }

@@ -105,6 +105,15 @@ describe("backup() and restore()", () => {
     assertEquals(numbers, range(200).map((i) => Math.max(0, numbers[0] - i)));
   });
 
+  it("keep unexpired entries on a member whose clock is ahead", async () => {
+    const { members: [a] } = await clusterOf("a");
+    await a.store("s").set("k", 1, { ttlMs: 600_000 });
+    const { members: [x, y] } = await clusterOf("xyz");
+    runtimeOf(x).wallMs = () => runtimeOf(y).wallMs() + 3_600_000;
+    await x.restore(streamOf(await bytesOf(a.backup())));
+    assertEquals(await y.store("s").get("k"), 1);
+  });
+
   it("refuse a cluster with data, without interrupting it", async () => {
     const bytes = await backupOf(1);
     const { members: [x] } = await clusterOf("x");

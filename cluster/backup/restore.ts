@@ -71,6 +71,7 @@ export class Restore {
     const first = await frames.next();
     if (first.value?.type !== "policies") throw damaged("a frame is missing");
     // So does a cluster that has data, unless it arrives just now.
+    this.#context.data.expiryClock.check(); // so that expired entries need not be loaded
     if (this.#context.state.restore === undefined) await this.#assertEmpty(undefined, signal);
     await this.#begin();
     try {
@@ -188,10 +189,10 @@ export class Restore {
   }
 
   async #load(entries: readonly BackupEntry[], signal: AbortSignal | undefined): Promise<void> {
-    const { state: { partitions, hash }, wallMs } = this.#context;
+    const { state: { partitions, hash }, data } = this.#context;
     const partitionOf = partitioner(partitions.length, hash as "xxh64");
-    const nowMs = wallMs();
-    const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > nowMs);
+    const { expiryMs } = data.expiryClock.now(false);
+    const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > expiryMs);
     const groups = Map.groupBy(live, ([key]) => partitionOf(checkedPlacementKey(key)));
     const outcomes = await Promise.all([...groups].map(async ([partition, group]) => {
       for (const entries of batchesOf(group)) {

@@ -48,6 +48,7 @@ export interface EngineStatus {
   /** The value of `COUNTER.lapses` for the leases in this batch and later ones. */
   readonly lapses: number;
   readonly level: number;
+  readonly clockSkewMs: number;
   readonly health: ClusterHealth;
   readonly startedMembers: readonly MemberId[];
   readonly servesCalls: boolean;

@@ -164,6 +164,17 @@ groups:
           description: >-
             At the limit writes that add data fail. Delete data, add members or raise maxDataBytes.
 
+      - alert: ClusterClockSkew
+        expr: |
+          abs(clusterkit_clock_skew_seconds) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from most members' by {{ $value | humanizeDuration }}."
+          description: >-
+            Its jobs and alarms run early or late. Synchronize the clock of its machine.
+
       - alert: ClusterJobFailing
         expr: |
           increase(max by (job, name, outcome) (clusterkit_job_runs_total{outcome=~"failed|lost"})[15m:1m]) > 0

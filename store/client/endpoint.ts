@@ -290,7 +290,7 @@ export class StoreEndpoint {
     settings: ReadSettings,
     nowMs: number,
   ): Value | undefined {
-    const { requests, data, wallMs } = this.#context;
+    const { requests, data } = this.#context;
     const isNearest = settings.from === "nearest";
     const value = isNearest
       ? requests.ownWrites.readable(partition)?.entries.get(key)
@@ -299,7 +299,8 @@ export class StoreEndpoint {
     if (value === ABSENT) return settings.awaitsPendingWrites ? undefined : value;
     if (store !== this.#lastStore) this.#lastNamespace = storeNamespace(this.#lastStore = store);
     if (data.replicas.usage.isEvictable(this.#lastNamespace)) data.evictor.noteRead(partition, key);
-    const isExpired = isNearest && value.expiresAtMs < Infinity && value.expiresAtMs <= wallMs();
+    const isExpired = isNearest && value.expiresAtMs < Infinity &&
+      value.expiresAtMs <= data.expiryClock.wallMs;
     return isExpired ? ABSENT : value;
   }
 }

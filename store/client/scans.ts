@@ -121,7 +121,7 @@ export async function* localEntries(
   led: boolean,
   signal: Signal,
 ): AsyncGenerator<Entry> {
-  const { state, data, requests, leaderships, wallMs, clock } = context;
+  const { state, data, requests, leaderships, clock } = context;
   const poll = async (partition: number, find: () => Replica | undefined) => {
     const isLoading = () => data.database?.loader.epochOf(partition) !== undefined;
     const isExpected = () =>
@@ -156,7 +156,8 @@ export async function* localEntries(
         const pendingIndex = led ? data.leading(partition)?.core.tail.pendingIndex(key) ?? 0 : 0;
         const settled = () => (find()?.log.commitIndex ?? -1) >= pendingIndex ? find() : undefined;
         const value = (settled() ?? await poll(partition, settled))?.entries.peek(key);
-        if (typeof value?.text === "string" && value.expiresAtMs > wallMs()) {
+        if (typeof value?.text !== "string") continue;
+        if (value.expiresAtMs === Infinity || value.expiresAtMs > data.expiryClock.wallMs) {
           yield [key, value.text];
         }
       }

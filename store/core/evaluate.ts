@@ -20,7 +20,7 @@ export interface Now {
   readonly monotonicMs: number;
   /** Stamps expiry times. */
   readonly wallMs: number;
-  /** Entries expire up to this wall time; `-Infinity` while expiry is suspended. */
+  /** Entries expire up to this wall time; `-Infinity` until the clock has been checked. */
   readonly expiryMs: number;
 }
 

@@ -39,7 +39,6 @@ export function evaluateCount(
     !(Math.abs(Number(old.text) + hits) <= Number.MAX_SAFE_INTEGER)
   ) return { writes: [], result: null };
   const [namedMs, isProposed] = name;
-  // While expiry is suspended, an entry outlasts its window.
   const isOpen = old.text !== null && old.expiresAtMs > wallMs;
   if (!isOpen && !isProposed) return { writes: [], result: "null" };
   const endMs = isOpen ? old.expiresAtMs : newWindowEndMs(namedMs, windowMs, wallMs);

@@ -7,7 +7,7 @@
 import { peersV1 } from "../../compat/store/peers.ts";
 import type { ReplicaQuery, ReplicaReport } from "../../coordination/controller/replica_query.ts";
 import { hasFeature, levelFor } from "../../coordination/core/features.ts";
-import type { State } from "../../coordination/core/state.ts";
+import { nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
@@ -71,6 +71,8 @@ export class DataPlane implements LeadersHost, RouterHost {
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
   level: number = 1;
   isBusy: boolean = false;
+  /** {@link ExpiryClock.skewMs} at the last heartbeat. */
+  clockSkewMs: number = 0;
   /** By namespace. Each is called when {@link leaderOf} has changed, or a request needs its procedure. */
   readonly procedureLoaders: Map<string, (partition: number, isCalled: boolean) => void> =
     new Map();
@@ -83,6 +85,7 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly #checkHealth: () => void;
   #commitSum = 0;
   #wasHealthy = true;
+  #hasSentTtl = false;
   #isMeasureDue = false;
   #isClosed = false;
   #cancelHeartbeat: (() => void) | undefined;
@@ -144,10 +147,6 @@ export class DataPlane implements LeadersHost, RouterHost {
 
   /** Why the member is degraded. */
   get healthReasons(): readonly string[] {
-    const skewS = Math.round(this.expiryClock.skewMs / 1_000);
-    const skew = `expiry is suspended, as this member's clock is ${Math.abs(skewS)} s ${
-      skewS > 0 ? "ahead of" : "behind"
-    } most members': synchronize it`;
     const own = this.assignments.member(this.context.local.member);
     // The failure cannot be committed if the Raft log is on the same disk.
     const disk = this.replicas.hasDiskFailed && !this.#isClosed && own?.disk === "works"
@@ -157,7 +156,6 @@ export class DataPlane implements LeadersHost, RouterHost {
       ...this.budget.healthReasons,
       ...this.database?.healthReasons ?? [],
       ...disk,
-      ...skewS === 0 ? [] : [skew],
     ];
   }
 
@@ -205,6 +203,7 @@ export class DataPlane implements LeadersHost, RouterHost {
 
   /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
   route(partition: number, body: Operation, callback: Callback<Result>): void {
+    if (body.ttlMs > 0) this.#hasSentTtl = true;
     this.#router.route(partition, body, callback);
   }
 
@@ -312,6 +311,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.isBusy = commitSum !== this.#commitSum &&
       !this.assignments.state.members.some(({ leaving }) => leaving === "permanently");
     this.#commitSum = commitSum;
+    this.#checkClock();
     this.#sweeper.start();
     this.#measure();
     this.budget.heartbeat();
@@ -319,5 +319,19 @@ export class DataPlane implements LeadersHost, RouterHost {
     if (this.#wasHealthy !== (this.#wasHealthy = this.healthReasons.length === 0)) {
       this.#checkHealth();
     }
+  }
+
+  /** Only members that use expiry compare their clocks. */
+  #checkClock(): void {
+    const { local, monitor } = this.context;
+    const skewMs = this.clockSkewMs = Math.round(this.expiryClock.skewMs);
+    const usesTtl = this.#hasSentTtl ||
+      this.replicas.all.values().some(({ replica }) => replica.entries.earliestExpiryMs < Infinity);
+    this.#hasSentTtl = false;
+    if (usesTtl || skewMs !== 0) this.expiryClock.check();
+    if (skewMs === 0) return;
+    const by = `${Math.round(Math.abs(skewMs) / 1_000)} s ${skewMs > 0 ? "ahead of" : "behind"}`;
+    const problem = `the clock of ${nameOf(local.member)} is ${by} most members': synchronize it`;
+    monitor.raise("clock", problem, local.leaseMs);
   }
 }

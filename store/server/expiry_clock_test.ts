@@ -10,12 +10,17 @@ describe("the expiry clock", () => {
       [90, [60, 70], 70],
       [0, [0, 60], 0],
       [55, [60, 60], 55],
+      [65, [60, 60], 65],
+      [90, [10, 20, 70], 20],
+      [0, [10, 20, 70], 10],
+      [90, [10, 20, 30, 90], 30],
+      [90, [60], 90],
       [0, [60], 0],
       [0, [0, 60, 70, 80], 60],
       [0, [0, 60, 70], 0],
     ]
   ) {
-    it(`stamps entries with ${expected} s at ${own} s, among peers at ${peers.join(", ")} s`, async () => {
+    it(`stamps and expires entries by ${expected} s at ${own} s, among peers at ${peers.join(", ")} s`, async () => {
       const clock = new ExpiryClock({
         wallMs: () => 1_000 * own,
         clock: { now: () => 0, setTimer: () => () => {} },
@@ -23,9 +28,10 @@ describe("the expiry clock", () => {
         state: { members: peers.map((_, i) => ({ id: `${i}`, addr: `${i}`, session: 1 })) },
         rpc: { respond() {}, request: (addr) => Promise.resolve(1_000 * peers[addr]) },
       });
+      assertEquals(clock.now(true).expiryMs, -Infinity);
       await new Promise((resolve) => clock.afterCheck(resolve));
       const { wallMs, expiryMs } = clock.now(true);
-      assertEquals([wallMs, expiryMs], [1_000 * expected, own === expected ? wallMs : -Infinity]);
+      assertEquals([wallMs, expiryMs], [1_000 * expected, 1_000 * expected]);
     });
   }
 });

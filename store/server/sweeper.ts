@@ -33,11 +33,7 @@ export class Sweeper {
 
   /** Starts a pass over all partitions, unless one is in progress. */
   start(): void {
-    const { replicas, expiryClock } = this.#options;
-    const hasTtl = replicas.all.values().some(({ replica }) =>
-      replica.entries.earliestExpiryMs < Infinity
-    );
-    if (hasTtl || expiryClock.skewMs !== 0) expiryClock.check();
+    const { replicas } = this.#options;
     this.#remaining = [...new Set([...this.#remaining, ...replicas.all.keys()])];
     this.#window = { inFlight: 0 };
     this.#slice();

@@ -184,7 +184,10 @@ export class BullmqLeader {
     return true;
   }
 
-  #now({ nowMs: lockMs }: LockClock, wallMs: number = this.#context.wallMs()): Moment {
+  #now(
+    { nowMs: lockMs }: LockClock,
+    wallMs: number = this.#context.data.expiryClock.wallMs,
+  ): Moment {
     const memory = memoryOf(this.#context.data.replicas, this.store.limits.reports);
     return { wallMs: Math.floor(wallMs), lockMs, memory };
   }

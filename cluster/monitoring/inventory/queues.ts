@@ -9,9 +9,10 @@ import type { QueueCounters } from "../../../messaging/queue/engine/counters.ts"
 import { COUNTERS_SERVICE, QUEUE_SERVICE } from "../../../messaging/queue/engine/method.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
 import { failuresOf } from "./traffic.ts";
+import type { Engine } from "../../../coordination/engine.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 
-type Services = Pick<MemberContext, "services" | "state" | "wallMs">;
+type Services = Pick<MemberContext, "services" | "state" | "wallMs"> & Pick<Engine, "data">;
 
 /** The dashboard asks every second, so stack traces are bounded in number and length. */
 const MAX_TRACES = 20;
@@ -38,7 +39,7 @@ export function localQueues(context: Services): readonly QueueStatus[] {
       ...(paused.has(name) && { isPaused: true }),
       oldestReadyAgeMs: readySinceMs === undefined || paused.has(name)
         ? undefined
-        : Math.max(0, Math.round(context.wallMs() - readySinceMs)),
+        : Math.max(0, Math.round(context.wallMs() - context.data.clockSkewMs - readySinceMs)),
       workers: counters?.workers ?? 0,
       added: counters ? counters.adds.count - failuresOf([counters.adds]) : 0,
       done: counters?.attempts.done ?? 0,

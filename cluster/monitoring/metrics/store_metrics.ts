@@ -48,6 +48,10 @@ export function storeMetrics({ runtime }: HttpContext): MetricTables {
         "The memory budget of this member",
         ofData(({ replicas: { maxBytes } }) => maxBytes < Infinity ? maxBytes : undefined),
       ],
+      clock_skew_seconds: [
+        "How far this member's clock is ahead of most members', or 0 within 5 s",
+        ofData(({ clockSkewMs }) => clockSkewMs / 1_000),
+      ],
     },
     counters: {
       store_calls_total: [

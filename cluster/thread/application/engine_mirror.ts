@@ -140,6 +140,10 @@ export class EngineMirror implements MemberEngine {
     return this.status.level;
   }
 
+  get clockSkewMs(): number {
+    return this.status.clockSkewMs;
+  }
+
   get holdsLease(): boolean {
     return this.leaseLeftMs > 0;
   }

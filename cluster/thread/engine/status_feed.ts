@@ -41,6 +41,7 @@ export class StatusFeed {
       servesCalls,
       lapses: this.#shared.count(COUNTER.lapses),
       level: data.level,
+      clockSkewMs: data.clockSkewMs,
       startedMembers: state.members.map(({ id }) => id).filter((id) => monitor.hasStarted(id)),
     };
     const isSameStatus = this.#status === (this.#status = JSON.stringify(status));

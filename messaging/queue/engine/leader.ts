@@ -271,7 +271,7 @@ class Leader implements QueueLeader {
 
   /** The clock that commands are evaluated with. */
   get #wallMs(): number {
-    return this.#context.data.expiryClock.now(false).wallMs;
+    return this.#context.data.expiryClock.wallMs;
   }
 
   #publish({ partition, queues, expiring }: Led, queue: string): void {

@@ -226,7 +226,21 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     "skew-ignored",
     "A leader trusts its clock although most members disagree with it.",
     "server/expiry_clock",
-    "skewMs === 0 && ",
+    "this.isChecked ? wallMs",
+    "this.isChecked ? ownMs",
+  ),
+  bug(
+    "skew-suspends-expiry",
+    "A leader with a wrong clock expires nothing.",
+    "server/expiry_clock",
+    "this.isChecked ? wallMs",
+    "this.isChecked && this.skewMs === 0 ? wallMs",
+  ),
+  bug(
+    "skew-not-reported",
+    "Health does not name a wrong clock.",
+    "server/data_plane",
+    'monitor.raise("clock", problem, local.leaseMs);',
     "",
   ),
   bug(

@@ -3,7 +3,7 @@ import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
-import { keyIn, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
+import { keyIn, PARTITIONS, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import { restart } from "../targeted_faults.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -79,7 +79,7 @@ export class Operations implements Workload {
     for (const process of processes) this.#repair(process);
     await sleep(processes[0]!, TIMES.leaseMs);
     return await checkContention(processes) ?? await checkMemory(processes) ??
-      await checkClockJump(processes);
+      await checkClockJump(processes, this.#world.chance(0.5) ? 2 * HOUR_MS : -2 * HOUR_MS);
   }
 
   #crash(process: Process): void {
@@ -158,12 +158,26 @@ async function checkMemory(processes: readonly Process[]): Promise<string | unde
   return name && `${name} keeps an entry that has expired or exceeds its cache`;
 }
 
-async function checkClockJump(processes: readonly Process[]): Promise<string | undefined> {
+async function checkClockJump(
+  processes: readonly Process[],
+  byMs: number,
+): Promise<string | undefined> {
   const leader = processes.find(({ cluster }) => cluster.isLeader("session"));
   if (leader === undefined || processes.length < 3) return undefined;
   const store = leader.cluster.store("last");
   await store.set("session", 1, { ttlMs: HOUR_MS });
   await sleep(leader, TIMES.leaseMs);
-  leader.sim.setWall(2 * HOUR_MS);
-  return await store.get("session") === 1 ? undefined : "a leader's clock jump expired an entry";
+  leader.sim.setWall(byMs);
+  if (await store.get("session") !== 1) return "a leader's clock jump expired an entry";
+  // A forward jump ends the lease, so the member may lead other keys afterwards.
+  await sleep(leader, 3 * TIMES.leaseMs);
+  const keys = Array.from({ length: PARTITIONS }, (_, partition) => keyIn(partition, "token"));
+  await Promise.all(keys.map((key) => store.set(key, 1, { ttlMs: 1 })));
+  await sleep(leader, SKEW_MS + TIMES.leaseMs);
+  const tokens = await Promise.all(keys.map((key) => store.take(key)));
+  if (tokens.includes(1)) return "a wrong clock keeps an expired entry";
+  const unaware = processes.find(({ cluster }) =>
+    !cluster.health.reasons.some((reason) => reason.startsWith(`the clock of ${leader.name} `))
+  );
+  return unaware && `the health of ${unaware.name} does not name the wrong clock`;
 }
