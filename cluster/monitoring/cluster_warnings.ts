@@ -4,6 +4,7 @@
  * @module
  */
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
+import { describeRecovery } from "../../coordination/core/replicas/recovery.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { describeUnwritable } from "./health.ts";
@@ -18,6 +19,7 @@ export class ClusterWarnings {
   #members: State["members"] = [];
   #partitions: State["partitions"] | undefined;
   #conditions: readonly (string | undefined)[] = [];
+  #recovery: string | undefined;
   #twoMembers: string | undefined;
   #cancel: (() => void) | undefined;
 
@@ -27,6 +29,7 @@ export class ClusterWarnings {
 
   update(state: State): void {
     this.#logLosses(state);
+    this.#logRecovery(state);
     if (state.members === this.#members) return;
     this.#members = state.members;
     const { clock, logger, coordination, local } = this.#context;
@@ -46,6 +49,12 @@ export class ClusterWarnings {
 
   close(): void {
     this.#cancel?.();
+  }
+
+  #logRecovery(state: State): void {
+    const text = describeRecovery(state);
+    if (text !== undefined && text !== this.#recovery) this.#context.logger.warn(text);
+    this.#recovery = text;
   }
 
   #logLosses({ partitions: after }: State): void {

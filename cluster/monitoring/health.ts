@@ -8,6 +8,7 @@ import {
   tooFewReplicas,
   unwritablePartitions,
 } from "../../coordination/core/replicas/min_replicas.ts";
+import { describeRecovery } from "../../coordination/core/replicas/recovery.ts";
 import {
   hasHandedOff,
   type MemberId,
@@ -82,11 +83,10 @@ export function healthOf(
     if (inSync.length < targetReplicas) underReplicated++;
     if (lagging.length > 0 && lagging.some((replica) => replica.member === member)) receiving++;
   }
-  const unwritable = describeUnwritable(state);
   const critical = [
     ...operational ? [] : [outage ?? "reaches no majority of the members"],
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
-    ...unwritable === undefined ? [] : [unwritable],
+    ...[describeUnwritable(state), describeRecovery(state)].flatMap((text) => text ?? []),
   ];
   const degraded = [
     ...dataProblems,

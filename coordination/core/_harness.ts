@@ -2,6 +2,7 @@
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 import type { BatchedCommand, Command, Outcome, PartitionChange } from "./commands.ts";
 import { reduce } from "./reducer/reduce.ts";
+import type { Rebalancer } from "./replicas/rebalancer.ts";
 import { type MemberId, memberOf, NO_STATE, type Profile, type State } from "./state.ts";
 
 /** A default profile. */
@@ -155,4 +156,28 @@ export function randomHistory(seed: number): readonly { command: Command; state:
     log.do(command);
     return { command, state: log.state };
   });
+}
+
+/** Runs the controller, completing all transfers and handoffs, until it is idle. */
+export function settle(log: Log, control: Rebalancer, nowMs: number): number {
+  for (let steps = 0; steps < 1_000; steps++) {
+    const command = control.next(log.state, nowMs, nowMs);
+    let any = command !== undefined && log.do(command).done;
+    log.state.partitions.forEach(({ leader, nextLeader, lagging }, partition) => {
+      if (leader !== undefined && nextLeader !== undefined) {
+        const epochs = [[partition, leader.epoch]] as const;
+        any = log.do({ type: "release", member: leader.member, epochs }).done || any;
+      }
+      for (const { member, addedVersion } of lagging) {
+        any = log.do({ type: "markInSync", member, replicas: [[partition, addedVersion]] }).done ||
+          any;
+      }
+    });
+    for (const query of control.retention.queries(nowMs)) {
+      control.retention.settled(query, [], nowMs);
+      any = true;
+    }
+    if (!any) return steps;
+  }
+  throw new Error("It never comes to an end");
 }

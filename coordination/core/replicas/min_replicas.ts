@@ -8,7 +8,8 @@ import { memberOf, type State } from "../state.ts";
 
 /** Cause and remedy, if a partition has fewer live in-sync replicas than a write needs. */
 export function tooFewReplicas(state: State, partition: number): string | undefined {
-  const { inSync = [], minInSync = 1 } = state.partitions[partition] ?? {};
+  const { inSync = [], minInSync = 1, recovering } = state.partitions[partition] ?? {};
+  if (recovering) return undefined; // the recovery sets both again
   const members = inSync.flatMap(({ member }) => memberOf(state, member) ?? []);
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
   const live = members.length - down.length;

@@ -237,8 +237,12 @@ export class Rebalancer {
     const unwanted = surplus.filter((replica) => !held.has(replica));
     for (const { partition, member } of unwanted) {
       const record = state.partitions[partition]!;
-      const isAwaited = ({ member: id }: Replica) =>
-        id !== ids.get(member) && members.get(id)!.quarantine === undefined;
+      const isAwaited = ({ member: id }: Replica) => {
+        const { name, session, quarantine } = members.get(id)!;
+        // Two surplus replicas on members that are down would wait for each other.
+        const isAbandoned = session === undefined && !replicas[partition]!.includes(name);
+        return name !== member && quarantine === undefined && !isAbandoned;
+      };
       // Wait until the new replicas are in sync.
       if (changes.has(partition) || record.lagging.some(isAwaited)) continue;
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first

@@ -2,33 +2,9 @@
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { Log } from "../_harness.ts";
+import { Log, settle } from "../_harness.ts";
 import { BALANCE_DELAY_MS, Rebalancer } from "./rebalancer.ts";
 import type { State } from "../state.ts";
-
-/** Runs the controller, completing all transfers and handoffs, until it is idle. */
-function settle(log: Log, control: Rebalancer, nowMs: number): number {
-  for (let steps = 0; steps < 1_000; steps++) {
-    const command = control.next(log.state, nowMs, nowMs);
-    let any = command !== undefined && log.do(command).done;
-    log.state.partitions.forEach(({ leader, nextLeader, lagging }, partition) => {
-      if (leader !== undefined && nextLeader !== undefined) {
-        const epochs = [[partition, leader.epoch]] as const;
-        any = log.do({ type: "release", member: leader.member, epochs }).done || any;
-      }
-      for (const { member, addedVersion } of lagging) {
-        any = log.do({ type: "markInSync", member, replicas: [[partition, addedVersion]] }).done ||
-          any;
-      }
-    });
-    for (const query of control.retention.queries(nowMs)) {
-      control.retention.settled(query, [], nowMs);
-      any = true;
-    }
-    if (!any) return steps;
-  }
-  throw new Error("It never comes to an end");
-}
 
 function shares(
   { members, partitions }: State,

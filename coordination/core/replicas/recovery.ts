@@ -3,11 +3,13 @@
  *
  * @module
  */
+import { listed } from "../../../kit/pure/words.ts";
 import {
   hasOnlyDurableReplica,
   type MemberId,
   memberOf,
   type MemberRecord,
+  nameOf,
   type State,
 } from "../state.ts";
 
@@ -45,6 +47,27 @@ export function awaitsAbsentDisk(state: State, partition: number): boolean {
 export function isEvictable(state: State, member: MemberRecord): boolean {
   return !hasOnlyDurableReplica(state, member.id) &&
     !(isAbsentDisk(member) && state.partitions.some(({ recovering }) => recovering));
+}
+
+/** Cause and remedy, if partitions in recovery wait for members that are down. */
+export function describeRecovery(state: State): string | undefined {
+  if (state.rebootstrapped || state.members.every(({ session }) => session)) return undefined;
+  const partitions = partitionsInRecovery(state);
+  const names = (ids: readonly MemberId[]) =>
+    listed([...new Set(ids)].map((id) => `"${nameOf(id)}"`).sort(), ", ");
+  const awaited = awaitedMembers(state).map(({ id }) => id);
+  if (partitions.length > 0 && awaited.length > 0) {
+    return `the recovery of partitions waits for ${
+      names(awaited)
+    }, which may have the newest replicas: start or remove each`;
+  }
+  const absent = partitions.filter((id) => awaitsAbsentDisk(state, id))
+    .flatMap((id) => absentDisks(state, id));
+  return absent.length === 0
+    ? undefined
+    : `some partitions are only on the disks of ${
+      names(absent)
+    }: start one with its directory, or remove them all to give up that data`;
 }
 
 function isAbsentDisk(member: MemberRecord | undefined): boolean {

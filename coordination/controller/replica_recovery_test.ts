@@ -1,0 +1,84 @@
+// @ts-nocheck: test code
+import { assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "node:test";
+import { awaitsAbsentDisk, describeRecovery, isEvictable } from "../core/replicas/recovery.ts";
+import { recoverReplicas } from "./replica_recovery.ts";
+
+const LIVE = { session: { number: 1 } },
+  GONE = { isGone: true },
+  ABSENT = { isGone: true, disk: "works" };
+
+/** A state in recovery. Each string names the in-sync replicas of a partition. */
+function stateOf(members, ...partitions) {
+  return {
+    version: 9,
+    members: Object.entries(members).map(([name, one]) => ({
+      id: `${name}~1`,
+      name,
+      addr: name,
+      ...one,
+    })),
+    partitions: partitions.map((names) => ({
+      version: 8,
+      storeGeneration: 1,
+      recovering: true,
+      lagging: [],
+      inSync: [...names].map((name) => ({ member: `${name}~1`, addedVersion: 1 })),
+    })),
+  };
+}
+
+/** @param logs The length of each member's log of each partition. */
+async function recover(state, logs) {
+  const changes = await recoverReplicas(
+    state,
+    (name) =>
+      Promise.resolve(logs[name].map((position, partition) => (
+        { partition, replicaId: `${name}~1#1`, last: [1, position], hasAppData: true }
+      ))),
+  );
+  return changes.map(({ expectedVersion: _, ...change }) => change);
+}
+
+describe("a recovery", () => {
+  it("compares the logs of all members that are not gone", async () => {
+    const state = stateOf({ a: LIVE, b: LIVE, c: GONE }, "abc");
+    assertEquals(await recover(state, { a: [3], b: [4] }), [
+      { partition: 0, recovered: true, inSync: ["b~1"], lagging: ["a~1"] },
+    ]);
+    assertEquals(describeRecovery(state), undefined);
+  });
+
+  it("waits for a member that is only silent, even outside the in-sync set", async () => {
+    const state = stateOf({ a: LIVE, b: {}, c: GONE }, "ac");
+    assertEquals(await recover(state, { a: [3] }), []);
+    assertMatch(describeRecovery(state), /waits for "b", which/);
+    assertEquals(describeRecovery({ ...state, rebootstrapped: true }), undefined);
+    assertEquals(describeRecovery({ ...state, partitions: [] }), undefined);
+  });
+
+  it("leaves only those partitions waiting whose data is on absent disks", async () => {
+    const state = stateOf({ a: LIVE, b: ABSENT, c: ABSENT }, "ac", "b", "ab", "");
+    assertEquals(await recover(state, { a: [3, 1] }), [
+      { partition: 0, recovered: true, inSync: ["a~1"], lagging: [] },
+      { partition: 2, inSync: ["b~1"], replicaLost: true },
+      { partition: 3, recovered: true, empty: true, lost: true },
+    ]);
+    assertEquals([0, 1, 3].map((id) => awaitsAbsentDisk(state, id)), [false, true, false]);
+    assertMatch(describeRecovery(state), /only on the disks of "b":/);
+  });
+
+  it("reports a loss if the data was only in the memory of members that are gone", async () => {
+    assertEquals(await recover(stateOf({ a: LIVE, b: GONE }, "b"), { a: [] }), [
+      { partition: 0, recovered: true, empty: true, lost: true },
+    ]);
+  });
+
+  it("keeps absent disks from eviction until it has ended", () => {
+    const state = stateOf({ a: LIVE, b: ABSENT, c: GONE, d: { disk: "works" } }, "abcd");
+    const evictable = () => state.members.slice(1).map((one) => isEvictable(state, one));
+    assertEquals(evictable(), [false, true, true]);
+    delete state.partitions[0].recovering;
+    assertEquals(evictable(), [true, true, true]);
+  });
+});

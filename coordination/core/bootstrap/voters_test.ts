@@ -1,0 +1,69 @@
+// @ts-nocheck: test code
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { describe, it } from "node:test";
+import { nextVoterChange } from "./voters.ts";
+
+/** The final voters, if the first `count` members vote now and the first leads. */
+function votersOf(members, count) {
+  const peers = members.map((member, i) => ({
+    id: `${i}`,
+    votes: i < count,
+    stays: true,
+    ready: true,
+    ...member,
+  }));
+  for (let steps = 0; steps < 20; steps++) {
+    const change = nextVoterChange(peers, "0");
+    if (change === undefined) return peers.filter(({ votes }) => votes);
+    assert(change.promote.length >= change.demote.length && !change.demote.includes("0"));
+    for (const id of change.promote) peers[id].votes = true;
+    for (const id of change.demote) peers[id].votes = false;
+  }
+  throw new Error("The votes keep moving");
+}
+
+/** Each letter is a zone, in upper case for an established member. */
+function zonesOf(letters, count) {
+  const members = [...letters].map((letter) => ({
+    letter,
+    zone: letter.toLowerCase(),
+    onProbation: letter > "Z",
+  }));
+  return votersOf(members, count).map(({ letter }) => letter).join("");
+}
+
+describe("the voters", () => {
+  it("are as many as ever, with an established majority where one is possible", () => {
+    const member = fc.record({
+      onProbation: fc.boolean(),
+      zone: fc.constantFrom(undefined, "a", "b", "c"),
+    });
+    fc.assert(
+      fc.property(
+        fc.array(member, { minLength: 3, maxLength: 10 }),
+        fc.constantFrom(1, 3, 5),
+        (members, before) => {
+          const count = members.length < 5 ? 3 : 5;
+          const voters = votersOf(members, Math.min(before, count));
+          const established = (all) => all.filter(({ onProbation }) => !onProbation).length;
+          assertEquals(voters.length, count);
+          assert(established(voters) >= Math.min(established(members), (count + 1) / 2));
+        },
+      ),
+      { numRuns: 500, seed: 1 },
+    );
+  });
+
+  it("spread over zones as far as that majority allows", () => {
+    assertEquals(zonesOf("AAAAAbcd", 5), "AAAbc");
+    assertEquals(zonesOf("AAbC", 3), "AbC");
+    assertEquals(zonesOf("AbaC", 3), "AbC");
+    assertEquals(zonesOf("aabc", 3), "abc");
+  });
+
+  it("are first chosen among the established members, and not swapped without need", () => {
+    assertEquals(zonesOf("AbCD", 1), "ACD");
+    assertEquals(zonesOf("AbCD", 3), "AbC");
+  });
+});
