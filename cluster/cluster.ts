@@ -443,7 +443,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /**
    * Continues or bootstraps with the surviving members after a majority of members or seeds is permanently lost.
    * Data that only the lost members had is gone. Call it on the one member with the newest state, while `start()`
-   * waits or after the loss. Never call it while the lost members may still return.
+   * waits or after the loss. Never call it while the lost members may still return. A partition that only their disks
+   * have stays unavailable until you `remove()` them.
    */
   async recover({ signal }: CallOptions = {}): Promise<void> {
     const runtime = this.#lifecycle.running("recover");

@@ -53,9 +53,11 @@ import "../cluster/thread/read_cache_test.ts";
 import "../cluster/thread/state_patch_test.ts";
 import "../coordination/codec_test.ts";
 import "../coordination/controller/controller_test.ts";
+import "../coordination/controller/replica_recovery_test.ts";
 import "../coordination/controller/session_test.ts";
 import "../coordination/coordination_test.ts";
 import "../coordination/core/bootstrap/evidence_test.ts";
+import "../coordination/core/bootstrap/voters_test.ts";
 import "../coordination/core/controller_term_test.ts";
 import "../coordination/core/health/event_loop_lag_test.ts";
 import "../coordination/core/health/peer_probes_test.ts";
@@ -64,6 +66,7 @@ import "../coordination/core/levels_test.ts";
 import "../coordination/core/reducer/invariants_test.ts";
 import "../coordination/core/reducer/reduce_test.ts";
 import "../coordination/core/reducer/stores_test.ts";
+import "../coordination/core/replicas/probation_test.ts";
 import "../coordination/core/replicas/rebalancer_test.ts";
 import "../coordination/core/replicas/replica_retention_test.ts";
 import "../coordination/core/replicas/transfer_window_test.ts";
@@ -452,6 +455,7 @@ for (
     "cluster/acceptance/events_test.ts",
     "cluster/acceptance/failed_member_test.ts",
     "cluster/acceptance/failed_process_test.ts",
+    "cluster/acceptance/gone_members_test.ts",
     "cluster/acceptance/gossip_test.ts",
     "cluster/acceptance/join_test.ts",
     "cluster/acceptance/lost_majority_test.ts",
@@ -459,6 +463,7 @@ for (
     "cluster/acceptance/messages_test.ts",
     "cluster/acceptance/moves_test.ts",
     "cluster/acceptance/partial_failures_test.ts",
+    "cluster/acceptance/probation_test.ts",
     "cluster/acceptance/process_test.ts",
     "cluster/acceptance/protocol_test.ts",
     "cluster/acceptance/rebalance_delay_test.ts",

@@ -99,9 +99,12 @@ export class BootstrapDriver {
     if (this.#options.hasQuorum()) return [];
     const { messages } = this.#rejections;
     const { waiting } = this.#bootstrap;
-    const isSlow = (addr: string) =>
-      !this.#bootstrap.hasRefused(addr) &&
-      this.#options.members().some((one) => one.addr === addr && one.session !== undefined);
+    const members = this.#options.members();
+    // A new process knows only the voters that its peers name.
+    const live = members.length > 0
+      ? members.flatMap(({ addr, session }) => session === undefined ? [] : addr)
+      : this.answering.flatMap(({ cluster }) => cluster?.voters ?? []).map(([, addr]) => addr);
+    const isSlow = (addr: string) => live.includes(addr) && !this.#bootstrap.hasRefused(addr);
     // While a cluster may still have a majority, nobody is about to bootstrap.
     const mayElect = waiting.some(({ type }) => type === "noMajority");
     return waiting.filter(({ type }) => type !== "first" || !mayElect)

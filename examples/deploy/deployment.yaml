@@ -9,17 +9,23 @@ spec:
       maxUnavailable: 0,
     } # a new pod has its share before an old one ends
   replicas: 3
-  minReadySeconds: 5
+  minReadySeconds: 60 # a release that crashes within this time stops no old pod
   selector: { matchLabels: { app: shop } }
   template:
     metadata: { labels: { app: shop } }
     spec:
       serviceAccountName: shop
       terminationGracePeriodSeconds: 40 # 5 s of preStop, 25 s of drainTimeoutMs, and a reserve
+      # Needs three nodes: the loss of a node with two of three members would stop the cluster.
+      # To try this on fewer nodes, delete this constraint.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
+          minDomains: 3
+          whenUnsatisfiable: DoNotSchedule
+          matchLabelKeys: [
+            pod-template-hash,
+          ] # in a rollout, a new pod may share the node of an old one
           labelSelector: { matchLabels: { app: shop } }
       containers:
         - name: shop

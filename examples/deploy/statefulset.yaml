@@ -6,17 +6,20 @@ spec:
   serviceName: shop-members
   podManagementPolicy: Parallel # the first pod does not get ready alone
   replicas: 3
-  minReadySeconds: 5
+  minReadySeconds: 60 # a release that crashes within this time reaches only one pod
   selector: { matchLabels: { app: shop } }
   template:
     metadata: { labels: { app: shop } }
     spec:
       serviceAccountName: shop
       terminationGracePeriodSeconds: 40 # 5 s of preStop, 25 s of drainTimeoutMs, and a reserve
+      # Needs three nodes: the loss of a node with two of three members would stop the cluster.
+      # To try this on fewer nodes, delete this constraint.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
+          minDomains: 3
+          whenUnsatisfiable: DoNotSchedule
           labelSelector: { matchLabels: { app: shop } }
       containers:
         - name: shop
