@@ -29,6 +29,8 @@ export interface Internals<Context = MemberEngine> {
   readonly signalled: (signal: "SIGTERM" | "SIGINT") => void;
   /** Hands off as `close()` does, but goes on serving calls. Afterwards only pending calls keep the process alive. */
   readonly standBy: () => Promise<void>;
+  /** Whether jobs or tasks prolong the standby, on either thread. */
+  readonly hasRunningJobs: () => Promise<boolean>;
   /** @throws {ClusterError} `noAgreement` with a strategy that has no consensus. */
   readonly assertConsensus: (action: string) => void;
   /** Adds a module's metrics to the member's. Returns a function that unregisters them. */

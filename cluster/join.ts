@@ -39,7 +39,7 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   /**
    * Whether SIGTERM and SIGINT close the member before they end the process. If the program listens to them too, the member hands off
    * and serves calls until the program closes it or has nothing left to do, for at most `drainTimeoutMs`.
-   * A second SIGINT exits immediately. @default {true}
+   * Unless that option is set, running jobs and tasks prolong this. A second SIGINT exits immediately. @default {true}
    */
   readonly closeOnSignals?: boolean;
   /**

@@ -109,6 +109,10 @@ export class Lifecycle implements MemberLifecycle {
       waiting: (promise) => this.waiting(promise),
       signalled: (signal) => this.#cause = signal,
       standBy: () => this.standBy(),
+      hasRunningJobs: () =>
+        Promise.resolve(
+          this.runtime!.failure === undefined && this.runtime!.shutdown.isRunning("standby"),
+        ),
       assertConsensus: (action) => assertConsensus(coordination, action),
       addMetrics: (metrics) => {
         const unregisterMetrics = metrics.registerIn(this.http.registry, "metrics");
@@ -162,6 +166,7 @@ export class Lifecycle implements MemberLifecycle {
     if (runtime.failure !== undefined) return this.keepAlive.unref();
     const permanent = !backendOf(options.coordination)!.durable;
     this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
+    if (options.isDrainTimeoutExplicit) runtime.shutdown.stop("standby");
     await this.waiting(this.#shutdown.standBy(permanent, signal));
     if (!signal.aborted) this.keepAlive.unref();
   }
@@ -328,6 +333,7 @@ export class Lifecycle implements MemberLifecycle {
     const deadlineMs = runtime.clock.now() + this.options.drainTimeoutMs;
     if (runtime.failure === undefined) {
       this.#shutdown ??= new Shutdown(runtime, this.#cause, this.#requests);
+      runtime.shutdown.stop("standby");
       await this.#shutdown.drain(permanent, signal);
     }
     if (runtime.failure !== undefined) {

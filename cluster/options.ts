@@ -81,7 +81,12 @@ export interface ClusterOptions extends MemberOptions {
    * @default {5}
    */
   readonly maxProtocol?: number;
-  /** How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period. @default {25000} */
+  /**
+   * How long `close()` and a change of leader wait for hooks. Keep it below your platform's SIGTERM grace period.
+   * Unless it is set, a program that handles the signal itself can finish longer jobs before it calls `close()`.
+   *
+   * @default {25000}
+   */
   readonly drainTimeoutMs?: number;
   /** Callbacks for partition assignment and leadership. */
   readonly hooks?: Hooks;
@@ -267,6 +272,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     probationMs: integer("probationMs", probationMs, 0, 86_400_000),
     maxProtocol: integer("maxProtocol", options.maxProtocol ?? MAX_PROTOCOL, 1, MAX_PROTOCOL),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
+    isDrainTimeoutExplicit: options.drainTimeoutMs !== undefined,
     hooks,
     listeners: listenersOf(options),
     provide,

@@ -42,6 +42,7 @@ export interface ResolvedOptions {
   readonly maxDataBytes: number | undefined;
   readonly maxProtocol: number;
   readonly drainTimeoutMs: number;
+  readonly isDrainTimeoutExplicit: boolean;
   readonly hooks: MemberHooks;
   readonly listeners: ClusterListeners;
   readonly provide: DataProvider | undefined;
@@ -97,7 +98,8 @@ export function configOf(
   },
 ): Readonly<Record<string, unknown>> {
   const { coordination, tls, secret, logger: _, registry: __, hooks, provide, ...others } = options;
-  const { member, discovery, listeners, acceptedSecrets, ...rest } = others;
+  const { member, discovery, listeners, acceptedSecrets, isDrainTimeoutExplicit: ___, ...rest } =
+    others;
   return Object.freeze({
     ...rest,
     weight: 1,

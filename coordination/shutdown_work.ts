@@ -9,8 +9,12 @@
  * In order: tasks, jobs and hooks; the locks that are held when those have ended; the running
  * handlers of objects; their `stop()`; the locks that were taken meanwhile. Streamed HTTP responses
  * are outside this order: they stop when the application's server does.
+ *
+ * The work of `standby` prolongs a standby, and `close()` does not wait for it. That stage stops as
+ * soon as the shutdown has a deadline.
  */
 export type ShutdownStage =
+  | "standby"
   | "callbacks"
   | "locks"
   | "handlers"
@@ -29,21 +33,28 @@ export interface StageWork {
 export class ShutdownWork {
   /** True from `close()` or a signal on. */
   hasBegun: boolean = false;
-  readonly #work: (StageWork & { readonly stage: ShutdownStage })[] = [];
+  readonly #work = new Set<StageWork & { readonly stage: ShutdownStage }>();
   readonly #stopped = new Set<ShutdownStage>();
 
-  /** A module may be first used by work that is draining, so its stage may have begun. */
-  add(stage: ShutdownStage, work: StageWork): void {
-    this.#work.push({ ...work, stage });
+  /**
+   * A module may be first used by work that is draining, so its stage may have begun.
+   *
+   * @returns A function that removes the work.
+   */
+  add(stage: ShutdownStage, work: StageWork): () => void {
+    const entry = { ...work, stage };
+    this.#work.add(entry);
     if (this.#stopped.has(stage)) work.stop?.();
+    return () => void this.#work.delete(entry);
   }
 
   stop(stage: ShutdownStage): void {
+    if (this.#stopped.has(stage)) return;
     this.#stopped.add(stage);
-    for (const work of this.#work.filter((one) => one.stage === stage)) work.stop?.();
+    for (const work of [...this.#work].filter((one) => one.stage === stage)) work.stop?.();
   }
 
   isRunning(stage: ShutdownStage): boolean {
-    return this.#work.some((work) => work.stage === stage && work.isRunning?.());
+    return this.#work.values().some((work) => work.stage === stage && work.isRunning?.());
   }
 }

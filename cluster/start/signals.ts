@@ -10,6 +10,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberEngine } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
+import { awaitStandbyEnd } from "../shutdown/standby.ts";
 import { hasData, lastReplicaCount } from "../shutdown/successors.ts";
 import { raise } from "./raise.ts";
 import { MEMBER_LISTENER, passiveListenerCount, ProgramListeners } from "./program_listeners.ts";
@@ -83,31 +84,22 @@ export function closeOnSignals(cluster: Closable): () => void {
 }
 
 /**
- * Serves the program's calls until it has nothing left to do, or for `drainTimeoutMs`.
+ * Serves the program's calls until it has nothing left to do, or its time is up.
  *
  * @returns A function that cancels the call of `close`.
  */
-function standBy(
-  cluster: Closable,
-  { clock, options: { drainTimeoutMs, logger } }: MemberEngine,
-  close: () => void,
-): () => void {
+function standBy(cluster: Closable, runtime: MemberEngine, close: () => void): () => void {
   const { process } = globalThis;
-  const cancel = () => {
-    cancelTimer();
+  const internals = internalsOf(cluster, "close");
+  const cancelled = new AbortController();
+  const end = () => cancelled.signal.aborted || close();
+  awaitStandbyEnd(runtime, internals, cancelled.signal).then(end, end);
+  process.on("beforeExit", close);
+  internals.standBy().catch(close);
+  return () => {
+    cancelled.abort();
     process.removeListener("beforeExit", close);
   };
-  const cancelTimer = clock.setTimer(drainTimeoutMs, () => {
-    logger.warn(
-      `closing, as the process still runs ${
-        drainTimeoutMs / 1_000
-      } s after the signal: call close() when your program has drained, or raise 'drainTimeoutMs'`,
-    );
-    close();
-  });
-  process.on("beforeExit", close);
-  internalsOf(cluster, "close").standBy().catch(close);
-  return cancel;
 }
 
 function runtimeOf(cluster: Closable): MemberEngine | undefined {

@@ -98,6 +98,7 @@ export interface Control {
     options: CallOptions,
   ): Promise<void>;
   standBy(): Promise<void>;
+  hasRunningJobs(): Promise<boolean>;
   signalled(signal: "SIGTERM" | "SIGINT"): void;
   /** Sets `COUNTER.exited` when it is done. */
   announceExit(isCertain: boolean): void;
@@ -124,6 +125,7 @@ export const CONTROL: Interface<Control> = {
     start: "request",
     end: "request",
     standBy: "request",
+    hasRunningJobs: "essential",
     signalled: "notification",
     announceExit: "notification",
     propose: "request",

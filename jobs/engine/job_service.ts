@@ -308,6 +308,7 @@ export class JobService {
 
   #joinShutdown(): void {
     const { shutdown } = this.#context;
+    shutdown.add("standby", { isRunning: () => this.#runner.hasRunningJob });
     shutdown.add("callbacks", {
       stop: () => this.#withdrawAll(),
       isRunning: () => this.#runner.isBusy,

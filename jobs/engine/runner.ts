@@ -65,6 +65,13 @@ export class Runner {
     return this.#executions.values().some(({ hold }) => !hold.hasEnded);
   }
 
+  /** {@link isBusy}, without singletons. */
+  get hasRunningJob(): boolean {
+    return this.#executions.values().some(({ hold }) =>
+      !hold.hasEnded && hold.grant.kind === "job"
+    );
+  }
+
   /** Whether a run would count as lost if this member ended now. */
   get hasUnreported(): boolean {
     return [...this.#executions.values()].some(({ grant, hold }) =>

@@ -46,7 +46,7 @@ export class BackendAttempts extends BackendReads {
       // The job's add may have been in the same batch, and its caller must continue first.
       const { defer, waiting } = this.connection.link();
       if (claimed.id !== undefined) await waiting(new Promise<void>((resolve) => defer(resolve)));
-      return await this.#nextJobOf(claimed);
+      return await this.#nextJobOf(claimed, token);
     } catch (error) {
       if (error instanceof TypeError || (error as ClusterError).reason === "tooLarge") {
         await pause(this.connection.link().clock, FAILED_CLAIM_PAUSE_MS);
@@ -93,8 +93,9 @@ export class BackendAttempts extends BackendReads {
       const next = fetchNext && !this.closing ? this.#claim(attempt.token) : null;
       return this.call("postpone", attempt, Number(delay), !skipAttempt, next);
     });
+    this.running.delete(jobId, token);
     if (typeof result !== "number") {
-      return await this.#nextJobOf(result?.id === undefined ? null : result);
+      return await this.#nextJobOf(result?.id === undefined ? null : result, token);
     }
     throw errorOf(result, { command: "moveToDelayed", jobId, state: "active" });
   }
@@ -106,11 +107,13 @@ export class BackendAttempts extends BackendReads {
   ): Promise<boolean> {
     const address = child ? { queue: child.queue, id: String(child.id) } : null;
     const result = await this.call("awaitChildren", attemptOf(jobId, token), address);
+    if (result === 1) this.running.delete(jobId, token);
     return checked(result, { command: "moveToWaitingChildren", jobId, state: "active" }) === 1;
   }
 
   async moveJobFromActiveToWait(jobId: string, token?: string): Promise<number> {
     const result = await this.call("giveBack", attemptOf(jobId, token));
+    this.running.delete(jobId, token);
     return checked(result, { command: "moveJobFromActiveToWait", jobId, state: "active" });
   }
 
@@ -119,6 +122,7 @@ export class BackendAttempts extends BackendReads {
       opts?.fieldsToUpdate,
       (failed) => this.call("retryNow", attemptOf(jobId, token, failed), Boolean(lifo)),
     );
+    this.running.delete(jobId, token);
     checked(result, { command: "retryJob", jobId, state: "active" });
   }
 
@@ -131,12 +135,15 @@ export class BackendAttempts extends BackendReads {
   }
 
   extendLock(jobId: string, token: string, duration: number): Promise<number> {
-    return this.call("extendLock", String(jobId), String(token), Number(duration));
+    const renewal = this.call("extendLock", String(jobId), String(token), Number(duration));
+    return this.running.renewing([jobId], Number(duration), renewal);
   }
 
   extendLocks(jobIds: string[], tokens: string[], duration: number): Promise<string[]> {
     const locks = jobIds.map((id, i) => [String(id), String(tokens[i])] as const);
-    return this.connection.callUnpaced(this.qualifiedName, "renewLocks", locks, Number(duration));
+    const lockMs = Number(duration);
+    const renewal = this.connection.callUnpaced(this.qualifiedName, "renewLocks", locks, lockMs);
+    return this.running.renewing(jobIds, lockMs, renewal);
   }
 
   async setRateLimit(expireTimeMs: number): Promise<void> {
@@ -165,11 +172,12 @@ export class BackendAttempts extends BackendReads {
       maxAttempts: attempts === Infinity ? Number.MAX_SAFE_INTEGER : numberOf(attempts) ?? 0,
       maxPoints: Math.max(0, Math.ceil(numberOf(metrics?.maxDataPoints) ?? 0)),
     }, fetchNext && !this.closing ? this.#claim(attempt.token) : null);
+    this.running.delete(attempt.id, token);
     if (typeof result === "number") {
       throw errorOf(result, { command: "moveToFinished", jobId, state: "active" });
     }
     this.hasMissedJob = result?.hasMissed === true;
-    return { result: await this.#nextJobOf(result), finishedOn: attempt.nowMs };
+    return { result: await this.#nextJobOf(result, token), finishedOn: attempt.nowMs };
   }
 
   #recoverStalled(): Promise<string[]> {
@@ -185,14 +193,18 @@ export class BackendAttempts extends BackendReads {
     }
   }
 
+  get #lockMs(): number {
+    return numberOf(this.opts.lockDuration) ?? DEFAULT_LOCK_MS;
+  }
+
   #claim(token: string, name: string | undefined = this.opts.name): Claim {
-    const { lockDuration, limiter, removeOnComplete, removeOnFail } = this.opts;
+    const { limiter, removeOnComplete, removeOnFail } = this.opts;
     this.knownDueMs = Number.MAX_VALUE;
     this.hasMissedJob = false;
     return {
       token: String(token),
       nowMs: Date.now(),
-      lockMs: numberOf(lockDuration) ?? DEFAULT_LOCK_MS,
+      lockMs: this.#lockMs,
       name: name ? String(name) : undefined,
       max: numberOf(limiter?.max),
       durationMs: numberOf(limiter?.duration),
@@ -203,11 +215,13 @@ export class BackendAttempts extends BackendReads {
     };
   }
 
-  async #nextJobOf(claimed: Claimed | null): Promise<NextJob> {
+  async #nextJobOf(claimed: Claimed | null, token: string = NO_TOKEN): Promise<NextJob> {
     if (claimed === null) return [];
     const { id, limitedMs = 0, dueMs = 0 } = claimed;
     const job = id === undefined ? null : claimed.job ?? await this.call("job", id, true);
-    return job === null ? [null, 0, limitedMs, dueMs] : [jobJsonOf(id!, job), id, 0, 0];
+    if (job === null) return [null, 0, limitedMs, dueMs];
+    this.running.add(id!, token, this.#lockMs);
+    return [jobJsonOf(id!, job), id, 0, 0];
   }
 }
 

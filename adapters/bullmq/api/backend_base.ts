@@ -5,6 +5,7 @@ import type { ArgumentsOf, ResultOf } from "../core/commands.ts";
 import type { Wakeup } from "../engine/method.ts";
 import { type Channels, type Commands, Connection } from "./connection.ts";
 import { Presence } from "./presence.ts";
+import { RunningJobs } from "./running_jobs.ts";
 
 /** A delayed job is due by the wall clock, which may jump while a worker waits. */
 const CLOCK_CHECK_MS = 2_500;
@@ -25,6 +26,7 @@ export class BackendBase extends EventEmitter {
   protected readonly opts: Partial<WorkerOptions>;
   protected readonly prefix: string;
   protected readonly connection: Connection;
+  protected readonly running: RunningJobs;
   /** A waiting worker is told of a delayed job only if that is due before this time. */
   protected knownDueMs: number = Number.MAX_VALUE;
   /** Whether the last claim has just missed a job, so that the next need not wait. */
@@ -45,6 +47,7 @@ export class BackendBase extends EventEmitter {
     this.connection = source instanceof Connection
       ? source
       : new Connection(source, isListener, (error) => this.#emitError(error));
+    this.running = new RunningJobs(source.link);
     if (!role?.withBlockingConnection) return;
     const suffix = opts.name ? `:w:${opts.name}` : "";
     this.#presence = new Presence(this.connection, this.qualifiedName, this.clientName(suffix));
@@ -91,10 +94,12 @@ export class BackendBase extends EventEmitter {
 
   disconnectBlocking(): Promise<void> {
     this.#interruptions++;
+    this.running.isStopping = true;
     return Promise.resolve(this.connection.interrupt());
   }
 
   reconnectBlocking(): Promise<void> {
+    this.running.isStopping = false;
     return Promise.resolve();
   }
 
@@ -151,6 +156,7 @@ export class BackendBase extends EventEmitter {
 
   #close(isForced: boolean): Promise<void> {
     if (!this.connection.isClosed) this.#presence?.leave();
+    this.running.close();
     return this.connection.close(isForced);
   }
 

@@ -33,6 +33,8 @@ export interface Link {
   readonly wallMs: () => number;
   readonly defer: (act: () => void) => void;
   readonly pacer: Pacer;
+  /** A client has none. */
+  readonly shutdown?: Engine["shutdown"];
   /** Names this process for BullMQ's list of workers. */
   readonly host: string;
   /** Lets virtual time pass while a promise is pending. */
@@ -112,6 +114,7 @@ function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link)
       wallMs: engine.wallMs,
       defer: engine.defer,
       pacer: engine.pacer,
+      shutdown: engine.shutdown,
       get host() {
         return cluster.self.addr;
       },

@@ -143,6 +143,9 @@ export class ThreadLifecycle implements MemberLifecycle {
       waiting: (promise) => this.waiting(promise),
       signalled: (signal) => this.runtime && this.#control.signalled(signal),
       standBy: () => this.#standBy(),
+      hasRunningJobs: async () =>
+        this.runtime!.failure === undefined &&
+        (this.runtime!.shutdown.isRunning("standby") || await this.#control.hasRunningJobs()),
       assertConsensus: (action) => assertConsensus(coordination, action),
       addMetrics: (metrics) => this.#observer.shareMetrics(metrics),
     });

@@ -127,6 +127,10 @@ export class EngineHost implements Control {
     return this.#lifecycle.standBy();
   }
 
+  hasRunningJobs(): Promise<boolean> {
+    return internalsOf(this.cluster!, "close").hasRunningJobs();
+  }
+
   signalled(signal: "SIGTERM" | "SIGINT"): void {
     internalsOf(this.cluster!, "close").signalled(signal);
   }

@@ -95,13 +95,16 @@ export class Workers {
   /** Tasks that outlast the drain are released early enough for that to commit. */
   #drain(drainTimeoutMs: number): void {
     this.#isDraining = true;
-    const { clock, local } = this.#context;
+    const { clock, local, shutdown } = this.#context;
     this.#drained = Promise.all(this.#workers.values().map((worker) => worker.drain()))
       .then(() => this.#isDraining = false);
-    this.#cancelRelease = clock.setTimer(
-      drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2),
-      () => this.#workers.forEach((worker) => worker.release(new StoppedError("finish a task"))),
-    );
+    const dueMs = clock.now() + drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2);
+    const release = () =>
+      this.#workers.forEach((worker) => worker.release(new StoppedError("finish a task")));
+    shutdown.add("standby", {
+      stop: () => this.#cancelRelease = clock.setTimer(Math.max(0, dueMs - clock.now()), release),
+      isRunning: () => this.#isDraining,
+    });
   }
 
   #stop(): void {
