@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { setMaxListeners } from "node:events";
 import type { Clock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 
@@ -15,6 +16,12 @@ interface Batch {
   readonly rejects: Set<(error: unknown) => void>;
   /** The tick after its calls started, so that none expires early. */
   readonly sinceMs: number;
+}
+
+function openBatch(): Omit<Batch, "sinceMs"> {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return { controller, rejects: new Set() };
 }
 
 /** Fails calls that are overdue, at most two ticks late. */
@@ -42,10 +49,7 @@ export class Deadlines {
 
   /** Calls `work` synchronously. When it is overdue, its signal aborts and the result rejects. */
   run<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const { controller, rejects } = this.#open ??= {
-      controller: new AbortController(),
-      rejects: new Set(),
-    };
+    const { controller, rejects } = this.#open ??= openBatch();
     if (!this.#isTicking) this.#schedule();
     return new Promise((resolve, reject) => {
       work(controller.signal).then((result) => {

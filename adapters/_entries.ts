@@ -7,7 +7,7 @@ import type { StoreEntry } from "../cluster/mod.ts";
 import { hasFeature } from "../coordination/core/features.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
 import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../store/client/arguments.ts";
-import type { ClusterOrPromise } from "./_join.ts";
+import type { AdapterHost } from "./_host.ts";
 import type { CacheOptions } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
@@ -30,7 +30,7 @@ export class Entries<V> {
   readonly #isCache: boolean;
 
   constructor(
-    cluster: ClusterOrPromise,
+    cluster: AdapterHost,
     action: string,
     defaultName: string,
     options: CacheOptions,

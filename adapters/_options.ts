@@ -3,10 +3,9 @@
  *
  * @module
  */
-import { internalsOf } from "../cluster/internals.ts";
 import type { ReadOptions, StoreOptions } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { type ClusterOrPromise, isPromise } from "./_join.ts";
+import { type AdapterHost, checkHost } from "./_host.ts";
 import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of every adapter on the store. */
@@ -16,7 +15,8 @@ export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" 
   /**
    * How long a call may wait, also for a pending join, in ms. It then fails with the `ClusterError`
    * `timeout`. The store itself gives up after 30 s. On a member that has been without a majority
-   * for longer than a failover, calls fail with `noMajority` after about 100 ms.
+   * for longer than a failover, calls fail with `noMajority` after about 100 ms. On a client, the
+   * client's own `timeoutMs` applies as well.
    *
    * @default {30_000}
    */
@@ -26,16 +26,14 @@ export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" 
 /** Options of the adapters that serve as caches. With `evict: "lru"`, a failed write is only logged. */
 export interface CacheOptions extends AdapterOptions, Pick<ReadOptions, "from"> {}
 
-/** @throws {TypeError | RangeError} When `cluster` is no member or promise, or an option is invalid. */
+/** @throws {TypeError | RangeError} When `cluster` or an option is invalid. */
 export function checkArguments(
   action: string,
-  cluster: ClusterOrPromise,
+  cluster: AdapterHost,
   options: CacheOptions,
   ownOptions: readonly string[] = [],
 ): void {
-  // A rate limit store may not look at the promise until its limiter is created.
-  if (isPromise(cluster)) cluster.then(() => {}, () => {});
-  else internalsOf(cluster, action);
+  checkHost(cluster, action);
   assertOptions(action, options, [
     "name",
     "evict",

@@ -1,11 +1,15 @@
 /**
- * Runs an adapter's calls on its store. They wait for a pending join in order, time out, and fail
- * fast on a member that is cut off.
+ * Runs an adapter's calls on its store. They wait for the member or client in order, time out, and
+ * fail fast on a member that is cut off.
  *
  * @module
  */
+import process from "node:process";
+import type { ClientStore } from "../client/data/types.ts";
+import { type ClientInternals, clientInternalsOf } from "../client/internals.ts";
 import { internalsOf } from "../cluster/internals.ts";
-import type { Cluster, Store, StoreOptions } from "../cluster/mod.ts";
+import type { Cluster, StoreOptions } from "../cluster/mod.ts";
+import { levelFor } from "../coordination/core/features.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import { systemClock } from "../kit/clock.ts";
@@ -13,7 +17,7 @@ import { detached } from "../kit/context.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { Queue } from "../kit/pure/queue.ts";
 import { Deadlines } from "./_deadlines.ts";
-import { type ClusterOrPromise, whenJoined } from "./_join.ts";
+import { type AdapterHost, HostResolver, type ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
 import type { Engine } from "../coordination/engine.ts";
 import type { ServiceKey } from "../coordination/services.ts";
@@ -30,16 +34,18 @@ const SAMPLE_INTERVAL_MS = 500;
 /** Timeouts that are further apart than this are unrelated. */
 const TIMEOUT_SERIES_GAP_MS = 10_000;
 
-type Work<V, T> = (store: Store<V>, signal: AbortSignal) => Promise<T>;
+type Work<V, T> = (store: ClientStore<V>, signal: AbortSignal) => Promise<T>;
 
 /** See the module. */
 export class StoreCalls<V> {
   readonly #timeoutMs: number | undefined;
   readonly #waiting = new Queue<{ readonly signal: AbortSignal; start(): void }>();
   readonly #throttle = new LogThrottle(10_000);
+  readonly #resolver: HostResolver;
   #name = "";
   #member: Cluster | undefined;
-  #store: Store<V> | undefined;
+  #client: ClientInternals | undefined;
+  #store: ClientStore<V> | undefined;
   #failure: Error | undefined;
   #context: Engine | undefined;
   #deadlines: Deadlines;
@@ -47,24 +53,42 @@ export class StoreCalls<V> {
   #firstTimeoutMs = -Infinity;
   #lastTimeoutMs = -Infinity;
 
-  /** @throws {TypeError | RangeError} When a member is given, and the store cannot be opened. */
+  /** @throws {TypeError | RangeError} When a member or client is given, and the store cannot be opened. */
   constructor(
-    cluster: ClusterOrPromise,
+    cluster: AdapterHost,
     action: string,
-    defaultName: (member: Cluster) => string,
+    defaultName: (host: ReadyHost) => string,
     { name, evict, maxBytes, persist, timeoutMs }: AdapterOptions,
   ) {
     this.#timeoutMs = timeoutMs;
-    this.#deadlines = this.#longDeadlines = joinDeadlines(timeoutMs ?? DEFAULT_JOIN_TIMEOUT_MS);
-    whenJoined(cluster, action, (member) => {
-      this.#member = member;
-      this.#name = name === undefined ? defaultName(member) : name;
-      this.#store = member.store<V>(this.#name, { evict, maxBytes, persist } as StoreOptions);
-      internalsOf(member, action).onStart((context) => this.#attach(context));
-      this.#startWaiting();
-    }, (error) => {
-      this.#failure = error;
-      this.#startWaiting();
+    const joinTimeoutMs = timeoutMs ?? DEFAULT_JOIN_TIMEOUT_MS;
+    this.#deadlines = this.#longDeadlines = systemDeadlines(joinTimeoutMs, () => {
+      const why = this.#resolver.outage?.message ??
+        "check the client's endpoints, or the member's log";
+      return `A call that waited for createClient() or Cluster.join() timed out after ${joinTimeoutMs} ms: ${why}`;
+    });
+    const policy = { evict, maxBytes, persist } as StoreOptions;
+    this.#resolver = new HostResolver(cluster, action, {
+      attach: (host) => {
+        const internals = clientInternalsOf(host, action) ?? internalsOf(host, action);
+        this.#name = name === undefined ? defaultName(host) : name;
+        if ("adapterStore" in internals) {
+          this.#store = internals.adapterStore<V>(this.#name, policy);
+          this.#attachClient(internals);
+        } else {
+          this.#member = host as Cluster;
+          this.#store = this.#member.store<V>(this.#name, policy);
+          internals.onStart((context) => this.#attach(context));
+        }
+        this.#startWaiting();
+      },
+      fail: (error) => {
+        // There is no logger, and perhaps no caller to tell.
+        process.emitWarning(error.message);
+        this.#failure = error;
+        this.#startWaiting();
+      },
+      isWaiting: () => this.#countWaiting() > 0,
     });
   }
 
@@ -73,17 +97,19 @@ export class StoreCalls<V> {
     return this.#name;
   }
 
-  /** `undefined` until the member has joined. */
+  /** `undefined` on a client, and until the member has joined. */
   get member(): Cluster | undefined {
     return this.#member;
   }
 
   /** The cluster's protocol level; 0 until the member has started. */
   get level(): number {
+    // A client does not learn the level, and has no request for a later feature of stores.
+    if (this.#client !== undefined) return levelFor("storeOperations");
     return this.#context === undefined ? 0 : levelOf(this.#context.state);
   }
 
-  /** `undefined` until the member has started. */
+  /** `undefined` on a client, and until the member has started. */
   get engine(): Engine | undefined {
     return this.#context;
   }
@@ -124,20 +150,21 @@ export class StoreCalls<V> {
   /** Logs a failure, at most once in 10 s for each reason. */
   warn(message: string, error: unknown): void {
     const { name, reason } = Object(error);
-    const context = this.#context;
-    if (context && this.#throttle.pass(reason ?? name, context.clock.now()) !== undefined) {
-      context.logger.warn(message, { store: this.#name, error });
+    const logger = (this.#context ?? this.#client)?.logger;
+    const nowMs = this.#context?.clock.now() ?? performance.now();
+    if (logger && this.#throttle.pass(reason ?? name, nowMs) !== undefined) {
+      logger.warn(message, { store: this.#name, error });
     }
   }
 
   #start<T>(work: Work<V, T>, signal: AbortSignal): Promise<T> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#store !== undefined) return work(this.#store, signal);
-    while (this.#waiting.at(0)?.signal.aborted) this.#waiting.shift();
-    if (this.#waiting.size >= MAX_WAITING_CALLS) {
+    this.#resolver.request();
+    if (this.#countWaiting() >= MAX_WAITING_CALLS) {
       throw new ClusterError(
         "overloaded",
-        `Cannot use an adapter as ${MAX_WAITING_CALLS} calls are waiting for Cluster.join(): await it before you accept requests`,
+        `Cannot use an adapter as ${MAX_WAITING_CALLS} calls are waiting for createClient() or Cluster.join(): await it before you accept requests`,
       );
     }
     return new Promise((resolve) => {
@@ -146,11 +173,23 @@ export class StoreCalls<V> {
     });
   }
 
+  #countWaiting(): number {
+    while (this.#waiting.at(0)?.signal.aborted) this.#waiting.shift();
+    return this.#waiting.size;
+  }
+
   #startWaiting(): void {
     while (this.#waiting.size > 0) {
       const { signal, start } = this.#waiting.shift();
       if (!signal.aborted) start();
     }
+  }
+
+  #attachClient(client: ClientInternals): void {
+    this.#client = client;
+    const message = () => this.#timeoutMessage();
+    this.#deadlines = systemDeadlines(this.#timeoutMs ?? Infinity, message);
+    this.#longDeadlines = systemDeadlines(Infinity, message);
   }
 
   #attach(context: Engine): void {
@@ -173,6 +212,10 @@ export class StoreCalls<V> {
     this.#longDeadlines = deadlines(Infinity);
   }
 
+  #timeoutMessage(): string {
+    return `A call to the store "${this.#name}" timed out after ${this.#timeoutMs} ms: check the members' load and connections, or raise the adapter's 'timeoutMs'`;
+  }
+
   /** The store sees only an abort, so timeouts that outlast a failover are reported to health here. */
   #timedOut(context: Engine): ClusterError {
     const nowMs = context.clock.now();
@@ -180,8 +223,7 @@ export class StoreCalls<V> {
       this.#firstTimeoutMs = nowMs;
     }
     this.#lastTimeoutMs = nowMs;
-    const message =
-      `A call to the store "${this.#name}" timed out after ${this.#timeoutMs} ms: check the members' load and connections, or raise the adapter's 'timeoutMs'`;
+    const message = this.#timeoutMessage();
     if (nowMs - this.#firstTimeoutMs > failoverMs(context)) {
       context.monitor.raise("adapter timeouts", message);
     }
@@ -193,14 +235,10 @@ function failoverMs({ local }: Engine): number {
   return Math.max(MIN_FAILOVER_MS, 2 * local.leaseMs);
 }
 
-function joinDeadlines(timeoutMs: number): Deadlines {
+function systemDeadlines(timeoutMs: number, message: () => string): Deadlines {
   return new Deadlines(systemClock(), timeoutMs, (waitedMs) => {
     if (waitedMs < timeoutMs) return;
-    return new ClusterError(
-      "timeout",
-      `A call that waited for Cluster.join() timed out after ${timeoutMs} ms: the member's log says what it waits for`,
-      { outcome: "unknown" },
-    );
+    return new ClusterError("timeout", message(), { outcome: "unknown" });
   });
 }
 

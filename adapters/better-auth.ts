@@ -3,12 +3,13 @@
  *
  * @module
  */
-import type { Cluster } from "../cluster/mod.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { storeKey } from "./_entries.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions } from "./_options.ts";
 
 /** Better Auth's contract. Times to live are in seconds. */
@@ -41,11 +42,11 @@ export interface SecondaryStorage {
  * assertEquals([await storage.getAndDelete("code"), await storage.get("code")], ["1234", null]);
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
 export function secondaryStorage(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: AdapterOptions = {},
 ): SecondaryStorage {
   const action = "create a secondary storage for Better Auth";

@@ -4,11 +4,16 @@
  * @module
  */
 import type { BackendFactory as LibraryFactory } from "bullmq";
+import type { AdapterHost } from "./_host.ts";
 import { Backend } from "./bullmq/api/backend.ts";
 import { Channels } from "./bullmq/api/connection.ts";
-import { type BullmqHost, linkTo } from "./bullmq/api/link.ts";
+import { assertSupportedVersion } from "./bullmq/api/errors.ts";
+import { linkTo } from "./bullmq/api/link.ts";
 
-export type { BullmqHost };
+export type { AdapterHost };
+
+/** The same as {@link AdapterHost}. */
+export type BullmqHost = AdapterHost;
 
 /**
  * The type of `bullmq`, which is documented there.
@@ -41,12 +46,14 @@ type BackendFactory = LibraryFactory;
  * await Promise.all([worker.close(), events.close(), queue.close()]);
  * ```
  *
- * @param host A member, a client that has the secret, or the promise of either. Close it after the
- * workers and queues.
+ * @param host A member, a client, a promise or a function: see {@link AdapterHost}. Close it after
+ * the workers and queues. Creating a `Worker` or `QueueEvents` is a use, and creating a `Queue` is not.
+ * @throws {Error} When the installed BullMQ is older than 6.
  * @throws {TypeError} When `host` is none of these.
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function bullmqBackend(host: BullmqHost): BackendFactory {
-  const channels = new Channels(linkTo(host));
+  assertSupportedVersion();
+  const channels = new Channels(linkTo(host), typeof host === "function");
   return (name, opts, role) => new Backend(channels, { name, opts, role });
 }

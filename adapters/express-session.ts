@@ -8,13 +8,14 @@ import type { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
 import { promisify } from "node:util";
 import session from "express-session";
-import type { Cluster } from "../cluster/mod.ts";
 import { callGuarded } from "../kit/guard.ts";
 import { type Callback, settle, warn } from "./_callbacks.ts";
 import { Entries } from "./_entries.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type AdapterOptions, checkArguments, checkDuration } from "./_options.ts";
 import { saveBeforeRedirect } from "./_redirects.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions } from "./_options.ts";
 
 /** Options of {@link sessionStore}. */
@@ -140,11 +141,11 @@ const BaseStore = session.Store as unknown as new () => Inherited;
  * });
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
 export function sessionStore(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: SessionStoreOptions = {},
 ): SessionStore {
   const action = "create a session store";

@@ -5,10 +5,11 @@
  */
 // deno-lint-ignore-file no-explicit-any -- Keyv 5 and 6 declare different results for the same methods.
 import { EventEmitter } from "node:events";
-import type { Cluster } from "../cluster/mod.ts";
 import { Entries } from "./_entries.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type CacheOptions, checkArguments } from "./_options.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions, CacheOptions } from "./_options.ts";
 
 /** Keyv's storage contract. Only Keyv calls these methods. */
@@ -60,11 +61,11 @@ export interface KeyvStore extends EventEmitter {
  * assertEquals(await cache.get("greeting"), "hello");
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
 export function keyvStore(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: CacheOptions = {},
 ): KeyvStore {
   const action = "create a Keyv store";

@@ -3,12 +3,13 @@
  *
  * @module
  */
-import type { Cluster } from "../cluster/mod.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { storeKey } from "./_entries.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions } from "./_options.ts";
 
 /**
@@ -62,11 +63,11 @@ export interface ThrottlerStorage {
  * assertEquals([(await request()).isBlocked, (await request()).isBlocked], [false, true]);
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
 export function throttlerStorage(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: AdapterOptions = {},
 ): ThrottlerStorage {
   const action = "create a storage for @nestjs/throttler";

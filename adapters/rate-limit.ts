@@ -3,22 +3,24 @@
  *
  * @module
  */
-import type { Cluster, StoreEntry } from "../cluster/mod.ts";
+import type { StoreEntry } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { AWAIT_PENDING_WRITES, checkedTtlMs } from "../store/client/arguments.ts";
 import { storeKey } from "./_entries.ts";
+import type { AdapterHost, ReadyHost } from "./_host.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 import { LocalLimiter, type LocalLimiterOptions } from "./rate-limit/local_limiter.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions } from "./_options.ts";
 
 /** More unnamed limiters with equal settings mean that each request creates one, which would limit nothing. */
 const MAX_EQUAL_LIMITERS = 32;
 
-/** How many unnamed limiters each member has, by their settings. */
-const unnamedLimiters = new WeakMap<Cluster, Map<string, number>>();
+/** How many unnamed limiters each member or client has, by their settings. */
+const unnamedLimiters = new WeakMap<ReadyHost, Map<string, number>>();
 
 /** Options of {@link rateLimitStore}. */
 export interface RateLimitStoreOptions extends AdapterOptions {
@@ -35,8 +37,8 @@ export interface RateLimitStoreOptions extends AdapterOptions {
    * leader. A client within its limit is never refused. At most `limit × (1 + tolerance)` requests
    * pass in a window, also while members join, close or crash.
    *
-   * Counting stays exact if the limit is a function, or if `limit × tolerance` is less than the
-   * number of members.
+   * Counting stays exact on a client of the cluster, if the limit is a function, or if
+   * `limit × tolerance` is less than the number of members.
    *
    * @example Usage
    * ```ts
@@ -96,11 +98,11 @@ export interface RateLimitStore {
  * const middleware = rateLimit({ windowMs: 60_000, limit: 5, store });
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
- * @throws {TypeError | RangeError} When an argument is invalid.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
+ * @throws {TypeError | RangeError} When an argument is invalid, or `cluster` is a function and `name` is missing.
  */
 export function rateLimitStore(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: RateLimitStoreOptions = {},
 ): RateLimitStore {
   const action = "create a rate limit store";
@@ -110,12 +112,18 @@ export function rateLimitStore(
   if (confirm !== "all" && confirm !== "leader") {
     throw new TypeError(misuse(action, "'confirm' must be all or leader", confirm));
   }
+  // Default names would follow the order of first use, which differs between copies.
+  if (typeof cluster === "function" && options.name === undefined) {
+    throw new TypeError(
+      `Cannot ${action} as one that connects on first use needs a name: pass { name }`,
+    );
+  }
   let settings = "";
   let ttlMs = 0;
   let localOptions: LocalLimiterOptions | undefined;
   let limiter: LocalLimiter | undefined;
   const open = () =>
-    new StoreCalls<number>(cluster, action, (member) => defaultName(member, settings), {
+    new StoreCalls<number>(cluster, action, (host) => defaultName(host, settings), {
       ...options,
       persist: options.persist ?? false,
     });
@@ -126,7 +134,7 @@ export function rateLimitStore(
     throw new Error("Cannot use a rate limit store as no limiter has initialized it");
   }
 
-  /** `undefined` without a tolerance, and until the member has started. */
+  /** `undefined` without a tolerance, on a client, and until the member has started. */
   function local(): LocalLimiter | undefined {
     const { engine } = counters();
     return limiter ??= localOptions && engine && LocalLimiter.of(engine, counters(), localOptions);
@@ -226,7 +234,7 @@ function infoOf(
   return { totalHits: Math.max(minHits, value), resetTime: calls.onSystemClock(expiresAt!) };
 }
 
-function defaultName(cluster: Cluster, settings: string): string {
+function defaultName(cluster: ReadyHost, settings: string): string {
   const counts = unnamedLimiters.get(cluster) ?? new Map<string, number>();
   const count = (counts.get(settings) ?? 0) + 1;
   if (count > MAX_EQUAL_LIMITERS) {

@@ -7,11 +7,13 @@ import type { RateLimiterRes, RateLimiterStoreAbstract } from "rate-limiter-flex
 // The library's index does not export its base class, and would bring its other stores into a bundle.
 import UntypedResult from "rate-limiter-flexible/lib/RateLimiterRes.js";
 import UntypedStore from "rate-limiter-flexible/lib/RateLimiterStoreAbstract.js";
-import type { Cluster, StoreEntry } from "../cluster/mod.ts";
+import type { StoreEntry } from "../cluster/mod.ts";
 import { storeKey } from "./_entries.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions } from "./_options.ts";
 
 const LIBRARY_OPTIONS = [
@@ -60,7 +62,7 @@ class ClusterLimiter extends Store {
   readonly #calls: StoreCalls<number>;
 
   constructor(
-    cluster: Cluster | PromiseLike<Cluster>,
+    cluster: AdapterHost,
     action: string,
     options: FlexibleLimiterOptions,
   ) {
@@ -134,11 +136,11 @@ class ClusterLimiter extends Store {
  * assertEquals((await logins.consume("ada")).remainingPoints, 4);
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid. The library throws an `Error` for its own options.
  */
 export function flexibleLimiter(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: FlexibleLimiterOptions,
 ): LibraryLimiter {
   const action = "create a limiter for rate-limiter-flexible";

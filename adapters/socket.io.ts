@@ -4,12 +4,14 @@
  *
  * @module
  */
-import type { Cluster } from "../cluster/cluster.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { optionsOf } from "../kit/pure/arguments.ts";
+import type { AdapterHost } from "./_host.ts";
 import { checkDuration } from "./_options.ts";
 import { ChannelAdapter } from "./socket.io/channel_adapter.ts";
 import { Host } from "./socket.io/host.ts";
+
+export type { AdapterHost };
 
 /** Options of {@link createAdapter}. */
 export interface SocketIoAdapterOptions {
@@ -24,7 +26,8 @@ export interface SocketIoAdapterOptions {
  * rooms, acknowledgements, `fetchSockets()` and `serverSideEmit()` then span all members. Connection
  * state recovery is not supported. A packet that cannot be sent to other members is logged.
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which packets then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
+ * A function is called when the server is created, since that subscribes to the others.
  * @throws {TypeError | RangeError} When an argument is invalid.
  *
  * @example Usage
@@ -39,7 +42,7 @@ export interface SocketIoAdapterOptions {
  * ```
  */
 export function createAdapter(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: SocketIoAdapterOptions = {},
   // deno-lint-ignore no-explicit-any -- Socket.IO's `Adapter`, which is not this package's to export.
 ): (namespace: { readonly name: string }) => any {

@@ -4,11 +4,12 @@
  * @module
  */
 import { isAnyArrayBuffer } from "node:util/types";
-import type { Cluster } from "../cluster/mod.ts";
 import { Entries } from "./_entries.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type CacheOptions, checkArguments } from "./_options.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 
+export type { AdapterHost };
 export type { AdapterOptions, CacheOptions } from "./_options.ts";
 
 /** Options of {@link unstorageDriver}. */
@@ -66,11 +67,11 @@ export interface UnstorageDriver {
  * assertEquals(await storage.getKeys("users"), ["users:ada"]);
  * ```
  *
- * @param cluster A member, or the promise of `Cluster.join()`, for which calls then wait.
+ * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid.
  */
 export function unstorageDriver(
-  cluster: Cluster | PromiseLike<Cluster>,
+  cluster: AdapterHost,
   options: UnstorageDriverOptions = {},
 ): UnstorageDriver {
   const action = "create an unstorage driver";

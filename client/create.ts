@@ -7,18 +7,20 @@ import { watch } from "../kit/watch.ts";
 import { Cache } from "./cache.ts";
 import { call } from "./call.ts";
 import type { ClusterClient } from "./client.ts";
+import { connectRetry, mayConnectLater } from "./connect_retry.ts";
 import type { ClientData } from "./data/open.ts";
 import type { ClientExclusiveOptions } from "./data/types.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
-import { defineSender } from "./internals.ts";
-import { type ClientOptions, settingsOf } from "./options.ts";
+import { defineClientInternals, defineConnectRetry } from "./internals.ts";
+import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
 
 /**
  * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
+ * An adapter that is given the promise keeps trying after that.
  *
  * @example Usage
  * ```ts
@@ -39,6 +41,17 @@ import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts
 export async function createClient(options: ClientOptions): Promise<ClusterClient> {
   assertSupportedRuntime("create a client");
   const settings = settingsOf(options);
+  try {
+    return await connect(settings);
+  } catch (error) {
+    if (mayConnectLater(error)) {
+      defineConnectRetry(error, connectRetry(error, () => connect(settings)));
+    }
+    throw error;
+  }
+}
+
+async function connect(settings: Settings): Promise<ClusterClient> {
   const cache = new Cache(settings.clusterName);
   const closed = new AbortController();
   const source = settings.etcd === undefined
@@ -158,6 +171,6 @@ function clientOf(
     close,
     [Symbol.asyncDispose]: close,
   };
-  defineSender(client, (action) => (data ?? needsSecret(action)).send);
+  defineClientInternals(client, (action) => data ?? needsSecret(action));
   return Object.freeze(client);
 }

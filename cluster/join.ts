@@ -20,6 +20,7 @@ import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import { LocalCopies } from "./start/local_copies.ts";
 import type { Port } from "./start/port.ts";
+import { isSandbox, SANDBOX_REMEDY } from "./start/sandbox.ts";
 import { closeOnSignals } from "./start/signals.ts";
 import { AddressClaim, DEFAULT_LISTEN } from "./start/hot_reload.ts";
 
@@ -132,6 +133,11 @@ export async function listenAndJoin(
   const member = resolveOptions({ ...own, advertiseAddr: advertiseAddr || ":1" });
   const { logger } = member;
   const seeds = seedsOf(options.seeds);
+  if (seeds.length === 0 && !findsPeers(member) && isSandbox()) {
+    throw new Error(
+      `Cannot join as this member would bootstrap a second cluster. ${SANDBOX_REMEDY}`,
+    );
+  }
   const claim = new AddressClaim(listen ?? DEFAULT_LISTEN, member);
   let removeListeners: (() => void) | undefined;
   let port: Port | undefined;
@@ -144,7 +150,9 @@ export async function listenAndJoin(
   };
   try {
     await claim.take();
-    let remedy = "Give each member a port of its own, in 'listen' or CK_LISTEN";
+    let remedy = isSandbox()
+      ? SANDBOX_REMEDY
+      : "Give each member a port of its own, in 'listen' or CK_LISTEN";
     if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
       copies = await startStep(logger, "looking for copies of this program", async () => {
         const { LocalCopies } = await import("./start/local_copies.ts");
@@ -197,9 +205,12 @@ export async function listenAndJoin(
 }
 
 /** Whether nothing but seeds could tell the member where its cluster is. */
-function isUnconfigured({ coordination, discovery }: ResolvedOptions): boolean {
-  const { dir, servers } = backendOf(coordination)!;
-  return discovery === undefined && dir === undefined && servers === undefined;
+function isUnconfigured(member: ResolvedOptions): boolean {
+  return !findsPeers(member) && backendOf(member.coordination)!.dir === undefined;
+}
+
+function findsPeers({ coordination, discovery }: ResolvedOptions): boolean {
+  return discovery !== undefined || backendOf(coordination)!.servers !== undefined;
 }
 
 /** Registers the member among the copies of its program. @returns The source of their addresses. */

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
+import { checkPolicy, IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
 import type { StoreHost } from "./client/member.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./client/store_calls.ts";
 import type { Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
@@ -118,15 +118,7 @@ export function storeOf<V>(
 
 function configure(name: string, options: StoreOptions, host: StoreHost): void {
   const { evict, maxBytes, persist } = options;
-  if (persist !== undefined && typeof persist !== "boolean") {
-    invalid("'persist' must be true or false", persist);
-  }
-  if (evict !== undefined && evict !== "lru" && evict !== "none") {
-    invalid("'evict' must be lru or none", evict);
-  }
-  if (maxBytes !== undefined && !(typeof maxBytes === "number" && maxBytes >= 1)) {
-    invalid("'maxBytes' must be a number of at least 1", maxBytes, RangeError);
-  }
+  checkPolicy(options);
   host.onStart((context) => {
     warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes", "persist"]);
     context.connect(STORES).configure(name, evict, maxBytes, persist);

@@ -22,6 +22,7 @@ import "../bench/raft/results_test.ts";
 import "../bench/slices_test.ts";
 import "../cli/help_test.ts";
 import "../cli/reading_test.ts";
+import "../client/connect_retry_test.ts";
 import "../client/data/link_test.ts";
 import "../client/data/queue_calls_test.ts";
 import "../client/data/worker_test.ts";
@@ -47,6 +48,7 @@ import "../cluster/start/listen_host_test.ts";
 import "../cluster/start/mount_errors_test.ts";
 import "../cluster/start/port_test.ts";
 import "../cluster/start/redeclarations_test.ts";
+import "../cluster/start/sandbox_test.ts";
 import "../cluster/start/start_step_test.ts";
 import "../cluster/thread/application/preloads_test.ts";
 import "../cluster/thread/bridge/bridge_test.ts";
@@ -430,6 +432,7 @@ for (
     "adapters/bullmq_test.ts",
     "adapters/calls_test.ts",
     "adapters/express-session_test.ts",
+    "adapters/host_test.ts",
     "adapters/keyv_test.ts",
     "adapters/rate-limit/tolerance_test.ts",
     "adapters/rate-limit_test.ts",

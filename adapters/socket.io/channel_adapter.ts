@@ -8,8 +8,8 @@ import {
 } from "socket.io-adapter";
 import { callGuarded } from "../../kit/guard.ts";
 import { timeout } from "../../kit/scheduling/system_timeouts.ts";
-import type { Host, Packet } from "./host.ts";
-import { NamespaceChannels, NOT_SENT } from "./namespace_channels.ts";
+import { type Host, NOT_SENT, type Packet } from "./host.ts";
+import { NamespaceChannels } from "./namespace_channels.ts";
 import { encodablePart } from "./plain.ts";
 
 /** Acts on this server's sockets only. */

@@ -1,19 +1,26 @@
 import { createHash } from "node:crypto";
 import process from "node:process";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
+import type { ClusterClient } from "../../client/client.ts";
+import { clientInternalsOf, isOutage } from "../../client/internals.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { systemClock } from "../../kit/clock.ts";
 import { LogThrottle } from "../../kit/logger.ts";
+import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { channel, enqueue } from "../../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../../messaging/channel/engine/limits.ts";
-import type { Channel } from "../../messaging/channel/types.ts";
-import { type ClusterOrPromise, whenJoined } from "../_join.ts";
+import type { Channel, Subscription } from "../../messaging/channel/types.ts";
+import { type AdapterHost, HostResolver } from "../_host.ts";
 import type { Engine } from "../../coordination/engine.ts";
+
+export const NOT_SENT = "Socket.IO could not send a packet to the other members";
+const SUBSCRIBE_RETRY_MS = 100;
 
 export type Packet = ClusterMessage | ClusterResponse;
 
-/** The member, as the adapters of all namespaces of one server share it. */
+/** The member or client, as the adapters of all namespaces of one server share it. */
 export class Host {
   /** `local`: the member has not started, or is at protocol level 1. */
   state: "joining" | "failed" | "local" | "ready" = "joining";
@@ -26,44 +33,75 @@ export class Host {
   failure: Error | undefined;
   readonly #key: string;
   readonly #throttle = new LogThrottle(10_000);
+  readonly #resolver: HostResolver;
   #member: Cluster | undefined;
-  #context: Engine | undefined;
+  #client: ClusterClient | undefined;
+  #context: Pick<Engine, "clock" | "logger"> | undefined;
+  #openNamespaces = 0;
 
-  constructor(cluster: ClusterOrPromise, action: string, key: string) {
+  constructor(cluster: AdapterHost, action: string, key: string) {
     const [joined, ready] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     this.joined = joined.promise;
     this.ready = ready.promise;
     this.#key = key;
-    whenJoined(cluster, action, (member) => {
-      this.#member = member;
-      this.state = "local";
-      this.channel(""); // so that the member serves channels from its start
-      internalsOf(member, action).onStart((context) => {
-        this.#context = context;
-        const update = (): void => {
-          if (!hasFeature(context.state, "channels")) return;
-          this.state = "ready";
-          ready.resolve();
-        };
-        context.watchers.subscribe(update, () => {});
-        update();
-      });
-      joined.resolve();
-    }, (error) => {
-      this.state = "failed";
-      this.failure = error;
-      joined.resolve();
+    const setReady = (): void => {
+      this.state = "ready";
+      ready.resolve();
+    };
+    this.#resolver = new HostResolver(cluster, action, {
+      attach: (host) => {
+        const internals = clientInternalsOf(host, action);
+        if (internals === undefined) this.#attachMember(host as Cluster, action, setReady);
+        else {
+          this.#client = host as ClusterClient;
+          this.#context = { clock: systemClock(), logger: internals.logger };
+          setReady();
+        }
+        joined.resolve();
+      },
+      fail: (error) => {
+        process.emitWarning(error.message);
+        this.state = "failed";
+        this.failure = error;
+        joined.resolve();
+      },
+      isWaiting: () => this.#openNamespaces > 0,
     });
   }
 
+  /** Asks for the member or client, until a namespace's signal aborts. */
+  openNamespace(closed: AbortSignal): void {
+    this.#openNamespaces++;
+    closed.addEventListener("abort", () => this.#openNamespaces--);
+    this.#resolver.request();
+  }
+
   channel(suffix: string): Channel<Packet> {
-    return channel(this.#member!, this.#nameOf(suffix));
+    const name = this.#nameOf(suffix);
+    return this.#client?.channel(name) ?? channel(this.#member!, name);
+  }
+
+  /** A client's subscription needs a member, so it waits out an outage. `undefined`: `closed` aborted first. */
+  async subscribe(
+    suffix: string,
+    listener: (packet: Packet) => void,
+    closed: AbortSignal,
+  ): Promise<Subscription | undefined> {
+    while (!closed.aborted) {
+      try {
+        return await this.channel(suffix).subscribe(listener);
+      } catch (error) {
+        if (this.#client === undefined || !isOutage(error)) throw error;
+        await pauseAtMost(systemClock(), SUBSCRIBE_RETRY_MS, closed);
+      }
+    }
   }
 
   /** @throws {Error} When the packet cannot be sent. */
   send(suffix: string, packet: Packet): void {
     if (this.failure !== undefined) throw this.failure;
-    enqueue(this.#member!, this.#nameOf(suffix), packet);
+    if (this.#client === undefined) enqueue(this.#member!, this.#nameOf(suffix), packet);
+    else this.channel(suffix).publish(packet).catch((error) => this.report(NOT_SENT, error));
   }
 
   /** Logs an error, unless its cause is only that the member has not started or has closed. */
@@ -75,6 +113,21 @@ export class Host {
     if (this.#throttle.pass(`${message} ${reason}`, nowMs) === undefined) return;
     if (context === undefined) process.emitWarning(`${message}: ${Object(error).message}`);
     else context.logger.error(message, { error });
+  }
+
+  #attachMember(member: Cluster, action: string, setReady: () => void): void {
+    const { onStart } = internalsOf(member, action);
+    this.#member = member;
+    this.state = "local";
+    this.channel(""); // so that the member serves channels from its start
+    onStart((context) => {
+      this.#context = context;
+      const update = (): void => {
+        if (hasFeature(context.state, "channels")) setReady();
+      };
+      context.watchers.subscribe(update, () => {});
+      update();
+    });
   }
 
   /** Clients choose the names of dynamic namespaces, so those can be too long. */

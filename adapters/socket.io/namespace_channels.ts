@@ -2,10 +2,9 @@ import { MessageType } from "socket.io-adapter";
 import { MAX_OUTBOX_BYTES } from "../../messaging/channel/engine/limits.ts";
 import { outboxFull } from "../../messaging/channel/engine/outbox.ts";
 import type { Subscription } from "../../messaging/channel/types.ts";
-import type { Host, Packet } from "./host.ts";
+import { type Host, NOT_SENT, type Packet } from "./host.ts";
 import { plain } from "./plain.ts";
 
-export const NOT_SENT = "Socket.IO could not send a packet to the other members";
 /** The heap of a held packet beside its payload. */
 const PACKET_OVERHEAD_BYTES = 512;
 
@@ -23,19 +22,21 @@ export class NamespaceChannels {
   readonly #subscribed: Promise<void>;
   /** Packets wait for the subscriptions, or a response could be sent before it has a subscriber. */
   readonly #held: Held[] = [];
+  readonly #closed = new AbortController();
   #isSubscribing = true;
-  #isClosed = false;
 
   constructor(host: Host, namespace: string, uid: string, receive: (packet: Packet) => void) {
     this.#host = host;
     this.#namespace = namespace;
+    const closed = this.#closed.signal;
+    host.openNamespace(closed);
     const subscribe = async (name: string): Promise<void> => {
-      const subscription = await host.channel(name).subscribe((packet) => {
+      const subscription = await host.subscribe(name, (packet) => {
         // Socket.IO and its users change what they receive, and messages are frozen.
         if (packet.uid !== uid) receive(plain(packet, "message", true).copy);
-      });
-      this.#subscriptions.push(subscription);
-      if (this.#isClosed) this.close();
+      }, closed);
+      if (subscription !== undefined) this.#subscriptions.push(subscription);
+      if (closed.aborted) this.close();
     };
     this.#subscribed = host.ready.then(() => Promise.all([uid, namespace].map(subscribe)))
       .catch((error) => {
@@ -49,7 +50,7 @@ export class NamespaceChannels {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     for (const subscription of this.#subscriptions.splice(0)) subscription.close();
   }
 
@@ -58,7 +59,7 @@ export class NamespaceChannels {
     await this.#host.joined;
     if (this.#host.state !== "ready") return 1;
     await this.#subscribed;
-    if (this.#isClosed) return 1;
+    if (this.#closed.signal.aborted) return 1;
     return await this.#host.channel(this.#namespace).subscriberCount().catch(() => 1);
   }
 

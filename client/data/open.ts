@@ -4,12 +4,14 @@
  *
  * @module
  */
-import { type ClientRequest, packAll, unpack } from "../../cluster/clients/protocol.ts";
+import { packAll, unpack } from "../../cluster/clients/protocol.ts";
 import { inSpan, traceContext } from "../../kit/tracing.ts";
 import { labelOf } from "../../objects/failures.ts";
 import { assertName } from "../../objects/values.ts";
 import type { ClusterClient } from "../client.ts";
+import type { ClientInternals } from "../internals.ts";
 import type { ClientContext } from "../scope.ts";
+import { adapterStore } from "./adapter_store.ts";
 import { clientChannel } from "./channel.ts";
 import { environmentOf } from "./environment.ts";
 import { ClientLocks } from "./locks.ts";
@@ -25,12 +27,11 @@ import { ClientWorkers } from "./workers.ts";
 /** What the secret adds to a client. */
 export type ClientData =
   & Pick<ClusterClient, "store" | "objects" | "queue" | "channel" | "close">
+  & ClientInternals
   & {
     exclusive: ClientLocks["exclusive"];
     /** Ends the work that needs last requests. Call it while those are served. `undefined`: there is none. */
     drain(): Promise<void> | undefined;
-    /** Sends a request that may be repeated, on the workers' connection. */
-    send(request: ClientRequest, destination: string | undefined): Promise<string>;
   };
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
@@ -72,6 +73,8 @@ export async function openData(context: ClientContext): Promise<ClientData> {
       const pending = [workers.stop(), locks.stop(), publisher.drain()];
       return pending.some(Boolean) ? Promise.all(pending).then(() => {}) : undefined;
     },
+    logger: environment.logger,
+    adapterStore: (name, policy) => adapterStore(session, name, policy),
     send: async (request, destination) =>
       (await leaseSession().request(request, { repeat: "deduplicated", destination })).value,
     close: async () =>

@@ -30,7 +30,7 @@ export type Served = ClientResponse & { readonly type: "result" | "conflict" };
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends TimedOptions {
   /** Whether it may be sent again after it may have been executed. */
-  readonly repeat?: "read" | "deduplicated" | undefined;
+  readonly repeat?: "read" | "deduplicated" | "atLeastOnce" | undefined;
   /** The address of the member that the request is for. It goes there directly once that is connected. */
   readonly destination?: string | undefined;
   /** Gets the stream on which the request was executed. */

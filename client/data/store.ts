@@ -8,7 +8,14 @@ import {
 } from "../../cluster/clients/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
-import { checkedTtlMs, checkKey, checkName, invalid } from "../../store/client/arguments.ts";
+import {
+  AWAIT_PENDING_WRITES,
+  checkedTtlMs,
+  checkKey,
+  checkName,
+  invalid,
+  type StorePolicyOptions,
+} from "../../store/client/arguments.ts";
 import type { PrefixOptions, ReadOptions, WriteOptions } from "../../store/types.ts";
 import type { RequestOptions, Session } from "./session.ts";
 import type { ClientStore, ClientStoreOptions } from "./types.ts";
@@ -28,11 +35,19 @@ function checkOptions(options: object, known: readonly string[]): void {
   assertKnown(ACTION, options, known);
 }
 
+/** What an adapter's store adds to each write. */
+export interface WriteDefaults {
+  readonly policy?: StorePolicyOptions | undefined;
+  /** For writes without an `id`. */
+  readonly repeat?: RequestOptions["repeat"];
+}
+
 /** See `client.store()`. */
 export function clientStore<V>(
   session: Session,
   store: string,
   defaults: ClientStoreOptions = {},
+  { policy, repeat }: WriteDefaults = {},
 ): ClientStore<V> {
   checkName("its name", store);
   checkOptions(defaults, ["ttlMs"]);
@@ -47,7 +62,7 @@ export function clientStore<V>(
     const ttlMs = options.ttlMs === undefined ? defaultTtlMs : checkedTtlMs(options.ttlMs);
     return [
       { id, confirm, ...(ttlMs > 0 && { ttlMs }) },
-      { ...(signal && { signal }), repeat: id === undefined ? undefined : "deduplicated" },
+      { ...(signal && { signal }), repeat: id === undefined ? repeat : "deduplicated" },
     ];
   }
 
@@ -55,7 +70,9 @@ export function clientStore<V>(
     checkKey(key);
     checkOptions(options, ["from", "signal"]);
     const { from, signal } = options;
-    const request = { type: "store", store, method, args: [key, { from }].map(pack) } as const;
+    const args = [key, { from }].map(pack);
+    const awaitsPendingWrites = Reflect.get(options, AWAIT_PENDING_WRITES);
+    const request = { type: "store", store, method, args, awaitsPendingWrites } as const;
     return (await session.request(request, { ...(signal && { signal }), repeat: "read" })).value;
   }
 
@@ -67,6 +84,7 @@ export function clientStore<V>(
       store,
       method,
       args: [...args.map(packStored), pack(sent)],
+      policy,
     } as const;
     return unpack((await session.request(request, own)).value) as T;
   }
@@ -101,7 +119,7 @@ export function clientStore<V>(
     checkKey(prefix);
     const own: RequestOptions = {
       ...(signal && { signal }),
-      repeat: type === "scan" ? "read" : undefined,
+      repeat: type === "scan" ? "read" : repeat,
     };
     const remaining = session.context.cache.view.partitions
       .map(({ id }) => ({ partition: id as number, cursor: 0 }));

@@ -11,6 +11,7 @@ import type { LeaseRequest } from "../../jobs/engine/messages.ts";
 import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
 import type { FailedPage } from "../../messaging/queue/core/commands.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
+import type { StorePolicyOptions } from "../../store/client/arguments.ts";
 import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 
@@ -71,6 +72,10 @@ export type ClientRequest =
     readonly store: string;
     readonly method: typeof STORE_METHODS[number];
     readonly args: readonly string[];
+    /** For an adapter's write. Release 0.5.0 ignores it. */
+    readonly policy?: StorePolicyOptions | undefined;
+    /** For an adapter's read: `AWAIT_PENDING_WRITES`. Release 0.5.0 ignores it. */
+    readonly awaitsPendingWrites?: boolean | undefined;
   }
   /** Writes `value` if the key still holds `expected`. */
   | {

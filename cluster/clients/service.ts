@@ -6,7 +6,12 @@ import { upgradePending } from "../../coordination/protocol.ts";
 import type { ChannelRelay, ClientStream } from "../../messaging/channel/engine/relay.ts";
 import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { checkKey, checkName, invalid } from "../../store/client/arguments.ts";
+import {
+  AWAIT_PENDING_WRITES,
+  checkKey,
+  checkName,
+  invalid,
+} from "../../store/client/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
@@ -48,6 +53,7 @@ export class ClientService {
   readonly #options: ClientServiceOptions;
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
+  readonly #declaredPolicies = new WeakMap<ClientStream, Set<string>>();
   #channels: Promise<ChannelRelay> | undefined;
   #locks: Promise<typeof import("./lock_calls.ts")> | undefined;
   #relay: Promise<WorkerRelay> | undefined;
@@ -97,6 +103,7 @@ export class ClientService {
       case "ready":
         return { type: "result", value: "" };
       case "store":
+        this.#declarePolicy(request, stream);
         return { type: "result", value: pack(await this.#callStore(request)) };
       case "swap":
         return await this.#swap(request);
@@ -135,10 +142,22 @@ export class ClientService {
     }
   }
 
-  #callStore({ store, method, args }: RequestOf<"store">): Promise<unknown> {
+  /** Once for each stream, or the clients of two releases would overwrite each other with every write. */
+  #declarePolicy({ store, policy }: RequestOf<"store">, stream: ClientStream): void {
+    if (policy === undefined) return;
+    const declared = this.#declaredPolicies.get(stream) ?? new Set<string>();
+    const text = JSON.stringify([store, policy]);
+    if (declared.has(text)) return;
+    storeOf(store, policy, this.#host);
+    this.#declaredPolicies.set(stream, declared.add(text));
+  }
+
+  #callStore({ store, method, args, awaitsPendingWrites }: RequestOf<"store">): Promise<unknown> {
     if (!STORE_METHODS.includes(method)) invalid("the method must be one that it has", method);
     const handle = storeOf(store, undefined, this.#host);
-    return (handle[method] as (...args: unknown[]) => Promise<unknown>)(...args.map(unpack));
+    const values = args.map(unpack);
+    if (awaitsPendingWrites) values[1] = { ...Object(values[1]), [AWAIT_PENDING_WRITES]: true };
+    return (handle[method] as (...args: unknown[]) => Promise<unknown>)(...values);
   }
 
   async #callQueue(request: RequestOf<"addTask" | "queue">): Promise<unknown> {

@@ -6,6 +6,7 @@
 import { misuse } from "../../kit/pure/options.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
+import type { StoreOptions } from "../types.ts";
 
 const STORE_WARNINGS: ServiceKey<Set<string>> = { name: "store warnings" };
 
@@ -36,6 +37,21 @@ export function checkedTtlMs(ttlMs: unknown): number {
     invalid("'ttlMs' must be above 0, or Infinity for no expiry", ttlMs, RangeError);
   }
   return ttlMs > MAX_TTL_MS ? 0 : Math.ceil(ttlMs);
+}
+
+/** The options of a store that apply in the whole cluster. */
+export type StorePolicyOptions = Pick<StoreOptions, "evict" | "maxBytes" | "persist">;
+
+export function checkPolicy({ evict, maxBytes, persist }: StorePolicyOptions): void {
+  if (persist !== undefined && typeof persist !== "boolean") {
+    invalid("'persist' must be true or false", persist);
+  }
+  if (evict !== undefined && evict !== "lru" && evict !== "none") {
+    invalid("'evict' must be lru or none", evict);
+  }
+  if (maxBytes !== undefined && !(typeof maxBytes === "number" && maxBytes >= 1)) {
+    invalid("'maxBytes' must be a number of at least 1", maxBytes, RangeError);
+  }
 }
 
 /** An internal option of `get`: unless it is a local hit, the leader waits for the key's uncommitted writes, of any member. */

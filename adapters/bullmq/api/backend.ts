@@ -236,7 +236,11 @@ export class Backend extends BackendAttempts implements IQueueBackend {
 
   async setQueueMeta(values: Record<string, string | number>): Promise<number> {
     const fields = Object.entries(values).map(([name, value]) => [name, `${value}`] as const);
-    return checked(await this.call("setMeta", fields), { command: "setQueueMeta" });
+    const send = () => this.call("setMeta", fields);
+    // The constructor of a `Queue` writes the version, and ignores the outcome. That is not yet a use.
+    const { channels } = this.connection;
+    if ("version" in values && channels.deferUntilFirstUse(() => send().catch(() => {}))) return 0;
+    return checked(await send(), { command: "setQueueMeta" });
   }
 
   removeQueueMetaFields(fields: string[]): Promise<number> {

@@ -47,12 +47,23 @@ export type Commands = Reads & Writes;
 export class Channels {
   readonly link: () => Link;
   readonly #byPlacement = new Map<string, Channel>();
+  #deferred: (() => void)[] | undefined;
 
-  constructor(link: () => Link) {
+  /** @param isLazy Whether the first command starts the member or client. */
+  constructor(link: () => Link, isLazy: boolean = false) {
     this.link = link;
+    if (isLazy) this.#deferred = [];
+  }
+
+  /** Calls `send` just before the command that starts the member or client. `false`: there will be none. */
+  deferUntilFirstUse(send: () => void): boolean {
+    return this.#deferred?.push(send) !== undefined;
   }
 
   of(queue: string): Channel {
+    const deferred = this.#deferred;
+    this.#deferred = undefined;
+    deferred?.forEach((send) => send());
     const placement = placementOf(queue);
     let channel = this.#byPlacement.get(placement);
     if (channel !== undefined) return channel;
@@ -69,7 +80,7 @@ export class Connection implements Caller {
   readonly link: () => Link;
   readonly isPatient: boolean;
   isClosed: boolean = false;
-  readonly #channels: Channels;
+  readonly channels: Channels;
   readonly #onError: (error: unknown) => void;
   readonly #pending = new Map<Pending, Promise<unknown>>();
   #interrupt: (() => void) | undefined;
@@ -78,7 +89,7 @@ export class Connection implements Caller {
   constructor(channels: Channels, isPatient: boolean, onError: (error: unknown) => void) {
     this.link = channels.link;
     this.isPatient = isPatient;
-    this.#channels = channels;
+    this.channels = channels;
     this.#onError = onError;
   }
 
@@ -118,7 +129,7 @@ export class Connection implements Caller {
         reject: (error) => (end(), reject(error)),
         isSettled: false,
       };
-      this.#channels.of(queue).add(pending);
+      this.channels.of(queue).add(pending);
       this.#pending.set(pending, promise);
     } catch (error) {
       reject(error);

@@ -3,9 +3,18 @@
  *
  * @module
  */
-import { RedisQueueBackend } from "bullmq";
+// A named import would be a SyntaxError with BullMQ 5.
+import * as bullmq from "bullmq";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { FAILURE } from "../core/failures.ts";
+
+/** @throws {Error} When the installed BullMQ has no backend interface. */
+export function assertSupportedVersion(): void {
+  if (bullmq.RedisQueueBackend !== undefined) return;
+  throw new Error(
+    "Cannot use BullMQ as the adapter needs BullMQ 6.2 or later, and an older one is installed: install bullmq@6",
+  );
+}
 
 /** What BullMQ's message for a failure names. */
 export interface FailedCommand {
@@ -29,5 +38,5 @@ export function errorOf(code: number, failed: FailedCommand): Error {
     );
   }
   // Applications match these messages. BullMQ exports them only as this method, which uses no connection.
-  return RedisQueueBackend.prototype.finishedErrors({ code, ...failed } as never);
+  return bullmq.RedisQueueBackend.prototype.finishedErrors({ code, ...failed } as never);
 }

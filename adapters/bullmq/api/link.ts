@@ -6,8 +6,7 @@
 import { setMaxListeners } from "node:events";
 import process from "node:process";
 import type { ClusterClient } from "../../../client/client.ts";
-import type { ClientData } from "../../../client/data/open.ts";
-import { senderOf } from "../../../client/internals.ts";
+import { type ClientInternals, clientInternalsOf } from "../../../client/internals.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { assertNotClosed, internalsOf } from "../../../cluster/internals.ts";
 import type { Engine } from "../../../coordination/engine.ts";
@@ -16,6 +15,7 @@ import { type Clock, systemClockOf } from "../../../kit/clock.ts";
 import { REAL_TIMERS } from "../../../kit/real_timers.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
+import { type AdapterHost, HostResolver } from "../../_host.ts";
 import { BULLMQ_CALLS, preloadService } from "../engine/endpoint.ts";
 import type { BullmqRequest } from "../engine/method.ts";
 import { NoHostError } from "./request_errors.ts";
@@ -23,9 +23,6 @@ import { NoHostError } from "./request_errors.ts";
 const ACTION = "use BullMQ";
 /** Taken now, so that a test's mock of the time ages no batch. */
 const realWallMs = Date.now;
-
-/** A member, a client that has the secret, or the promise of either. */
-export type BullmqHost = Cluster | ClusterClient | PromiseLike<Cluster | ClusterClient>;
 
 /** The way to a member, with the clocks of this side. */
 export interface Link {
@@ -52,21 +49,26 @@ export interface Link {
  *
  * @throws {TypeError | ClusterError} For no member or client, or one that cannot store data.
  */
-export function linkTo(host: BullmqHost): () => Link {
+export function linkTo(host: AdapterHost): () => Link {
   let member: Cluster | undefined;
   const start = new AbortController();
   setMaxListeners(0, start.signal);
   let link = systemLink(() => {
     if (member !== undefined) assertNotClosed(internalsOf(member, ACTION), ACTION);
-    throw new ClusterError("timeout", `Cannot ${ACTION} as the member has not started`);
+    resolver.request();
+    throw resolver.outage ??
+      new ClusterError(
+        "timeout",
+        `Cannot ${ACTION} as the member has not started, or the client has not connected`,
+      );
   }, start.signal);
-  const fail = (cause: Error | undefined): void => {
-    const error = new NoHostError(`Cannot ${ACTION}: ${cause?.message ?? cause}`, { cause });
+  const fail = (failure: Error): void => {
+    const error = new NoHostError(failure.message, { cause: failure.cause ?? failure });
     link = systemLink(() => Promise.reject(error));
     start.abort();
   };
   const attach = (ready: Cluster | ClusterClient): void => {
-    const send = senderOf(ready, ACTION);
+    const send = clientInternalsOf(ready, ACTION)?.send;
     if (send !== undefined) {
       link = clientLink(ready as ClusterClient, send);
       return start.abort();
@@ -78,9 +80,12 @@ export function linkTo(host: BullmqHost): () => Link {
     if (loading === undefined) use();
     else loading.then(use).catch(fail);
   };
-  if (typeof (host as PromiseLike<unknown> | undefined)?.then !== "function") {
-    attach(host as Cluster | ClusterClient);
-  } else Promise.resolve(host).then(attach).catch(fail);
+  // Each retry of a command requests the host again.
+  const resolver: HostResolver = new HostResolver(host, ACTION, {
+    attach,
+    fail,
+    isWaiting: () => false,
+  });
   return () => link;
 }
 
@@ -99,7 +104,7 @@ function systemLink(send: Link["send"], startEnded?: AbortSignal): Link {
   };
 }
 
-function clientLink(client: ClusterClient, send: ClientData["send"]): Link {
+function clientLink(client: ClusterClient, send: ClientInternals["send"]): Link {
   return systemLink((placement, request) => {
     const partition = client.partition(placement);
     return send({ type: "bullmq", partition, request }, client.leader(partition)?.addr);
