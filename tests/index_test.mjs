@@ -405,6 +405,7 @@ import "../transport/http2/options_test.ts";
 import "../transport/http2/resets_test.ts";
 import "../transport/http2/session_pool_test.ts";
 import "../transport/liveness/core/stall_detector_test.ts";
+import "../transport/liveness/socket_monitor_test.ts";
 import "../transport/memory/memory_test.ts";
 import "../transport/protocols/raft_reopen_test.ts";
 import "../transport/rpc/json/json_rpc_test.ts";

@@ -51,6 +51,16 @@ describe("bootstrap", () => {
     machines.assertOneCluster("ab");
   });
 
+  for (const delayMs of [1_900, 2_030, 4_600]) {
+    it(`a closed port counts although it takes ${delayMs} ms to refuse`, async () => {
+      const machines = new Machines();
+      machines.network.refusalDelayMs = delayMs;
+      for (const name of "ab") machines.start(name);
+      await machines.advance(2 * delayMs + 4_000);
+      machines.assertOneCluster("ab");
+    });
+  }
+
   for (const names of ["ab", "abcd"]) {
     it(`the only seed of ${names.length} members, restarted at once and empty, bootstraps no second cluster`, async () => {
       const machines = await Machines.with(names, { seeds: addrs("a") });

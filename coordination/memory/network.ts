@@ -38,6 +38,8 @@ export class SimNetwork {
   onWrite: ((conn: SimConn, bytes: Uint8Array) => void) | undefined;
   /** One-way latency. */
   latencyMs: () => number;
+  /** How late a closed port is reported, as on Windows. */
+  refusalDelayMs: number = 0;
 
   constructor(time: VirtualTime, random: Prng) {
     this.time = time;
@@ -135,7 +137,8 @@ export class SimTransport implements Transport {
         const place = this.#network.places.get(to);
         const back = time.nowMs + this.#network.latencyMs();
         if (place?.handlers === undefined) {
-          cancels.push(this.process.runAt(back, () => fail(true, `Connection refused by ${to}`)));
+          const refuse = () => fail(true, `Connection refused by ${to}`);
+          cancels.push(this.process.runAt(back + this.#network.refusalDelayMs, refuse));
           return;
         }
         const own = new SimConn(this.#network, this, to);

@@ -250,6 +250,7 @@ export class BootstrapDriver {
     try {
       const response = await rpc.request(addr, request, {
         timeoutMs: HELLO_TIMEOUT_MS,
+        awaitsRefusal: true,
       }) as PeerResponse;
       this.#rejections.record(addr);
       const hello = response.type === "hello" ? readHello(response.hello) : undefined;

@@ -29,7 +29,7 @@ export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, num
     "large-frame-refused": 76,
     "retention-needs-finish": 6,
   },
-  members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 115 },
+  members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 148 },
   network: {
     "backoff-too-long": 9203239,
     "stuck-controller-trusts-small-probes": 880643122,

@@ -12,7 +12,12 @@ import { connectorFor } from "../conn/connector.ts";
 import { type DialScope, OutboundConns } from "../conn/outbound_conns.ts";
 import { handOver } from "../conn/hand_over.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
-import { connectFailure, isRefused, timeoutError } from "../http2/connect_failure.ts";
+import {
+  CONNECT_TIMEOUT_MS,
+  connectFailure,
+  mayBeRefused,
+  timeoutError,
+} from "../http2/connect_failure.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { socketMonitor } from "../liveness/socket_monitor.ts";
 import {
@@ -26,7 +31,6 @@ import { PREFACE, RAW_PREFACE } from "./sniff.ts";
 import { SocketConn } from "./socket_conn.ts";
 import { inheritRouteGuard } from "../secure/route_guard.ts";
 
-const CONNECT_TIMEOUT_MS = 2_000;
 const HANDSHAKE_TIMEOUT_MS = 3_000;
 /**
  * Time for which only HTTP/2 is used after a handshake timeout, as happens behind an HTTP proxy.
@@ -136,7 +140,8 @@ export class DirectStreams {
     } catch (error) {
       conn.abort();
       if (connectedMs === undefined) {
-        if (isRefused(error)) throw await connectFailure(to, (error as Error).cause);
+        const { cause } = error as Error;
+        if (mayBeRefused(cause)) throw await connectFailure(to, cause);
         throw (error as Error).name === "TimeoutError"
           ? timeoutError(to, CONNECT_TIMEOUT_MS)
           : error;

@@ -33,6 +33,7 @@ export class H2cClient implements Client {
     });
     const onClose = () => reject(new UnreachableError(address, "The transport is closed"));
     const onError = (cause: unknown) => {
+      cancelTimer();
       socket.off("close", onClose);
       connectFailure(address, cause).then(reject, reject);
     };

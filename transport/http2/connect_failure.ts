@@ -8,8 +8,11 @@ import { UnreachableError } from "../transport.ts";
 import { hintOf } from "./protocol.ts";
 import { reasonOf } from "./reason.ts";
 
-/** Total time allowed to confirm that a name's other addresses also refuse. */
-const CONFIRM_TIMEOUT_MS = 1_000;
+/**
+ * Outlasts a refusal. Windows retries a closed port for just over 2 s, and `node:net` may first spend
+ * half a second on another address of the host.
+ */
+export const CONNECT_TIMEOUT_MS = 2_750;
 
 /** Deno's message for ECONNREFUSED, whose number depends on the operating system. */
 const REFUSED = /\(os error (111|61|10061)\)/;
@@ -27,9 +30,9 @@ export async function connectFailure(
   lookup?: Lookup,
 ): Promise<UnreachableError> {
   let reason = reasonOf(cause);
-  let refused = isRefused(cause);
+  let refused = mayBeRefused(cause);
   if (refused) {
-    refused = hasSeveral(cause) || await refusesEverywhere(address, lookup);
+    refused = await refusesEverywhere(address, cause, lookup);
     reason = refused ? "connection refused" : "one of its addresses refused, and another did not";
   }
   return new UnreachableError(address, `Cannot connect to ${address}: ${reason}`, {
@@ -66,38 +69,52 @@ export function isRefused(error: unknown): boolean {
     isRefused(error.cause);
 }
 
+/** Like {@link isRefused}, but some addresses of the host may have had no time to refuse. */
+export function mayBeRefused(error: unknown): boolean {
+  if (!hasSeveral(error)) return isRefused(error);
+  return error.errors.some(isRefused) &&
+    error.errors.every((one) => isRefused(one) || isAbandoned(one));
+}
+
+/** `node:net` soon gives up on each address but the last. */
+function isAbandoned(attempt: { readonly code?: unknown; readonly address?: unknown }): boolean {
+  return attempt.code === "ETIMEDOUT" && typeof attempt.address === "string";
+}
+
 /** Node reports every address that it tried. */
 function hasSeveral(error: unknown): error is AggregateError {
   return error instanceof AggregateError && error.errors.length > 0;
 }
 
-/** Deno and Bun report only one address. */
-async function refusesEverywhere(address: string, lookup: Lookup | undefined): Promise<boolean> {
+async function refusesEverywhere(
+  address: string,
+  cause: unknown,
+  lookup: Lookup | undefined,
+): Promise<boolean> {
   const at = address.lastIndexOf(":");
   const hostname = address.slice(0, at).replace(/^\[|\]$/g, "");
   const port = Number(address.slice(at + 1));
   // Even a repeated import takes turns of the event loop, in which Deno polls no socket.
   if (parseIp(hostname) !== undefined) return true;
-  const { connect } = await import("node:net");
+  if (hasSeveral(cause)) return await allRefuse(cause.errors.filter(isAbandoned), port);
+  // Deno and Bun may report only one address.
   const found = await (lookup ?? lookupAll)(hostname).catch(() => []);
-  if (found.length < 2) return true;
-  const signal = AbortSignal.timeout(CONFIRM_TIMEOUT_MS);
-  for (const { address: host } of found) {
-    const refuses = await new Promise<boolean>((resolve) => {
-      const socket = connect({ host, port });
-      const finish = (refuses: boolean) => {
-        signal.removeEventListener("abort", onTimeout);
-        resolve(refuses);
-        socket.destroy();
-      };
-      const onTimeout = () => finish(false);
-      signal.addEventListener("abort", onTimeout, { once: true });
-      socket.on("connect", () => finish(false));
-      socket.on("error", (error) => finish(isRefused(error)));
-    });
-    if (!refuses) return false;
-  }
-  return true;
+  return found.length < 2 || await allRefuse(found, port);
+}
+
+async function allRefuse(hosts: Awaited<ReturnType<Lookup>>, port: number): Promise<boolean> {
+  if (hosts.length === 0) return true;
+  const { connect } = await import("node:net");
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  let pending = hosts.length;
+  const sockets = hosts.map(({ address: host }) =>
+    connect({ host, port }).on("connect", () => resolve(false)).on("error", (error) => {
+      if (!isRefused(error)) resolve(false);
+      else if (--pending === 0) resolve(true);
+    })
+  );
+  AbortSignal.timeout(CONNECT_TIMEOUT_MS).addEventListener("abort", () => resolve(false));
+  return await promise.finally(() => sockets.forEach((socket) => socket.destroy()));
 }
 
 async function lookupAll(hostname: string): Promise<readonly { readonly address: string }[]> {

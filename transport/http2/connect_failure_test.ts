@@ -24,7 +24,13 @@ describe("connectFailure()", needs("net"), () => {
     };
     assertEquals(await refused("::1"), true); // the address already tried
     assertEquals(await refused("::1", "127.0.0.1"), false); // one address has a listener
+    const abandoned = Object.assign(error("ETIMEDOUT"), { address: "127.0.0.1" });
+    const refusedAfter = async (...errors) =>
+      (await connectFailure(`peers:${port}`, new AggregateError(errors))).refused;
+    assertEquals(await refusedAfter(abandoned, error("ECONNREFUSED")), false);
     await new Promise<void>((resolve) => server.close(() => resolve()));
+    assertEquals(await refusedAfter(abandoned, error("ECONNREFUSED")), true);
+    assertEquals(await refusedAfter(abandoned), false);
     assertEquals(await refused("::1", "127.0.0.1"), true);
     assertEquals(addresses, ["peers", "peers", "peers"]);
   });

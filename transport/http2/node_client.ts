@@ -61,6 +61,7 @@ export class NodeClient implements Client {
     // Never removed: an error without a listener would crash the process.
     let failure: Promise<void> | undefined;
     h2.on("error", (cause) => {
+      cancelTimer();
       if (!connected) failure ??= connectFailure(address, cause).then(reject);
     });
     const link = new NodeLink(h2, address);

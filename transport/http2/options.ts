@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { CONNECT_TIMEOUT_MS } from "./connect_failure.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
 import { checkClientTls } from "../tls/credentials.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
@@ -45,9 +46,9 @@ export interface Http2Options {
   readonly tls?: ClientTlsOptions;
   /**
    * Timeout for opening a session, including TLS. For TLS on Deno, where the first request opens it,
-   * see `transport/README.md`.
+   * see `transport/README.md`. Windows takes just over 2 s to report a refused connection.
    *
-   * @default {2000}
+   * @default {2750}
    */
   readonly connectTimeoutMs?: number;
   /**
@@ -196,7 +197,7 @@ export const SERVER_CLOSED: unique symbol = Symbol("serverClosed");
 export const TLS_CLIENT: unique symbol = Symbol("tlsClient");
 
 const DEFAULTS = {
-  connectTimeoutMs: 2_000,
+  connectTimeoutMs: CONNECT_TIMEOUT_MS,
   packetTimeoutMs: 5_000,
   settingsTimeoutMs: 30_000,
   maxQueuedPackets: 1_000,

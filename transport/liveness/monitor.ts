@@ -56,7 +56,7 @@ export class Watch {
   }
 }
 
-/** Tries a peer over a new socket. It must settle, and must not reject. */
+/** Tries a peer over a new socket. It must settle, and must not reject. The signal aborts when the monitor closes. */
 export type PeerCheck = (peer: string, signal: AbortSignal) => Promise<CheckResult>;
 
 /** See the module. It has a timer only while it watches a connection. */
@@ -65,11 +65,10 @@ export class LivenessMonitor {
   readonly #check: PeerCheck;
   #detector = new StallDetector<Watch>();
   readonly #watches = new Set<Watch>();
-  readonly #checks = new Set<AbortController>();
+  readonly #closed = new AbortController();
   #cancelTick: (() => void) | undefined;
   #tickDueMs = Infinity;
   #wasLate = false;
-  #isClosed = false;
 
   constructor(clock: Clock, check: PeerCheck) {
     this.#clock = clock;
@@ -87,13 +86,12 @@ export class LivenessMonitor {
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#cancelTick?.();
-    for (const check of this.#checks) check.abort();
+    this.#closed.abort();
   }
 
   #schedule(): void {
-    if (this.#isClosed || this.#cancelTick !== undefined) return;
+    if (this.#closed.signal.aborted || this.#cancelTick !== undefined) return;
     this.#tickDueMs = this.#clock.now() + TICK_MS;
     this.#cancelTick = this.#clock.setTimer(
       TICK_MS,
@@ -119,10 +117,7 @@ export class LivenessMonitor {
   }
 
   async #runCheck(peer: string): Promise<void> {
-    const check = new AbortController();
-    this.#checks.add(check);
-    const result = await this.#check(peer, check.signal);
-    this.#checks.delete(check);
+    const result = await this.#check(peer, this.#closed.signal);
     runStep(
       () => this.#detector.step({ type: "checked", peer, result }, this.#clock.now()),
       this.#reset,

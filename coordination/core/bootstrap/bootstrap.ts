@@ -34,6 +34,7 @@ const MAX_FULL_PROBE = 16;
 /** The latest probe result for an address. */
 interface Reply {
   readonly sentMs: number;
+  readonly expiresMs: number;
   readonly round: number;
   readonly hello: Hello | undefined;
   readonly refused: boolean;
@@ -107,14 +108,14 @@ export class Bootstrap {
         this.#probers.set(input.hello.addr, { hello: input.hello, atMs: nowMs });
         return this.#decide(nowMs);
       case "answer":
-        this.#replied(input.round, input.addr, { hello: input.hello, refused: false });
+        this.#replied(input.round, input.addr, { hello: input.hello, refused: false }, nowMs);
         return this.#decide(nowMs);
       case "failed":
         this.#replied(input.round, input.addr, {
           hello: undefined,
           refused: input.refused,
           why: input.why,
-        });
+        }, nowMs);
         return this.#decide(nowMs);
       case "wake":
         this.#nextMs = nowMs;
@@ -128,10 +129,22 @@ export class Bootstrap {
     }
   }
 
-  #replied(round: number, addr: string, reply: Omit<Reply, "sentMs" | "round">): void {
+  #replied(
+    round: number,
+    addr: string,
+    reply: Omit<Reply, "sentMs" | "expiresMs" | "round">,
+    nowMs: number,
+  ): void {
     const sentMs = this.#rounds.get(round);
-    if (sentMs === undefined || sentMs < (this.#replies.get(addr)?.sentMs ?? 0)) return;
-    this.#replies.set(addr, { ...reply, sentMs, round });
+    const last = this.#replies.get(addr);
+    if (sentMs === undefined || sentMs < (last?.sentMs ?? 0)) return;
+    const delayMs = nowMs - sentMs;
+    let expiresMs = sentMs + BOOTSTRAP_TIMES.responseTtlMs;
+    // A late refusal must last until the next, which takes as long. Probes that share a dial fail together.
+    if (reply.refused && delayMs < BOOTSTRAP_TIMES.maxRefusalDelayMs) {
+      expiresMs = Math.max(expiresMs + 2 * delayMs, last?.expiresMs ?? 0);
+    }
+    this.#replies.set(addr, { ...reply, sentMs, expiresMs, round });
   }
 
   /** Responses to probes sent since the given time. */
@@ -170,10 +183,10 @@ export class Bootstrap {
       ];
     this.#rounds.set(++this.#round, nowMs);
     for (const [round, atMs] of this.#rounds) {
-      if (nowMs - atMs >= BOOTSTRAP_TIMES.responseTtlMs) this.#rounds.delete(round);
+      if (nowMs - atMs >= BOOTSTRAP_TIMES.maxRefusalDelayMs) this.#rounds.delete(round);
     }
-    for (const [addr, { sentMs }] of this.#replies) {
-      if (nowMs - sentMs >= BOOTSTRAP_TIMES.responseTtlMs) this.#replies.delete(addr);
+    for (const [addr, { expiresMs }] of this.#replies) {
+      if (nowMs >= expiresMs) this.#replies.delete(addr);
     }
     return addrs.length === 0 ? [] : [{ type: "ask", round: this.#round, addrs }];
   }

@@ -60,6 +60,29 @@ describe("Bootstrap", () => {
     }
   });
 
+  for (
+    const [delayMs, rounds, untilMs] of [
+      [0, [1], 2_000],
+      [2_500, [1], 7_000],
+      [2_500, [1, 5], 7_000],
+      [6_000, [1], 6_000],
+    ]
+  ) {
+    it(`keeps a refusal of rounds ${rounds} that arrives at ${delayMs} ms until ${untilMs} ms`, () => {
+      const hello = { name: "a", incarnation: 1, processId: "a", addr: "a:1", minClusterSize: 1 };
+      const one = new Bootstrap({ hello, memberAddrs: new Set(), probesSeeds: true }, 0);
+      one.step({ type: "seeds", addrs: ["a:1", "b:1"], partial: false }, 0);
+      one.step({ type: "timeout" }, 0);
+      for (let nowMs = 0; nowMs <= untilMs; nowMs += 500) {
+        for (const round of nowMs === delayMs ? rounds : []) {
+          one.step({ type: "failed", round, addr: "b:1", refused: true }, nowMs);
+        }
+        one.step({ type: "timeout" }, nowMs);
+        assertEquals(one.hasRefused("b:1"), nowMs >= delayMs && nowMs < untilMs, `at ${nowMs} ms`);
+      }
+    });
+  }
+
   it("a member that rejoined ignores responses to its previous incarnation", () => {
     const cluster = { id: "1.1", voters: [], position: [1, 1, 1], hasLeader: false } as const;
     const own = (incarnation: number): LocalStatus => ({

@@ -93,6 +93,8 @@ export const BOOTSTRAP_TIMES = Object.freeze({
   probeTtlMs: 1_500,
   /** How long a response is valid, from when the probe was sent. */
   responseTtlMs: 2_000,
+  /** The longest delay of a refusal. Windows takes just over 2 s, and twice that for a name with several addresses. */
+  maxRefusalDelayMs: 6_000,
   /** An address that discovery has not listed for this long is gone. */
   unlistedMs: 10_000,
 });

@@ -7,7 +7,7 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { Faults } from "../../../kit/faults.ts";
 import { InvariantError } from "../../../kit/pure/assert.ts";
 import { type AnyRenaming, UNCHANGED } from "../../../kit/pure/renaming.ts";
-import { type Conn, ConnResetError, type Transport } from "../../transport.ts";
+import { type Conn, ConnResetError, type Transport, UnreachableError } from "../../transport.ts";
 import { Bundles, readBundles } from "./bundles.ts";
 import { FailedResponseError, NoResponseError, SENDING, UnsendableError } from "../method.ts";
 import { Outbox } from "../outbox.ts";
@@ -42,6 +42,11 @@ export interface JsonRpcOptions {
 export interface RequestOptions {
   /** The response timeout, including dialling. */
   readonly timeoutMs: number;
+  /**
+   * Whether a request that times out while dialling fails only when the dial ends, and with its refusal
+   * if there is one. @default {false}
+   */
+  readonly awaitsRefusal?: boolean;
 }
 
 /** An idle stream is closed after this time. */
@@ -65,7 +70,11 @@ export class JsonRpc {
    * @throws {NoResponseError} When no response arrived.
    * @throws {UnsendableError} When the request cannot be encoded.
    */
-  request(addr: string, request: unknown, { timeoutMs }: RequestOptions): Promise<unknown> {
+  request(
+    addr: string,
+    request: unknown,
+    { timeoutMs, awaitsRefusal }: RequestOptions,
+  ): Promise<unknown> {
     if (this.#isClosed) {
       return Promise.reject(new NoResponseError("Cannot send a request as this member is closed"));
     }
@@ -73,7 +82,12 @@ export class JsonRpc {
     const { codec = SAME_NAMES } = this.#options;
     try {
       const { decode } = codec.responseTo(request);
-      return stream.request(codec.request.encode(request as never), timeoutMs, decode);
+      const response = stream.request(codec.request.encode(request as never), timeoutMs, decode);
+      if (!awaitsRefusal || stream.hasOpened) return response;
+      return response.catch(async (error) => {
+        const cause = stream.hasOpened ? undefined : await stream.dialError;
+        throw cause instanceof UnreachableError && cause.refused ? cause : error;
+      });
     } catch (cause) {
       return Promise.reject(this.#unsendable(`a request to ${addr}`, cause));
     }
@@ -92,11 +106,12 @@ export class JsonRpc {
   #dial(addr: string): Stream {
     const dialling = this.#options.transport.dial(addr);
     const stream = this.#addStream(addr);
-    dialling.then((conn) => {
+    stream.dialError = dialling.then((conn) => {
       if (this.#isClosed) conn.abort();
       else (this.#streams.get(addr) ?? this.#addStream(addr)).open(conn);
     }, (error) => {
       if (!stream.hasOpened) stream.end(error);
+      return error;
     });
     return stream;
   }
@@ -155,6 +170,8 @@ interface Pending {
 
 /** One stream to a member. */
 class Stream {
+  /** Resolves when the dial that began with this stream ends. */
+  dialError: Promise<unknown> | undefined;
   readonly #addr: string;
   readonly #clock: Clock;
   readonly #onClose: () => void;

@@ -33,9 +33,9 @@ function pair(dials, responseMs = 10) {
     },
   });
   async function dial(to) {
-    const { ms, fails } = dials[seen.dials++];
+    const { ms, fails, refused } = dials[seen.dials++];
     await after(ms);
-    if (fails) throw new UnreachableError(to, "refused");
+    if (fails) throw new UnreachableError(to, "failed", { refused });
     return a.dial(to);
   }
   const client = new JsonRpc({ transport: { dial }, clock, handle: () => null });
@@ -96,6 +96,28 @@ describe("JsonRpc with slow dials", () => {
       assertEquals([await rpc.call(1), await rpc.call(2)], ["NoResponseError", 2]);
     }
   });
+
+  for (
+    const [what, dials, expected] of [
+      ["is refused", [{ ms: 1_500, fails: true, refused: true }], "UnreachableError"],
+      ["fails otherwise", [{ ms: 1_500, fails: true }], "NoResponseError"],
+      ["succeeds", [{ ms: 1_500 }], "NoResponseError"],
+      [
+        "is overtaken",
+        [{ ms: 1_100 }, { ms: 1_500, fails: true, refused: true }],
+        "NoResponseError",
+      ],
+    ]
+  ) {
+    it(`reports ${expected} with awaitsRefusal when a late dial ${what}`, async () => {
+      using rpc = pair(dials, NEVER_MS);
+      if (dials.length > 1) await rpc.call(0);
+      const outcome = rpc.client.request("b:1", 1, { timeoutMs: TIMEOUT_MS, awaitsRefusal: true })
+        .catch(({ name }) => name);
+      await rpc.clock.advance(1_500);
+      assertEquals(await outcome, expected);
+    });
+  }
 
   it("uses a stream that opens between requests", async () => {
     using rpc = pair([{ ms: 1_500 }, { ms: 1_500 }]);
