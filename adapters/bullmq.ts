@@ -10,6 +10,7 @@ import { Channels } from "./bullmq/api/connection.ts";
 import { assertSupportedVersion } from "./bullmq/api/errors.ts";
 import { linkTo } from "./bullmq/api/link.ts";
 
+export { copyFromRedis, type CopyOptions, type CopyReport } from "./bullmq/api/copy.ts";
 export type { AdapterHost };
 
 /** The same as {@link AdapterHost}. */

@@ -2,39 +2,38 @@
 /** Random operations through BullMQ, on a member and on a real Redis. All that they show must be equal. */
 import { assertEquals } from "@std/assert";
 import { createRedisBackend, FlowProducer, Queue, Worker } from "bullmq";
-import { spawnSync } from "node:child_process";
-import { tmpdir } from "node:os";
 import process from "node:process";
 import { after, before, describe, it } from "node:test";
 import { Cluster } from "../../cluster/mod.ts";
-import { freePorts } from "../../tests/_free_ports.ts";
-import { needs } from "../../tests/_needs.ts";
-import { Program } from "../../tests/support/program.ts";
 import { bullmqBackend } from "../bullmq.ts";
+import {
+  DEDUPLICATION,
+  draw,
+  HOUR_MS,
+  JOB,
+  ON_FAILURE,
+  QUEUE,
+  REPEAT,
+  RETRY,
+  unknownOptions,
+  WORKER,
+} from "./_harness_options.ts";
+import { skip, startRedis } from "./_harness_redis.ts";
 import { randomOf } from "./core/_harness.ts";
 
 const SLOW = { timeout: 240_000 };
-const STEPS = 120;
+const STEPS = 160;
 const NAMES = ["a", "b"];
 const ORDERED = ["waiting", "prioritized", "delayed", "active", "completed", "failed"];
-const ON_FAILURE = [
-  "failParentOnFailure",
-  "continueParentOnFailure",
-  "ignoreDependencyOnFailure",
-  "removeDependencyOnFailure",
-];
-const skip = needs("net", "read", "env", "sys", "run").skip ||
-  (process.env.CI !== "true" && spawnSync("redis-server", ["--version"]).status !== 0 &&
-    "needs redis-server");
 
 /** Two queues, whose jobs the test takes and finishes by hand. */
-function sideOf(factory, connection, prefix) {
-  const options = { connection, prefix };
-  const workerOptions = { ...options, autorun: false, lockDuration: 3_600_000, name: "w" };
+function sideOf(factory, connection, seed) {
+  const options = { connection, prefix: `seed${seed}` }, int = randomOf(seed + 1_000);
+  const workerOptions = () => ({ ...options, ...draw(int, WORKER) });
   return {
     flows: new FlowProducer(options, factory),
-    queues: NAMES.map((name) => new Queue(name, options, factory)),
-    workers: NAMES.map((name) => new Worker(name, null, workerOptions, factory)),
+    queues: NAMES.map((name) => new Queue(name, { ...options, ...draw(int, QUEUE) }, factory)),
+    workers: NAMES.map((name) => new Worker(name, null, workerOptions(), factory)),
   };
 }
 
@@ -47,16 +46,7 @@ function randomOperation(int, step, known) {
     const jobs = known[at].filter(({ state }) => states.includes(state) || int(12) === 0);
     return jobs[int(jobs.length)]?.id;
   };
-  const options = () => ({
-    delay: sometimes(pick(15, 55, 500)),
-    priority: sometimes(1 + int(3)),
-    lifo: sometimes(true),
-    attempts: sometimes(2),
-    backoff: sometimes(25),
-    removeOnComplete: sometimes(pick(true, 1, { age: 1, count: 3 })),
-    removeOnFail: sometimes(pick(true, 1)),
-    keepLogs: sometimes(2),
-  });
+  const options = () => draw(int, JOB);
   let nodes = 0;
   const flow = (depth) => ({
     name: "node",
@@ -83,11 +73,7 @@ function randomOperation(int, step, known) {
   const error = Object.assign(new Error(`error ${step}`), { stack: "stack" });
   const anyId = idIn(...ORDERED, "waiting-children"), activeId = idIn("active");
   const token = int(15) === 0 ? "other" : "token";
-  const deduplication = {
-    id: pick("x", "y"),
-    replace: sometimes(true),
-    keepLastIfActive: sometimes(true),
-  };
+  const deduplication = draw(int, DEDUPLICATION);
   // Redis spares a scheduler's job that is ready, but then drops the wrong id from its list.
   const isScheduled = known[at].some(({ id, state }) =>
     id.startsWith("repeat:") && ["waiting", "prioritized"].includes(state)
@@ -98,7 +84,42 @@ function randomOperation(int, step, known) {
     [NAMES[at], "getNextJob"],
     (side) => side.workers[at].getNextJob("token", { block: false }),
   ];
+  const limiterHours = [
+    [NAMES[at], "getRateLimitTtl"],
+    async (side) => Math.round(await side.queues[at].getRateLimitTtl() / HOUR_MS),
+  ];
+  const parentId = idIn("active", "waiting-children");
+  const addChild = [
+    [NAMES[at], "add child", parentId],
+    ({ queues }) =>
+      queues[0].add("child", {}, {
+        parent: { id: parentId ?? "none", queue: queues[at].qualifiedName },
+      }),
+  ];
   return pick(
+    onQueue("add", "job", { step }, {
+      ...options(),
+      delay: pick(undefined, 55, 500),
+      deduplication,
+    }),
+    pick(
+      onQueue("setGlobalRateLimit", 1 + int(3), 2 * HOUR_MS),
+      pick(onQueue("removeGlobalRateLimit"), onQueue("rateLimit", 3 * HOUR_MS)),
+      onQueue("removeRateLimitKey"),
+      onQueue("removeRateLimitKey"),
+      limiterHours,
+      addChild,
+      [[NAMES[at], "stall"], (side) => stall(side.workers[at])],
+      pick(onQueue("getDelayedCount", Date.now() + 50), onQueue("getMetrics", "completed")),
+      onQueue(
+        "upsertJobScheduler",
+        "s",
+        draw(int, REPEAT),
+        sometimes({ name: "t", opts: { priority: 2 } }),
+      ),
+      onQueue("getJobScheduler", "s"),
+    ),
+    take,
     onQueue("add", "job", { step }, { ...options(), jobId: sometimes(pick("one", "two")) }),
     pick(
       onQueue("add", "job", { step }, { ...options(), deduplication }),
@@ -118,7 +139,7 @@ function randomOperation(int, step, known) {
       onJob(idIn("delayed"), "promote"),
       onJob(idIn("delayed"), "changeDelay", pick(5, 105)),
       onJob(anyId, "changePriority", { priority: int(3), lifo: sometimes(true) }),
-      onJob(idIn("failed"), "retry", "failed", { resetAttemptsMade: sometimes(true) }),
+      onJob(idIn("failed"), "retry", "failed", draw(int, RETRY)),
       onJob(idIn("completed"), "retry", "completed"),
     ),
     pick(
@@ -148,6 +169,18 @@ function randomOperation(int, step, known) {
   );
 }
 
+/** Takes a job without a lock, which the second check then finds stalled. */
+async function stall(worker) {
+  await worker.getNextJob("0", { block: false });
+  const { backend } = worker, client = await backend.client, stalled = [];
+  for (let checks = 0; checks < 2; checks++) {
+    if (client === undefined) worker.opts.stalledInterval = 0;
+    else await client.del(worker.toKey("stalled-check"));
+    stalled.push(...await backend.moveStalledJobsToWait());
+  }
+  return stalled;
+}
+
 /** As JSON has it, with Redis's `NaN` for an absent delay as 0, and without the order of sets. */
 function plain(value) {
   return JSON.parse(
@@ -175,20 +208,18 @@ describe("BullMQ on a member and on Redis", { skip }, () => {
   let redis, cluster, connection;
 
   before(async () => {
-    const [port] = await freePorts(1);
-    const args = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", ""];
-    redis = new Program(["redis-server", ...args], { cwd: tmpdir() });
-    await redis.writes("out", "Ready to accept");
-    connection = { host: "127.0.0.1", port };
+    ({ redis, connection } = await startRedis());
     cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
   }, SLOW);
 
   after(() => Promise.all([cluster?.close(), redis?.end()]), SLOW);
 
+  it("are compared with every option in BullMQ's types", () => assertEquals(unknownOptions(), []));
+
   for (let seed = 1; seed <= Number(skip ? 1 : process.env.BULLMQ_SEEDS ?? 6); seed++) {
     it(`agree on results, errors, jobs and events (seed ${seed})`, SLOW, async () => {
       const sides = [createRedisBackend, bullmqBackend(cluster)]
-        .map((factory) => sideOf(factory, connection, `seed${seed}`));
+        .map((factory) => sideOf(factory, connection, seed));
       const int = randomOf(seed), history = [], cursors = new Map();
       const eventsOf = async (queue) => {
         const id = await queue.backend.publishEvent({ event: "mark" }, 10_000);

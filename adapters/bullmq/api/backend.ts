@@ -8,7 +8,7 @@ import type {
   RepeatableOptions,
   RetryOptions,
 } from "bullmq";
-import type { NewJob } from "../core/add.ts";
+import type { CopyOutcome, JobCopy } from "../core/copies.ts";
 import { numberOf } from "../core/options.ts";
 import type { FinishedState, JobState } from "../core/records.ts";
 import type { CleanCursor, DrainCursor } from "../core/removal.ts";
@@ -52,6 +52,20 @@ export class Backend extends BackendAttempts implements IQueueBackend {
     if (refused < 0) return ids as string[];
     const parentKey = entries[refused]!.parentKeyOpts?.parentKey;
     throw checked(ids[refused], { command: "addJob", parentKey });
+  }
+
+  /** For `copyFromRedis`. Without jobs, it only reserves the ids of Redis. */
+  async copyJobs(lastId: number, jobs: readonly JobCopy[]): Promise<(CopyOutcome | "tooLarge")[]> {
+    const outcomes: (CopyOutcome | "tooLarge")[] = [];
+    for (const chunk of jobs.length === 0 ? [[]] : chunksOf(jobs)) {
+      outcomes.push(
+        ...await this.call("copyJobs", lastId, chunk).catch((error) => {
+          if (error.reason !== "tooLarge") throw error;
+          return chunk.map(() => "tooLarge" as const);
+        }),
+      );
+    }
+    return outcomes;
   }
 
   async addFlow(
@@ -265,8 +279,8 @@ export class Backend extends BackendAttempts implements IQueueBackend {
   }
 }
 
-function chunksOf(jobs: readonly NewJob[]): NewJob[][] {
-  const chunks: NewJob[][] = [];
+function chunksOf<T extends { readonly body: string }>(jobs: readonly T[]): T[][] {
+  const chunks: T[][] = [];
   let length = Infinity;
   for (const job of jobs) {
     length += job.body.length;

@@ -173,12 +173,12 @@ export class BackendReads extends BackendBase {
   async getJobScheduler(id: string): Promise<[string[] | null, string | null]> {
     const scheduler = await this.call("scheduler", String(id));
     if (scheduler === null) return [null, null];
-    return [Object.entries(scheduler.schedule).flat().map(String), String(scheduler.dueMs)];
+    return [scheduleFields(scheduler.schedule).flat(), String(scheduler.dueMs)];
   }
 
   async getJobSchedulerData(id: string): Promise<Record<string, string>> {
     const { schedule = {} } = await this.call("scheduler", String(id)) ?? {};
-    return Object.fromEntries(Object.entries(schedule).map(([name, value]) => [name, `${value}`]));
+    return Object.fromEntries(scheduleFields(schedule));
   }
 
   async isJobScheduler(id: string): Promise<boolean> {
@@ -210,6 +210,13 @@ export function listOf(type: string): string {
   if (type === "wait") return "waiting";
   if (type === "repeat") return "schedulers";
   return (JOB_STATES as readonly string[]).includes(type) ? type : "paused";
+}
+
+/** Redis stores no option that is `null`. */
+function scheduleFields(schedule: object): (readonly [string, string])[] {
+  return Object.entries(schedule).filter(([, value]) => value !== null).map((
+    [name, value],
+  ) => [name, `${value}`]);
 }
 
 /** By the key of each child. */

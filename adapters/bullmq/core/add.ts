@@ -17,6 +17,7 @@ export interface Deduplication {
   readonly ttl?: number | undefined;
   readonly extend?: boolean | undefined;
   readonly replace?: boolean | undefined;
+  readonly reschedule?: boolean | undefined;
   readonly keepLastIfActive?: boolean | undefined;
 }
 
@@ -159,12 +160,15 @@ function deduplicate(
   queue: Queue,
   id: string,
   newJob: NewJob,
-  { id: key, ttl = 0, extend, replace, keepLastIfActive }: Deduplication,
+  { id: key, ttl = 0, extend, replace, reschedule, keepLastIfActive }: Deduplication,
 ): string | undefined {
   const holder = holderOfId(queue, key);
   const untilMs = ttl > 0 && !keepLastIfActive ? queue.transaction.now.wallMs + ttl : undefined;
-  if (holder === undefined) return void setHolder(queue, key, { jobId: id, untilMs });
-  const original = queue.job(holder.jobId);
+  const original = holder && queue.job(holder.jobId);
+  // Without its job, an id that never expires would never become free.
+  if (holder === undefined || (original === undefined && holder.untilMs === undefined)) {
+    return void setHolder(queue, key, { jobId: id, untilMs });
+  }
   const tell = (kept: string, dropped: string) =>
     queue.events.emit(
       "deduplicated",
@@ -185,7 +189,11 @@ function deduplicate(
   if (keepLastIfActive && original?.place?.list === "active") {
     setHolder(queue, key, { jobId: holder.jobId, next: { ...newJob, id } });
   } else if (replace) return holder.jobId;
-  else if (extend && untilMs !== undefined) setHolder(queue, key, { ...holder, untilMs });
+  else if (extend && ttl > 0) setHolder(queue, key, { ...holder, untilMs });
   tell(holder.jobId, id);
+  if (reschedule && original?.place?.list === "delayed") {
+    original.fields.delay = newJob.delay;
+    delayUntil(original, newJob.timestamp + (newJob.delay ?? 0));
+  }
   return holder.jobId;
 }

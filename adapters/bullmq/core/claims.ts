@@ -52,13 +52,13 @@ export function claim(queue: Queue, request: Claim): Claimed {
   }
   const next = nextJobOf(queue, retention, nowMs);
   if (typeof next === "number") return hasDeleted ? { limitedMs: 1 } : { limitedMs: next };
-  if (max) {
-    const durationMs = Math.abs(request.durationMs ?? Number(queue.meta.duration)) || 0;
+  const job = queue.job(next)!;
+  const { fields } = job;
+  if (max && fields.deferredFailure === undefined) {
+    const durationMs = Math.abs(Number(queue.meta.duration ?? request.durationMs)) || 0;
     const [count, untilMs] = limiterOf(queue) ?? [0, queue.transaction.now.wallMs + durationMs];
     queue.setSetting("limiter", [count + 1, untilMs]);
   }
-  const job = queue.job(next)!;
-  const { fields } = job;
   queue.move(job, "active");
   if (token !== NO_TOKEN) lock(job, token, request.lockMs);
   fields.processedOn = nowMs;

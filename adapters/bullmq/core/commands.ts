@@ -20,6 +20,7 @@ import {
 import { addFlow, addJobs } from "./add.ts";
 import { awaitChildren, finish, giveBack, postpone, retryNow } from "./attempts.ts";
 import * as claims from "./claims.ts";
+import { copyJobs } from "./copies.ts";
 import { freeId, holderOfId } from "./deduplication.ts";
 import * as edits from "./edits.ts";
 import { addLog, clearLogs, readLogs } from "./logs.ts";
@@ -97,6 +98,32 @@ const ITERATION = record({
   data: text,
   opts: record({ priority: optional(integer) }),
 });
+const ABSENT: Shape = (value) => value === undefined;
+const JOB_COPY = record({
+  id: name,
+  body: text,
+  fields: record({
+    timestamp: number,
+    delay: optional(number),
+    priority: optional(integer),
+    attemptsStarted: optional(count),
+    attemptsMade: optional(count),
+    stalledCounter: optional(count),
+    progress: optional(text),
+    stacktrace: optional(text),
+    failedReason: optional(text),
+    repeatJobKey: optional(name),
+    deduplicationId: optional(name),
+    returnvalue: ABSENT,
+    parent: ABSENT,
+    lock: ABSENT,
+    logs: ABSENT,
+  }),
+  state: oneOf("waiting", "prioritized", "delayed"),
+  score: number,
+  holder: optional(record({ untilMs: optional(number) })),
+  scheduler: optional(record({ id: name, schedule: SCHEDULE, dueMs: number })),
+});
 /** A place may be as low as `-Number.MAX_VALUE`. */
 const PLACE = { score: Number.isFinite, order: integer };
 
@@ -104,6 +131,7 @@ const PLACE = { score: Number.isFinite, order: integer };
 export const WRITES = {
   addJobs: command(addJobs, listOf(NEW_JOB)),
   addFlow: command(addFlow, listOf(record({ queue: name, job: NEW_JOB }))),
+  copyJobs: command(copyJobs, count, listOf(JOB_COPY)),
   claim: command(claims.claim, CLAIM),
   extendLock: command(claims.extendLock, name, text, number),
   recoverStalled: command(claims.recoverStalled, number, number),

@@ -185,7 +185,7 @@ export function obliterate(
     queue.writeListed(KIND.scheduler, id, undefined);
   }
   if (queue.events.trim(0).hasMore) return "more";
-  for (const name of [...SETTINGS, "meta"]) queue.setSetting(name, undefined);
+  for (const name of [...SETTINGS, "copy", "meta"]) queue.setSetting(name, undefined);
   return "done";
 }
 

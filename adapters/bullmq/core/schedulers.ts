@@ -11,6 +11,8 @@ import { encodeBody, KIND } from "./records.ts";
 import { discard } from "./removal.ts";
 
 const LIST = "schedulers";
+/** As on Redis, an upsert skips at most this many intervals that already have a job. */
+const MAX_SKIPPED_INTERVALS = 32;
 
 /** What BullMQ reads of a scheduler. */
 export interface Schedule {
@@ -37,6 +39,7 @@ export interface Iteration {
   /** When a pattern's job is due. */
   readonly dueMs: number;
   readonly nowMs: number;
+  /** Only leaders of release 0.5.0 read it. */
   readonly data: string;
   readonly opts: { readonly priority?: number; readonly lifo?: boolean };
 }
@@ -66,7 +69,9 @@ export function upsertScheduler(
     schedule = { ...schedule, offset };
   }
   const isTaken = (ms: number) => ![undefined, replaced].includes(queue.job(jobIdOf(id, ms)));
-  if (every && isTaken(dueMs) && isTaken(dueMs += every)) return FAILURE.iterationsExist;
+  for (let skipped = 0; every && isTaken(dueMs); dueMs += every) {
+    if (skipped++ === MAX_SKIPPED_INTERVALS) return FAILURE.iterationsExist;
+  }
   if (isTaken(dueMs) && !replaced) return FAILURE.iterationExists;
   // The pattern's time has a job that was promoted. Redis overwrites it; here the new one gets another id.
   let idMs = dueMs;
@@ -124,6 +129,16 @@ export function readScheduler(
   return entry === undefined ? null : { schedule: JSON.parse(entry.text), dueMs: entry.score };
 }
 
+export function writeScheduler(queue: Queue, id: string, schedule: Schedule, dueMs: number): void {
+  const entry = {
+    list: LIST,
+    score: dueMs,
+    order: queue.nextOrder(),
+    text: JSON.stringify(schedule),
+  };
+  queue.writeListed(KIND.scheduler, id, entry);
+}
+
 /** The first iteration is due at once, at the start date, or at its offset. Missed ones are skipped. */
 function intervalDueMs(schedule: Schedule, previousMs: number | undefined, nowMs: number): number {
   const { every = 1, offset = 0, startDate } = schedule;
@@ -141,23 +156,17 @@ function addIteration(
   id: string,
   schedule: Schedule,
   dueMs: number,
-  { nowMs, data, opts }: Iteration,
+  { nowMs, opts }: Iteration,
   idMs: number = dueMs,
 ): string {
   const { name = "" } = schedule;
   const jobId = jobIdOf(id, idMs);
   const delay = Math.max(dueMs - nowMs, 0);
-  const text = JSON.stringify({ ...schedule, jobId });
-  queue.writeListed(KIND.scheduler, id, {
-    list: LIST,
-    score: dueMs,
-    order: queue.nextOrder(),
-    text,
-  });
+  writeScheduler(queue, id, { ...schedule, jobId }, dueMs);
   return addJob(queue, {
     id: jobId,
     name,
-    body: encodeBody(name, { ...opts, jobId, delay }, schedule.data ?? data),
+    body: encodeBody(name, { ...opts, jobId, delay }, schedule.data ?? "{}"),
     timestamp: nowMs,
     delay,
     priority: opts.priority,
