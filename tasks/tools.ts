@@ -3,6 +3,7 @@
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
  * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`,
  * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
+ * `bullmq-parity` and `bullmq-copy` (which need `redis-server`),
  * `nest-throttler`, `better-auth` and `flexible`; the default is all.
  * It downloads over 1,000 packages and takes minutes, so CI does not run it.
  *
@@ -11,6 +12,7 @@
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { adapters, fastify, keyvSuite } from "./tools/adapters.ts";
 import { bullBoard, nestBullmq } from "./tools/bullmq.ts";
+import { bullmqCopy, bullmqParity } from "./tools/bullmq_redis.ts";
 import {
   bundles,
   logs,
@@ -105,6 +107,8 @@ const CHECKS: Readonly<
   ],
   "nest-bullmq": [nestBullmq, ...NEST, "@nestjs/bullmq@12", "bullmq@6"],
   "bull-board": [bullBoard, "@bull-board/api@9", "@bull-board/express@9", "bullmq@6", "express@5"],
+  "bullmq-parity": [bullmqParity, "bullmq@6", "ioredis"],
+  "bullmq-copy": [bullmqCopy, "bullmq@6", "ioredis"],
   "nest-throttler": [nestThrottler, ...NEST, "@nestjs/throttler@6"],
   "better-auth": [betterAuth, ...TYPES, "better-auth@1"],
   flexible: [flexible, ...TYPES],

@@ -428,6 +428,7 @@ for (
   const file of [
     "adapters/bullmq/api/link_test.ts",
     "adapters/bullmq/bounds_test.ts",
+    "adapters/bullmq/copy_test.ts",
     "adapters/bullmq/monitoring_test.ts",
     "adapters/bullmq/parity_test.ts",
     "adapters/bullmq_test.ts",

@@ -1,8 +1,6 @@
 // @ts-nocheck: test code
 /** The values that the comparison with Redis tries for BullMQ's options. */
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname } from "node:path";
 
 /** Redis expires keys by the real clock, so no window or `ttl` may end during a test. */
 export const HOUR_MS = 3_600_000;
@@ -45,7 +43,7 @@ export const JOB: object = {
   backoff: oneIn(4, 25, nested(BACKOFF)),
   removeOnComplete: oneIn(4, true, false, 1, nested(KEEP)),
   removeOnFail: oneIn(4, true, 1, nested(KEEP)),
-  keepLogs: oneIn(4, 2),
+  keepLogs: oneIn(4, 2, 2, null),
   stackTraceLimit: oneIn(8, 0, 1),
   sizeLimit: oneIn(16, 10),
   telemetry: oneIn(8, { metadata: "trace", omitContext: true }),
@@ -120,10 +118,10 @@ const DECLARATIONS = {
 
 /** The options of the installed BullMQ that this file does not know. */
 export function unknownOptions(): string[] {
-  const folder = dirname(createRequire(import.meta.url).resolve("bullmq"));
+  const main = import.meta.resolve("bullmq");
   return Object.entries(DECLARATIONS).flatMap(([file, [table, ...others]]) => {
     const known = [...Object.keys(table), ...others.join(" ").split(" ")];
-    const declared = readFileSync(`${folder}/../esm/${file}.d.ts`, "utf8").match(
+    const declared = readFileSync(new URL(`../esm/${file}.d.ts`, main), "utf8").match(
       /(?<=^ {4})\w+(?=\??:)/gm,
     );
     return declared.filter((name) => !known.includes(name)).map((name) => `${file}: ${name}`);

@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 import { spawnSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import process from "node:process";

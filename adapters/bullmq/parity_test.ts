@@ -22,18 +22,17 @@ import { skip, startRedis } from "./_harness_redis.ts";
 import { randomOf } from "./core/_harness.ts";
 
 const SLOW = { timeout: 240_000 };
-const STEPS = 160;
+const STEPS = 120;
 const NAMES = ["a", "b"];
 const ORDERED = ["waiting", "prioritized", "delayed", "active", "completed", "failed"];
 
 /** Two queues, whose jobs the test takes and finishes by hand. */
-function sideOf(factory, connection, seed) {
-  const options = { connection, prefix: `seed${seed}` }, int = randomOf(seed + 1_000);
-  const workerOptions = () => ({ ...options, ...draw(int, WORKER) });
+function sideOf(factory, connection, prefix, own) {
+  const options = { connection, prefix };
   return {
     flows: new FlowProducer(options, factory),
-    queues: NAMES.map((name) => new Queue(name, { ...options, ...draw(int, QUEUE) }, factory)),
-    workers: NAMES.map((name) => new Worker(name, null, workerOptions(), factory)),
+    queues: NAMES.map((name, i) => new Queue(name, { ...options, ...own[i][0] }, factory)),
+    workers: NAMES.map((name, i) => new Worker(name, null, { ...options, ...own[i][1] }, factory)),
   };
 }
 
@@ -181,6 +180,39 @@ async function stall(worker) {
   return stalled;
 }
 
+const add = (options) => (queue) => queue.add("job", {}, options);
+const next = (_, worker) => worker.getNextJob("token", { block: false });
+const weekly = (queue) =>
+  queue.upsertJobScheduler("s", { every: 168 * HOUR_MS, offset: 1, tz: null });
+
+/** Sequences that few seeds produce. */
+const SCRIPTS = {
+  "a duplicate that reschedules": [500, HOUR_MS, undefined].map((delay) =>
+    add({ delay, deduplication: { id: "x", reschedule: true } })
+  ),
+  "the window of a global rate limit": [
+    (queue) => queue.setGlobalRateLimit(1, 2 * HOUR_MS),
+    add(),
+    next,
+    async (queue) => Math.round(await queue.getRateLimitTtl() / HOUR_MS),
+  ],
+  "a deferred failure under a limiter": [add(), add(), (_, worker) => stall(worker), next, next],
+  "a deduplication id that outlives its job": [
+    add({ deduplication: { id: "x", ttl: HOUR_MS }, removeOnComplete: true }),
+    async (queue, worker) => (await next(queue, worker)).moveToCompleted(1, "token", false),
+    add({ deduplication: { id: "x", ttl: HOUR_MS, extend: true, keepLastIfActive: true } }),
+    add({ deduplication: { id: "x" } }),
+  ],
+  "a scheduler whose next intervals are taken": [
+    weekly,
+    (queue) => queue.getJobSchedulers(),
+    async (queue) => (await queue.getDelayed())[0].updateData({ changed: true }),
+    ...Array(2).fill([(queue) => queue.promoteJobs(), next]).flat(),
+    (queue) => queue.removeJobScheduler("s"),
+    weekly,
+  ],
+};
+
 /** As JSON has it, with Redis's `NaN` for an absent delay as 0, and without the order of sets. */
 function plain(value) {
   return JSON.parse(
@@ -216,42 +248,69 @@ describe("BullMQ on a member and on Redis", { skip }, () => {
 
   it("are compared with every option in BullMQ's types", () => assertEquals(unknownOptions(), []));
 
+  async function compare(label, optionsOf, steps, operationAt) {
+    const sides = [createRedisBackend, bullmqBackend(cluster)]
+      .map((factory) => sideOf(factory, connection, label, optionsOf()));
+    const history = [], cursors = new Map();
+    const eventsOf = async (queue) => {
+      const id = await queue.backend.publishEvent({ event: "mark" }, 10_000);
+      const [[, events]] = await queue.backend.readEvents(cursors.get(queue) ?? "0", 1_000);
+      cursors.set(queue, id);
+      // Redis removes the children of a flow in no order.
+      const lines = events.map(([, fields]) => fields.join(" "));
+      return lines.some((line) => line.startsWith("event removed")) ? lines.sort() : lines;
+    };
+    let nowMs = Math.floor(now() / 7_000) * 7_000, known = [[], []];
+    Date.now = () => nowMs;
+    try {
+      for (let step = 0; step < steps; step++, nowMs += 10) {
+        const [description, operate] = operationAt(step, known);
+        history.push(JSON.stringify(description));
+        const [expected, actual] = await Promise.all(sides.map(async (side) => ({
+          result: await operate(side).then(plain, ({ message }) => message),
+          events: await Promise.all(side.queues.map(eventsOf)),
+          jobs: await Promise.all(side.queues.map(jobsOf)),
+        })));
+        assertEquals(
+          actual,
+          expected,
+          `${label}, step ${step}:\n${history.slice(-3).join("\n")}`,
+        );
+        known = expected.jobs;
+      }
+    } finally {
+      Date.now = now;
+      const all = sides.flatMap(({ flows, queues, workers }) => [flows, ...queues, ...workers]);
+      await Promise.all(all.map((one) => one.close()));
+    }
+  }
+
   for (let seed = 1; seed <= Number(skip ? 1 : process.env.BULLMQ_SEEDS ?? 6); seed++) {
     it(`agree on results, errors, jobs and events (seed ${seed})`, SLOW, async () => {
-      const sides = [createRedisBackend, bullmqBackend(cluster)]
-        .map((factory) => sideOf(factory, connection, seed));
-      const int = randomOf(seed), history = [], cursors = new Map();
-      const eventsOf = async (queue) => {
-        const id = await queue.backend.publishEvent({ event: "mark" }, 10_000);
-        const [[, events]] = await queue.backend.readEvents(cursors.get(queue) ?? "0", 1_000);
-        cursors.set(queue, id);
-        // Redis removes the children of a flow in no order.
-        const lines = events.map(([, fields]) => fields.join(" "));
-        return lines.some((line) => line.startsWith("event removed")) ? lines.sort() : lines;
-      };
-      let nowMs = Math.floor(now() / 7_000) * 7_000, known = [[], []];
-      Date.now = () => nowMs;
-      try {
-        for (let step = 0; step < STEPS; step++, nowMs += 10) {
-          const [description, operate] = randomOperation(int, step, known);
-          history.push(JSON.stringify(description));
-          const [expected, actual] = await Promise.all(sides.map(async (side) => ({
-            result: await operate(side).then(plain, ({ message }) => message),
-            events: await Promise.all(side.queues.map(eventsOf)),
-            jobs: await Promise.all(side.queues.map(jobsOf)),
-          })));
-          assertEquals(
-            actual,
-            expected,
-            `seed ${seed}, step ${step}:\n${history.slice(-3).join("\n")}`,
-          );
-          known = expected.jobs;
-        }
-      } finally {
-        Date.now = now;
-        const all = sides.flatMap(({ flows, queues, workers }) => [flows, ...queues, ...workers]);
-        await Promise.all(all.map((one) => one.close()));
-      }
+      const int = randomOf(seed);
+      const optionsOf = (int = randomOf(seed + 1_000)) =>
+        NAMES.map(() => [draw(int, QUEUE), draw(int, WORKER)]);
+      await compare(
+        `seed${seed}`,
+        optionsOf,
+        STEPS,
+        (step, known) => randomOperation(int, step, known),
+      );
+    });
+  }
+
+  for (const [what, script] of Object.entries(SCRIPTS)) {
+    it(`agree on ${what}`, SLOW, () => {
+      const worker = { autorun: false, maxStalledCount: 0, limiter: { max: 2, duration: HOUR_MS } };
+      return compare(
+        what.replaceAll(/\W/g, ""),
+        () => NAMES.map(() => [{}, worker]),
+        script.length,
+        (step) => [
+          `${script[step]}`,
+          async ({ queues, workers }) => await script[step](queues[0], workers[0]),
+        ],
+      );
     });
   }
 });

@@ -10,7 +10,7 @@ import type {
 } from "bullmq";
 import type { CopyOutcome, JobCopy } from "../core/copies.ts";
 import { numberOf } from "../core/options.ts";
-import type { FinishedState, JobState } from "../core/records.ts";
+import { encodeOptions, type FinishedState, type JobState } from "../core/records.ts";
 import type { CleanCursor, DrainCursor } from "../core/removal.ts";
 import type { Iteration } from "../core/schedulers.ts";
 import { BackendAttempts } from "./backend_attempts.ts";
@@ -91,7 +91,7 @@ export class Backend extends BackendAttempts implements IQueueBackend {
     { name, every, offset, startDate, endDate, limit, pattern, tz }: RepeatableOptions,
     jobOpts: JobsOptions,
   ): Promise<[string, number]> {
-    const opts = JSON.stringify(templateOpts);
+    const opts = encodeOptions(templateOpts);
     const result = await this.call("upsertScheduler", String(id), {
       name: String(name),
       every: numberOf(every) || undefined,

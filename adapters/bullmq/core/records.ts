@@ -129,9 +129,15 @@ export function decodeListed(value: string): Listed {
   };
 }
 
+/** As on Redis, an option that is `null` is left out. A replacer is slow, and seldom needed. */
+export function encodeOptions(value: unknown): string {
+  const text = JSON.stringify(value);
+  return text.includes(":null") ? JSON.stringify(value, (_, part) => part ?? undefined) : text;
+}
+
 /** @param data JSON. */
 export function encodeBody(name: unknown, opts: unknown, data: string): string {
-  return `${JSON.stringify([name, opts])}\n${data}`;
+  return `${encodeOptions([name, opts])}\n${data}`;
 }
 
 export function decodeBody(body: string): { name: string; opts: object; data: string } {
