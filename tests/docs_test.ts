@@ -70,6 +70,10 @@ const ELSEWHERE = [{
   blocks: ["mail.module.ts", "board.mjs"],
   file: "tasks/tools/bullmq.ts",
 }, {
+  page: "docs/guides/bullmq.md",
+  blocks: ["copy.mjs"],
+  file: "tasks/tools/bullmq_redis.ts",
+}, {
   page: "docs/guides/embedding.md",
   blocks: ["Bun.serve(", "server.prependListener("],
   file: "tests/embedding/shutdown_test.ts",

@@ -83,10 +83,10 @@ function randomOperation(int, step, known) {
     [NAMES[at], "getNextJob"],
     (side) => side.workers[at].getNextJob("token", { block: false }),
   ];
-  const limiterHours = [
-    [NAMES[at], "getRateLimitTtl"],
-    async (side) => Math.round(await side.queues[at].getRateLimitTtl() / HOUR_MS),
-  ];
+  // The limiter's window follows the real clock on Redis.
+  const inHours = (
+    [description, operate],
+  ) => [description, async (side) => Math.round(await operate(side) / HOUR_MS)];
   const parentId = idIn("active", "waiting-children");
   const addChild = [
     [NAMES[at], "add child", parentId],
@@ -106,7 +106,7 @@ function randomOperation(int, step, known) {
       pick(onQueue("removeGlobalRateLimit"), onQueue("rateLimit", 3 * HOUR_MS)),
       onQueue("removeRateLimitKey"),
       onQueue("removeRateLimitKey"),
-      limiterHours,
+      inHours(onQueue("getRateLimitTtl")),
       addChild,
       [[NAMES[at], "stall"], (side) => stall(side.workers[at])],
       pick(onQueue("getDelayedCount", Date.now() + 50), onQueue("getMetrics", "completed")),
@@ -133,7 +133,7 @@ function randomOperation(int, step, known) {
     onJob(activeId, "moveToFailed", error, token, false),
     pick(
       onJob(activeId, "moveToDelayed", Date.now() + 35, token),
-      onJob(activeId, "moveToWait", token),
+      inHours(onJob(activeId, "moveToWait", token)),
       onJob(activeId, "moveToWaitingChildren", token),
       onJob(idIn("delayed"), "promote"),
       onJob(idIn("delayed"), "changeDelay", pick(5, 105)),
