@@ -4,6 +4,31 @@ import { describe, it } from "node:test";
 import { ExpiryClock } from "./expiry_clock.ts";
 
 describe("the expiry clock", () => {
+  it("reads its peers again early only while it is wrong, and keeps the vote of one that is down", async () => {
+    let [ownMs, requests] = [0, 0];
+    const members = [..."ab"].map((id) => ({ id, addr: id, session: 1 }));
+    const clock = new ExpiryClock({
+      wallMs: () => ownMs,
+      clock: { now: () => 0, setTimer: () => () => {} },
+      local: { member: "self", leaseMs: 1_000 },
+      state: { members },
+      rpc: { respond() {}, request: () => (requests++, Promise.resolve(0)) },
+    });
+    const checked = () => new Promise((resolve) => clock.afterCheck(resolve));
+    await checked();
+    clock.check();
+    assertEquals([requests, clock.hasWaiting], [2, false]);
+    ownMs = 8_000;
+    await checked();
+    assertEquals([requests, clock.agrees({ monotonicMs: 0, wallMs: ownMs })], [4, false]);
+    members[1].session = undefined;
+    await checked();
+    assertEquals(clock.skewMs, 8_000);
+    members.pop();
+    await checked();
+    assertEquals(clock.skewMs, 0);
+  });
+
   for (
     const [own, peers, expected] of [
       [0, [60, 70], 60],

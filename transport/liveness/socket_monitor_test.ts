@@ -7,16 +7,36 @@ import { SocketChecks } from "./socket_monitor.ts";
 
 const REFUSAL = Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
 
+const fakeSocket = () =>
+  Object.assign(new EventEmitter(), {
+    write() {},
+    unref() {},
+    destroy() {
+      this.destroyed = true;
+    },
+  });
+
 describe("SocketChecks", () => {
   it("ends a socket that has outlived its check when the monitor closes", async () => {
     const [clock, closed] = [new VirtualClock(), new AbortController()];
-    const socket = Object.assign(new EventEmitter(), { write() {}, unref() {} });
-    socket.destroy = () => socket.destroyed = true;
+    const socket = fakeSocket();
     const result = new SocketChecks(clock).run(socket, "b:1", closed.signal);
+    socket.emit("error", new Error("no route to host"));
     await clock.advance(2_000);
     assertEquals([await result, socket.destroyed], ["unreachable", undefined]);
     closed.abort();
     assertEquals(socket.destroyed, true);
+  });
+
+  it("ends the socket with its check after a prompt refusal", async () => {
+    const socket = fakeSocket();
+    const result = new SocketChecks(new VirtualClock()).run(
+      socket,
+      "b:1",
+      new AbortController().signal,
+    );
+    socket.emit("error", REFUSAL);
+    assertEquals([await result, socket.destroyed], [{ roundTripMs: 0 }, true]);
   });
 
   for (
@@ -32,7 +52,7 @@ describe("SocketChecks", () => {
       const results = [];
       let open = 0;
       const check = async () => {
-        const socket = Object.assign(new EventEmitter(), { write() {}, unref() {} });
+        const socket = fakeSocket();
         const cancel = clock.setTimer(2_050, () => socket.emit("error", REFUSAL));
         open++;
         socket.destroy = () => (open--, cancel());
