@@ -1,7 +1,7 @@
 /**
  * `deno task tools:check [NAME…]`: installs the packed package next to the real tools that web teams use, and runs the manual's recipes with
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
- * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`,
+ * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`, `sandboxes`, `next-bullmq`, `old-bullmq`,
  * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
  * `bullmq-parity` and `bullmq-copy` (which need `redis-server`),
  * `nest-throttler`, `better-auth` and `flexible`; the default is all.
@@ -11,7 +11,7 @@
  */
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { adapters, fastify, keyvSuite } from "./tools/adapters.ts";
-import { bullBoard, nestBullmq } from "./tools/bullmq.ts";
+import { bullBoard, nestBullmq, nextBullmq, oldBullmq, sandboxes } from "./tools/bullmq.ts";
 import { bullmqCopy, bullmqParity } from "./tools/bullmq_redis.ts";
 import {
   bundles,
@@ -71,6 +71,9 @@ const CHECKS: Readonly<
   "thread-programs": [threadPrograms],
   "thread-bundles": [threadBundles, "esbuild@0.28"],
   "thread-sources": [threadSources],
+  sandboxes: [sandboxes, "bullmq@6"],
+  "next-bullmq": [nextBullmq, ...NEXT, "bullmq@6"],
+  "old-bullmq": [oldBullmq, "bullmq@5"],
   nitro: [nitro, "nitropack@2"],
   sveltekit: [
     sveltekit,

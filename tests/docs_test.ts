@@ -63,11 +63,19 @@ const ELSEWHERE = [{
   file: "tasks/tools/vite.ts",
 }, {
   page: "docs/guides/adapters.md",
-  blocks: ["throttling.module.ts", "auth.ts"],
+  blocks: ["connect.ts", "throttling.module.ts", "auth.ts"],
   file: "tasks/tools/limiters.ts",
 }, {
   page: "docs/guides/bullmq.md",
-  blocks: ["mail.module.ts", "board.mjs"],
+  blocks: ["mail.module.ts", "board.mjs", "// resize.mjs", "pictures.mjs"],
+  file: "tasks/tools/bullmq.ts",
+}, {
+  page: "docs/guides/nextjs.md",
+  blocks: ["next.config.mjs", "lib/mail.ts"],
+  file: "tasks/tools/bullmq.ts",
+}, {
+  page: "docs/guides/dedicated-members.md",
+  blocks: ["member.ts"],
   file: "tasks/tools/bullmq.ts",
 }, {
   page: "docs/guides/bullmq.md",

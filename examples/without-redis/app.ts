@@ -1,5 +1,5 @@
 // An Express and Socket.IO application that runs as several copies. It does not know where its
-// shared state lives: with-cluster.ts and with-redis.ts each pass it a Backend.
+// shared state lives: with-cluster.ts, with-client.ts and with-redis.ts each pass it a Backend.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import process from "node:process";

@@ -2,10 +2,12 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
+import { createClient } from "../../client/mod.ts";
 import { Connection } from "../../tests/support/app/connection.ts";
 import { startCopies } from "../../tests/support/app/copies.ts";
 import { openSocket } from "../../tests/support/app/visitors.ts";
-import { eventually } from "../../tests/support/program.ts";
+import { eventually, Program } from "../../tests/support/program.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { needsBrowser, openBrowser } from "../../tests/_harness_browser.ts";
 import { needs } from "../../tests/_needs.ts";
 
@@ -116,6 +118,61 @@ describe(
       }
       await send(b, "/logout", cookie, {});
       assertEquals((await send(c, "/api/me", cookie)).status, 401);
+    });
+
+    it("runs on clients through the loss of a dedicated member, and of all its copies", async (t) => {
+      await using cleanup = new AsyncDisposableStack();
+      const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+      const secret = crypto.randomUUID();
+      const members = endpoints.map((CK_LISTEN) => {
+        const env = { CK_LISTEN, CK_SEEDS: endpoints.join(), CK_SECRET: secret };
+        return cleanup.use(Program.of(new URL("./member.ts", import.meta.url), { env }));
+      });
+      const env = {
+        CLUSTER_ENDPOINTS: endpoints.join(),
+        CK_SECRET: secret,
+        SESSION_SECRET: secret,
+        API_LIMIT: "1e9",
+        MESSAGE_LIMIT: "1e9",
+      };
+      await using observer = await createClient({ endpoints, timeoutMs: 90_000 });
+      await eventually(
+        "the data has three replicas",
+        () => observer.partitions.filter(({ replicas }) => replicas.length === 3).length === 64,
+      );
+      await using copies = await startCopies(process.execPath, env, 2);
+      const [a, b] = copies.ports;
+      using connection = new Connection(a);
+      const cookie = await connection.logIn("ada");
+      const forecast = await send(b, "/api/forecasts/Lisbon", cookie);
+      const socket = await openSocket(b, cookie);
+      t.after(() => socket.close());
+
+      const load = startLoad(a, [cookie, cookie, cookie]);
+      t.after(() => load.isStopped = true);
+      const accept = (count) =>
+        eventually("tasks are accepted", () => load.accepted.length > count);
+      await accept(10);
+      await members[0].end("SIGKILL"); // clients start with their first endpoint
+      await accept(load.accepted.length + 20);
+      load.isStopped = true;
+      assertEquals((await load.ended).filter(({ status }) => status === "rejected"), []);
+      assertEquals(load.failures, []);
+      for (const { id } of load.accepted) {
+        await eventually(
+          `task ${id} is done`,
+          async () => (await send(b, `/api/reports/${id}`, cookie)).words === 3,
+        );
+      }
+      let heard;
+      socket.on("message", ({ text }) => heard = text);
+      await send(a, "/api/messages", cookie, { text: "Hello" });
+      await eventually("the broadcast arrives", () => heard === "Hello");
+
+      await copies[Symbol.asyncDispose]();
+      const { ports: [c] } = cleanup.use(await startCopies(process.execPath, env, 1));
+      assertEquals(await send(c, "/api/me", cookie), { status: 200, user: "ada" });
+      assertEquals(await send(c, "/api/forecasts/Lisbon", cookie), forecast);
     });
 
     it("works in a browser, with a tab on each of two copies", needsBrowser(), async () => {

@@ -1,15 +1,19 @@
 /**
- * Checks of the manual's recipes for `@nestjs/bullmq` and Bull Board.
+ * Checks of the manual's recipes for BullMQ: NestJS, Bull Board, Next.js and sandboxed processors.
  *
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { freePorts } from "../../tests/_free_ports.ts";
+import { runtime } from "../runtimes.ts";
 import { compile, READY, threeCopies } from "./copies.ts";
-import { type Project, until } from "./project.ts";
+import { codeBlock, type Project, until } from "./project.ts";
+import { get } from "./servers.ts";
 
 /** Each copy adds and runs jobs. One that gets SIGTERM completes its running job, and the others go on. */
 export async function nestBullmq(project: Project): Promise<void> {
   project.copy("guides/bullmq.md", "mail.module.ts");
+  project.copy("guides/adapters.md", "connect.ts");
   project.write(
     "send.ts",
     `export async function send({ to, ms = 0 }: { to: string; ms?: number }) {
@@ -24,7 +28,8 @@ export async function nestBullmq(project: Project): Promise<void> {
     import { Body, Controller, Get, Module, Param, Post } from "@nestjs/common";
     import { NestFactory } from "@nestjs/core";
     import { FlowProducer, Queue } from "bullmq";
-    import { joining, MailModule } from "./mail.module.js";
+    import { connect } from "./connect.js";
+    import { MailModule } from "./mail.module.js";
     @Controller()
     class Routes {
       constructor(@InjectQueue("mail") readonly mail: Queue, @InjectFlowProducer("flows") readonly flows: FlowProducer) {}
@@ -81,11 +86,13 @@ export async function nestBullmq(project: Project): Promise<void> {
 /** The board of each copy shows and changes the same queue. */
 export async function bullBoard(project: Project): Promise<void> {
   project.copy("guides/bullmq.md", "board.mjs");
+  project.copy("guides/adapters.md", "connect.ts");
   project.write(
     "main.mjs",
     `import { FlowProducer, Queue, Worker } from "bullmq";
     import express from "express";
-    import { board, joining } from "./board.mjs";
+    import { board } from "./board.mjs";
+    import { connect } from "./connect.ts";
     new Worker("mail", async (job) => {
       await job.log("attempt " + job.attemptsStarted);
       if (job.data.fails) throw new Error("The mail server responded with 550");
@@ -146,4 +153,80 @@ export async function bullBoard(project: Project): Promise<void> {
     await api("PUT", "/queues/mail/clean/completed"); // it spares the jobs of the last 5 s
     return (await mail()).jobs.length === 0;
   });
+}
+
+/** A job that a sandbox adds reaches the application, from a process and a thread. Without the recipe, the add fails. */
+export async function sandboxes(project: Project): Promise<void> {
+  project.write("package.json", '{ "type": "module" }');
+  project.copy("guides/adapters.md", "connect.ts");
+  project.copy("guides/bullmq.md", "pictures.mjs");
+  project.write("resize.mjs", codeBlock("guides/bullmq.md", "// resize.mjs"));
+  project.copy("guides/dedicated-members.md", "member.ts");
+  project.write(
+    "queues.mjs",
+    `import { bullmqBackend } from "@ck/cluster/adapters/bullmq";
+    import { Queue, setDefaultBackendFactory } from "bullmq";
+    import { connect } from "./connect.ts";
+    setDefaultBackendFactory(bullmqBackend(connect));
+    export const mail = new Queue("mail");`,
+  );
+  project.write(
+    "main.mjs",
+    `import { Queue, QueueEvents, Worker } from "bullmq";
+    import { worker } from "./pictures.mjs";
+    import { mail } from "./queues.mjs";
+    const file = new URL("./resize.mjs", import.meta.url);
+    for (const one of [
+      worker,
+      new Worker("thread", file, { ...worker.opts, useWorkerThreads: true }),
+      new Worker("plain", file, { connection: {} }),
+      new Worker("plain-thread", file, { connection: {}, useWorkerThreads: true }),
+    ]) {
+      const events = new QueueEvents(one.name);
+      const job = await new Queue(one.name).add("resize", {});
+      await job.waitUntilFinished(events).catch(({ message }) => console.log(message));
+      await one.close();
+    }
+    console.log(await mail.count(), "mails");
+    process.exit();`,
+  );
+  const [CK_LISTEN, CK_SECRET] = [`127.0.0.1:${(await freePorts(1))[0]}`, crypto.randomUUID()];
+  for (const runs of [[Deno.execPath(), "run", "-A"], [await runtime("bun")], ["node"]]) {
+    const output = await project.run([...runs, "main.mjs"], 0, { CK_LISTEN, CK_SECRET });
+    assertStringIncludes(output, "2 mails");
+    assertEquals(output.match(/use createClient\(\)/g)?.length, 2, output);
+  }
+  await using _member = project.start(["node", "member.ts"], { CK_LISTEN, CK_SECRET });
+  const asClient = { CLUSTER_ENDPOINTS: CK_LISTEN, CK_SECRET };
+  assertStringIncludes(await project.run(["node", "main.mjs"], 0, asClient), "4 mails");
+}
+
+/** A route adds a job, and its build does not join. */
+export async function nextBullmq(project: Project): Promise<void> {
+  project.copy("guides/nextjs.md", "next.config.mjs", "lib/mail.ts");
+  const member = codeBlock("guides/nextjs.md", "// lib/cluster.ts");
+  project.write("lib/cluster.ts", member.replace("return", 'console.log("joining"); return'));
+  project.write(
+    "app/route.ts",
+    `import { mail } from "../lib/mail";
+    export const GET = async () => new Response((await mail.add("welcome", {})).id);`,
+  );
+  const built = await project.run(["next", "build"]);
+  assert(!built.includes("joining"), built);
+  const [port, own] = await freePorts(2);
+  await using server = project.start(["next", "start", "-H", "127.0.0.1", "-p", String(port)], {
+    CK_LISTEN: `127.0.0.1:${own}`,
+  });
+  await server.writes("out", "Ready");
+  assertEquals(await get(port!), "1");
+}
+
+/** With BullMQ 5, the adapter names the version that it needs. */
+export async function oldBullmq(project: Project): Promise<void> {
+  for (const [file, load] of [["app.mjs", "await import"], ["app.cjs", "require"]] as const) {
+    project.write(file, `(${load}("@ck/cluster/adapters/bullmq")).bullmqBackend(() => {});`);
+    for (const runs of [[Deno.execPath(), "run", "-A"], [await runtime("bun")], ["node"]]) {
+      assertStringIncludes(await project.run([...runs, file], 1), "needs BullMQ 6.2 or later");
+    }
+  }
 }

@@ -7,9 +7,9 @@ import { freePorts } from "../../tests/_free_ports.ts";
 import type { Program } from "../../tests/support/program.ts";
 import type { Project } from "./project.ts";
 
-/** Ends a server's main file, where `joining` is its `Cluster.join()`. */
+/** Ends a server's main file, which imports the manual's `connect`. */
 export const READY = `
-const cluster = await joining;
+const cluster = await connect();
 while (cluster.replicas("bullmq").length < 3) await new Promise((next) => setTimeout(next, 100));
 console.log("ready");
 `;
@@ -18,6 +18,8 @@ console.log("ready");
 export interface Copy {
   readonly program: Program;
   readonly url: string;
+  /** The member's address. */
+  readonly addr: string;
   /** Sends `body` as JSON, and reads the whole response. */
   request(
     method: string,
@@ -50,6 +52,7 @@ export async function threeCopies(
     return {
       program: project.start(["node", file], { ...env, ...own }),
       url,
+      addr: listen,
       async request(method, path, { body, headers } = {}) {
         const response = await fetch(url + path, {
           method,

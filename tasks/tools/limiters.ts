@@ -21,13 +21,14 @@ async function statuses(
 
 /** Exactly the limit passes three copies, and a route's own block outlasts its window and a crash. */
 export async function nestThrottler(project: Project): Promise<void> {
-  project.copy("guides/adapters.md", "throttling.module.ts");
+  project.copy("guides/adapters.md", "connect.ts", "throttling.module.ts");
   project.write(
     "main.ts",
     `import { Controller, Get, Module } from "@nestjs/common";
     import { NestFactory } from "@nestjs/core";
     import { Throttle } from "@nestjs/throttler";
-    import { joining, ThrottlingModule } from "./throttling.module.js";
+    import { connect } from "./connect.js";
+    import { ThrottlingModule } from "./throttling.module.js";
     @Controller()
     class Routes {
       @Get("page") page() {}
@@ -56,7 +57,7 @@ export async function nestThrottler(project: Project): Promise<void> {
 
 /** A session holds on three copies and ends on all, a token is accepted once, and sign-ins are limited. */
 export async function betterAuth(project: Project): Promise<void> {
-  project.copy("guides/adapters.md", "auth.ts");
+  project.copy("guides/adapters.md", "connect.ts", "auth.ts");
   project.write(
     "database.ts",
     `import { DatabaseSync } from "node:sqlite";
@@ -67,9 +68,11 @@ export async function betterAuth(project: Project): Promise<void> {
     `import { getMigrations } from "better-auth/db/migration";
     import { toNodeHandler } from "better-auth/node";
     import { createServer } from "node:http";
+    import type { Cluster } from "@ck/cluster";
     import { exclusive } from "@ck/cluster/jobs";
-    import { auth, joining } from "./auth.js";
-    await exclusive(await joining, "migration", async () => await (await getMigrations(auth.options)).runMigrations());
+    import { auth } from "./auth.js";
+    import { connect } from "./connect.js";
+    await exclusive(await connect() as Cluster, "migration", async () => await (await getMigrations(auth.options)).runMigrations());
     const { internalAdapter } = await auth.$context;
     createServer(async (request, response) => {
       if (request.url !== "/token") return toNodeHandler(auth)(request, response);
@@ -82,11 +85,15 @@ export async function betterAuth(project: Project): Promise<void> {
   );
   await compile(project, "main.ts");
   const origin = "http://127.0.0.1";
-  await using copies = await threeCopies(project, "main.js", {
+  const env = {
+    CK_SECRET: crypto.randomUUID(),
     BETTER_AUTH_SECRET: crypto.randomUUID(),
     BETTER_AUTH_TELEMETRY: "0",
     BETTER_AUTH_URL: origin,
-  });
+  };
+  // A tool that only imports the file ends by itself, which a member would not.
+  await project.run(["node", "auth.js"], 0, env);
+  await using copies = await threeCopies(project, "main.js", env);
   const call = (at: number, path: string, body?: object, headers = {}) =>
     copies[at % 3]!.request(body ? "POST" : "GET", `/api/auth${path}`, {
       body,
@@ -99,6 +106,17 @@ export async function betterAuth(project: Project): Promise<void> {
   const emailAt = async (at: number) =>
     JSON.parse((await call(at, "/get-session", undefined, { cookie })).text)?.user.email;
   for (const at of [0, 1, 2]) assertEquals(await emailAt(at), ada.email);
+
+  project.write(
+    "script.js",
+    `import { auth } from "./auth.js";
+    import { connect } from "./connect.js";
+    const { user } = await auth.api.getSession({ headers: new Headers({ cookie: process.argv[2] }) });
+    console.log(user.name, (await connect()).members.length);
+    await (await connect()).close();`,
+  );
+  const asClient = { ...env, CLUSTER_ENDPOINTS: copies[0].addr };
+  assertMatch(await project.run(["node", "script.js", cookie], 0, asClient), /^Ada 3$/m);
 
   assertEquals(await statuses(12, (at) => call(at, "/sign-in/email", ada)), { 200: 3, 429: 9 });
   await copies[1].request("GET", "/token");

@@ -92,8 +92,8 @@ export class Project implements AsyncDisposable {
   }
 
   /** Runs a command to its end. @returns Its output. @throws {Error} When it has another exit code. */
-  async run(command: readonly string[], expected = 0): Promise<string> {
-    const { code, output } = await this.start(command).ended;
+  async run(command: readonly string[], expected = 0, env: Env = {}): Promise<string> {
+    const { code, output } = await this.start(command, env).ended;
     if (code === expected) return output;
     throw new Error(`${command.join(" ")} exited with ${code}:\n${output}`);
   }

@@ -13,7 +13,8 @@ export interface Copies extends AsyncDisposable {
 }
 
 /**
- * Resolves when all serve and, in a cluster, each leads its share. `REDIS_URL` selects the Redis version.
+ * Resolves when all serve and, in a cluster, each leads its share. `REDIS_URL` selects the Redis version,
+ * and `CLUSTER_ENDPOINTS` the one on clients.
  *
  * @param project A folder with the example and an installed package, to run instead of the sources.
  * @param program Another server than the example, relative to the project.
@@ -30,7 +31,11 @@ export async function startCopies(
     free.slice(0, count),
     free.slice(count).map((port) => `127.0.0.1:${port}`),
   ];
-  const BACKEND = "REDIS_URL" in settings ? "redis" : "cluster";
+  const BACKEND = "REDIS_URL" in settings
+    ? "redis"
+    : "CLUSTER_ENDPOINTS" in settings
+    ? "client"
+    : "cluster";
   const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };
   const programs = ports.map((port, at) =>
     Program.of(
