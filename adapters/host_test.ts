@@ -9,6 +9,7 @@ import { connectRetryOf } from "../client/internals.ts";
 import { createClient } from "../client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";
+import { StoreEndpoint } from "../store/client/endpoint.ts";
 import { runtimeOf } from "../store/wal/_harness.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
@@ -73,6 +74,16 @@ function replaceResponse(replace) {
   };
 }
 
+/** Records the arguments with which members call a method of their stores. */
+function recorded(method) {
+  const { prototype } = StoreEndpoint, original = prototype[method], calls = [];
+  prototype[method] = function (...args) {
+    calls.push(args);
+    return original.apply(this, args);
+  };
+  return { calls, [Symbol.dispose]: () => prototype[method] = original };
+}
+
 describe("adapters on a client or a function", NEEDS, () => {
   let member, client;
   before(async () => client = await connect((member = await join()).self.addr));
@@ -112,9 +123,11 @@ describe("adapters on a client or a function", NEEDS, () => {
   });
 
   it("declare their store's policy, and let a cache drop what it cannot store", async () => {
+    using configure = recorded("configure");
     const cache = keyvStore(client, { name: "cache", evict: "lru", maxBytes: Infinity });
     assertEquals([await cache.set("a", "1"), await cache.set("a", "1".repeat(2e6))], [true, false]);
     assertEquals(await cache.get("a"), undefined);
+    assertEquals(configure.calls.length, 1);
     await runtimeOf(member).until(({ stores }) => stores?.some(({ evict }) => evict), "test");
   });
 
@@ -123,6 +136,13 @@ describe("adapters on a client or a function", NEEDS, () => {
     hits.init({ windowMs: 60_000, limit: 100 });
     await Promise.all(Array.from({ length: 20 }, () => hits.increment("ada")));
     assertEquals(await member.store("api").get("ada"), 20);
+  });
+
+  it("let the read of a session wait for a pending write", async () => {
+    using read = recorded("read");
+    await sessionStore(client).get("new");
+    await keyvStore(client).get("new");
+    assertEquals(read.calls.map((args) => args.at(-1).awaitsPendingWrites), [true, undefined]);
   });
 
   it("do not write back a session that has ended", async () => {
