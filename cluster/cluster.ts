@@ -80,7 +80,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * Listens on a port, mounts `api()` under `/cluster`, and starts a member. With no address, seeds, discovery or
    * `dir`, it takes the next free port and joins the other copies of this program on this machine.
    *
-   * @throws {Error} When the port is in use, and as `start()` does. Nothing is left open.
+   * @throws {Error} When the port is in use, when a sandboxed processor of BullMQ would bootstrap a cluster,
+   * and as `start()` does. Nothing is left open.
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
     if (options?.thread) {
