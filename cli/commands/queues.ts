@@ -6,11 +6,11 @@
 import type { EncodedFailedTask } from "../../cluster/operator/protocol.ts";
 import {
   bareNameOf,
-  BULLMQ_STATES,
   type BullmqQueueStatus,
   type Inventory,
   MAX_LISTED,
 } from "../../dashboard/core/inventory.ts";
+import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
 import { isUnserved, oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
 import { encodeData } from "../../messaging/queue/engine/data.ts";

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { BULLMQ_STATES, type BullmqQueueStatus } from "../../kit/pure/bullmq_status.ts";
+import type { BullmqQueueStatus } from "../../kit/pure/bullmq_status.ts";
 import type { JobStatus } from "../../kit/pure/job_status.ts";
 
-export { BULLMQ_STATES, type BullmqQueueStatus };
+export type { BullmqQueueStatus };
 
 /** A lock or a singleton. */
 export interface HolderStatus {

@@ -7,8 +7,8 @@ import type { JobStatus } from "../../kit/pure/job_status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { flag, number, optional, record, type Shape, text } from "../../kit/pure/shapes.ts";
 import { date, list } from "./checks.ts";
+import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
 import {
-  BULLMQ_STATES,
   type BullmqQueueStatus,
   type HolderStatus,
   type Inventory,

@@ -4,8 +4,8 @@
  * @module
  */
 import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
+import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
 import {
-  BULLMQ_STATES,
   type HolderStatus,
   type Inventory,
   type MemoryStatus,

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { BULLMQ_STATES, type BullmqQueueStatus } from "../../../dashboard/core/inventory.ts";
+import type { BullmqQueueStatus } from "../../../dashboard/core/inventory.ts";
+import { BULLMQ_STATES } from "../../../kit/pure/bullmq_status.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
 import { BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
