@@ -232,7 +232,7 @@ export class StoreCalls<V> {
 }
 
 function failoverMs({ local }: Engine): number {
-  return Math.max(MIN_FAILOVER_MS, 2 * local.leaseMs);
+  return Math.max(MIN_FAILOVER_MS, local.failoverMs);
 }
 
 function systemDeadlines(timeoutMs: number, message: () => string): Deadlines {

@@ -67,7 +67,7 @@ export function createRuntime(
     clock: environment.clock,
     logger,
     name: () => name,
-    stop: (error) => runtime.halt(error),
+    stop: (error) => runtime.lifecycle.halt(error),
     raise: (key, text) => runtime.monitor.raise(key, text),
     observe: simulatedHost?.onFault,
   });

@@ -246,12 +246,12 @@ export class Lifecycle implements MemberLifecycle {
       if (!this.#claim?.hasData) {
         awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
       }
-      await step("joining the cluster", () => runtime.start(signal));
+      await step("joining the cluster", () => runtime.lifecycle.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
       await this.#claim?.restore(signal);
       this.early.release();
     } catch (error) {
-      this.#closing ??= runtime.close(false).finally(() => this.#closed());
+      this.#closing ??= runtime.lifecycle.close(false).finally(() => this.#closed());
       await this.#closing;
       throw error instanceof StoppedError && runtime.failure !== undefined
         ? runtime.calls.errorOf("start", false)
@@ -340,6 +340,6 @@ export class Lifecycle implements MemberLifecycle {
       await drainHalted(runtime, this.#requests, deadlineMs, signal);
     }
     if (this.application !== undefined) await this.application.caughtUp();
-    await runtime.close(!permanent);
+    await runtime.lifecycle.close(!permanent);
   }
 }

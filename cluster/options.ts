@@ -32,6 +32,7 @@ import { secretOptionsOf } from "./start/secret_options.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
 import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 import type { Encryption } from "../kit/secrets.ts";
+import { timingOf } from "../coordination/core/timing.ts";
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {
@@ -235,7 +236,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
   const evictAfterMs = integer(
     "evictAfterMs",
-    options.evictAfterMs ?? Math.max(60_000, Math.ceil(4 * (backend.leaseMs ?? 0))),
+    options.evictAfterMs ?? Math.max(60_000, Math.ceil(timingOf(backend.leaseMs ?? 0).recoveryMs)),
     1_000,
     2 ** 31,
   );

@@ -22,7 +22,7 @@ export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeO
     addr: options.addr,
     clock: runtime.strategy.turns ?? clock,
     defer: options.defer,
-    timeoutMs: 2 * runtime.strategy.leaseMs,
+    timeoutMs: runtime.strategy.timing.requestMs,
     faults: options.faults,
     onError: (error, peer) =>
       logger.error("a member's message could not be handled", { peer, error }),

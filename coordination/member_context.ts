@@ -28,6 +28,8 @@ export type LocalMember = Pick<
   | "holdsReadLease"
   | "leaseExpiresMs"
   | "leaseMs"
+  | "timing"
+  | "failoverMs"
   | "hasQuorum"
   | "turns"
 >;

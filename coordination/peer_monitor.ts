@@ -45,21 +45,14 @@ const PROBE = jsonMethod<number | string, (Versioned & { readonly padding?: stri
 /** More than a jumbo frame. */
 const PADDING = " ".repeat(9_100);
 
-const MAX_TICK_MS = 250;
 /** Ticks vary in length, or periodic blocking could always end just as one is due. */
 const TICK_FACTORS = [1, 0.7, 0.9, 0.6, 0.8];
-/** A timer that is this late, or a hundredth of a longer lease, counts toward a lasting lag. */
-const LAG_MS = 50;
 /** How long a member may take to declare its object kinds after it has joined. */
 const STARTUP_MS = 10_000;
-/** A timer that is this late, or a sixth of a longer lease, counts as a stall of the event loop. */
-const STALL_MS = 400;
 /** This many stalls within {@link PROBLEM_MS} are a problem. */
 const MAX_STALLS = 3;
 /** How long a problem is reported after it last occurred. */
 const PROBLEM_MS = 30_000;
-/** A peer is reported to the controller after one lease. Health waits until a crash would have ended its session. */
-const LASTING_LEASES = 2.5;
 
 type Context = Pick<MemberContext, "clock" | "logger" | "local" | "rpc" | "state" | "application">;
 
@@ -93,7 +86,7 @@ export class PeerMonitor {
     this.#context = context;
     this.#options = options;
     this.#probes = new PeerProbes(context.local.leaseMs);
-    this.#lag = new EventLoopLag(Math.max(LAG_MS, context.local.leaseMs / 100));
+    this.#lag = new EventLoopLag(context.local.timing.lagMs);
     context.rpc.serve(PROBE, (version, reply) => {
       if (typeof version === "string") reply.resolve({ ...this.#own, padding: PADDING });
       else reply.resolve(version === this.#own.version ? null : this.#own);
@@ -107,7 +100,7 @@ export class PeerMonitor {
 
   /** The live members that do not respond, for the controller. */
   get unreachable(): readonly MemberId[] {
-    return this.#probes.unreachable(1);
+    return this.#probes.unreachable();
   }
 
   /** The live members that have not responded for longer than a failover takes. */
@@ -150,18 +143,17 @@ export class PeerMonitor {
   /** Called once the member has joined. */
   start(): void {
     const { clock, local } = this.#context;
-    const tickMs = Math.min(MAX_TICK_MS, local.leaseMs / 8) *
-      TICK_FACTORS[this.#ticks++ % TICK_FACTORS.length]!;
+    const tickMs = local.timing.checkMs * TICK_FACTORS[this.#ticks++ % TICK_FACTORS.length]!;
     const dueMs = clock.now() + tickMs;
     const tick = (): void => {
       const lateMs = clock.now() - dueMs;
       this.start();
       local.turns?.observe(lateMs);
-      if (lateMs >= Math.max(STALL_MS, local.leaseMs / 6)) this.#stalled(lateMs + tickMs / 2);
+      if (lateMs >= local.timing.blockedMs) this.#stalled(lateMs + tickMs / 2);
       this.#lag.record(tickMs, lateMs);
       const { lastingMs } = this.#lag;
       if (lastingMs !== undefined && !this.#problems.has("event loop")) {
-        this.raise("lag", this.#describeBlocking(lastingMs), MAX_TICK_MS);
+        this.raise("lag", this.#describeBlocking(lastingMs), local.timing.checkMs);
       }
       this.#options.faults.checkAssertions();
       this.#updateOwn(tickMs);
@@ -226,7 +218,7 @@ export class PeerMonitor {
     }
     for (const probe of this.#probes.tick(live, elapsedMs)) this.#send(probe);
     const before = this.#lasting;
-    this.#lasting = this.#probes.unreachable(LASTING_LEASES);
+    this.#lasting = this.#probes.unreachable(local.failoverMs + local.timing.attemptMs);
     if (!isSame(before, this.#lasting)) this.#options.changed();
   }
 

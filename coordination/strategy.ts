@@ -17,6 +17,7 @@ import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
 import type { PartitionStorage } from "./core/persistence/partition_storage.ts";
 import type { TurnClock } from "../kit/scheduling/turn_clock.ts";
+import type { Timing } from "./core/timing.ts";
 
 /** Clocks, randomness and scheduling, real or simulated. */
 export interface Environment {
@@ -113,6 +114,9 @@ export interface Strategy {
   readonly protocols: Pick<Protocols, "transport">;
   /** How long a member may lead without a renewal. */
   readonly leaseMs: number;
+  readonly timing: Timing;
+  /** Bounds the failover of any member, by the longest lease in force. */
+  readonly failoverMs: number;
   /** The local session number, or 0 before the first. */
   readonly session: number;
   /** Whether the lease is valid now. */

@@ -6,16 +6,16 @@
 import { ClusterError } from "../coordination/errors.ts";
 
 const CAUSES = {
-  noOwner: "no member served it for 10 s: see cluster.health",
+  noOwner: "no member served it in time: see cluster.health",
   noMajority: "this member cannot reach a majority: see cluster.health",
   notRunning: "this member is not started yet, or is closed",
   unknownKind: "its owner does not know its kind: call objects() on every member that has a weight",
   notStarted:
-    "it did not start within 10 s: its 'make' hangs, or too few replicas of its data are available",
+    "it did not start in time: its 'make' hangs, or too few replicas of its data are available",
   overloaded: "it or its member has too many pending requests: try again later",
   restoring: "a restore is in progress: try again after it",
   ownerLost: "its owner was lost before it responded",
-  notSaved: "its write was rejected, or not committed within 10 s: see the owner's log",
+  notSaved: "its write was rejected, or not committed in time: see the owner's log",
 } as const;
 
 /** The `reason` of a `ClusterError` of objects. */

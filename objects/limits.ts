@@ -7,8 +7,12 @@
 /** Bytes in a mebibyte. */
 export const MIB: number = 1024 * 1024;
 
-/** How long a request waits for its object, and an object for a write to commit. */
+/** How long a peer or a client may take to respond. */
 export const REQUEST_TIMEOUT_MS = 10_000;
+/** How long a request waits for its object, and an object for a write to commit. */
+export function maxWaitMs({ failoverMs }: { readonly failoverMs: number }): number {
+  return Math.max(REQUEST_TIMEOUT_MS, failoverMs);
+}
 /** How long a handoff waits for handlers, `stop` and commits together. */
 export const DRAIN_TIMEOUT_MS = 5_000;
 /**

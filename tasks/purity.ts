@@ -9,6 +9,8 @@
  *
  * `purity/assert` requires them to assert with `kit/pure/assert.ts`, whose failures the simulator
  * and a member's health see.
+ *
+ * `purity/timing` forbids them to multiply or divide a member's lease outside `timing.ts`.
  */
 
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
@@ -38,6 +40,10 @@ const GLOBALS = new Set([
   "global",
   "window",
 ]);
+
+const LEASE = /(lease|granted|configured|extended)_?ms$/i;
+/** A client's lock has a lease of its own. */
+const SCALES_LEASES = /\/(coordination\/core\/timing|client\/data\/leased_lock)\.ts$/;
 
 const NOT_SHIPPED = /\/(links|tasks|interop|bench|testdata)\//;
 
@@ -129,6 +135,20 @@ const plugin: Deno.lint.Plugin = {
             context.report({ node, message: "A library does not write to the console" });
           },
         };
+      },
+    },
+    timing: {
+      create(context) {
+        const path = pathOf(context);
+        const isShipped = (PUBLISHED.test(path) || CLI.test(path)) && !NOT_SHIPPED.test(path);
+        if (!isShipped || SCALES_LEASES.test(path) || /\/sim\//.test(path)) return {};
+        const check = (node: Deno.lint.BinaryExpression | Deno.lint.AssignmentExpression) => {
+          if (!/^[*/]=?$/.test(node.operator)) return;
+          const names = context.sourceCode.getText(node).split(/\W+/);
+          if (!names.some((name) => LEASE.test(name))) return;
+          context.report({ node, message: "Name this interval in coordination/core/timing.ts" });
+        };
+        return { BinaryExpression: check, AssignmentExpression: check };
       },
     },
     assert: {

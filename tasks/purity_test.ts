@@ -11,6 +11,20 @@ function broken(file: string, source: string): readonly string[] {
 
 // Only Deno lints; what Bun and Node would say of the rules is nothing.
 if ("Deno" in globalThis) {
+  describe("a multiple of a lease", () => {
+    it("is refused in shipped files other than the timing module", () => {
+      for (
+        const source of ["leaseMs / 4", "2 * (a.leaseMs ?? 0)", "a.grantedMs * b", "leaseMs *= 2"]
+      ) {
+        assertEquals(broken("store/x.ts", source), ["purity/timing"]);
+        for (const file of ["coordination/core/timing.ts", "store/x_test.ts", "sim/cluster/x.ts"]) {
+          assertEquals(broken(file, source), []);
+        }
+      }
+      assertEquals(broken("store/x.ts", "leaseMs + timeoutMs / 2"), []);
+    });
+  });
+
   describe("the purity of the cores", () => {
     const impure: Readonly<Record<string, string>> = {
       "a clock": "export const now = () => Date.now();",

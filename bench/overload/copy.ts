@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import { Hono } from "hono";
 import { Cluster, type JoinOptions, postgres } from "../../mod.ts";
 import { internalsOf } from "../../cluster/internals.ts";
-import { usualLeaseMs } from "../../coordination/core/sessions/lease_extensions.ts";
+import { leaseLengthsOf } from "../../coordination/core/timing.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { exclusive, once } from "../../jobs/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
@@ -107,7 +107,7 @@ export const functions = {
   /** A slow start earns a longer lease, which would hide the onset of a fault. */
   hasLongerLease(): boolean {
     const { local } = internalsOf(cluster, "inspect").running("inspect");
-    return local.leaseExpiresMs - performance.now() > usualLeaseMs(local.leaseMs, true);
+    return local.leaseExpiresMs - performance.now() > leaseLengthsOf(local.leaseMs, true)[0];
   },
   /** Starts the work that an overload may cost. */
   hold(): void {

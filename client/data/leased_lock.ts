@@ -5,7 +5,7 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { LeaseTime, USABLE_FRACTION } from "../../coordination/core/sessions/lease.ts";
+import { LeaseTime } from "../../coordination/core/sessions/lease.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { LazyHeld } from "../../coordination/lazy_held.ts";
 import type { Held } from "../../coordination/leaderships.ts";
@@ -23,6 +23,7 @@ import { LazyAbort } from "../../kit/lazy_abort.ts";
 import { pause, pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { isOutage } from "../../messaging/queue/engine/responses.ts";
 import type { ClientEnvironment } from "./environment.ts";
+import { usableMs } from "../../coordination/core/timing.ts";
 
 export const ACTION = "take a lock";
 const RENEWALS_PER_LEASE = 10;
@@ -167,7 +168,7 @@ export class LeasedLock {
   }
 
   #remainingMs(): number {
-    return this.#renewedMs + this.#leaseMs * USABLE_FRACTION - this.#now();
+    return this.#renewedMs + usableMs(this.#leaseMs) - this.#now();
   }
 
   #now(): number {

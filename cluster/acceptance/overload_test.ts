@@ -2,7 +2,7 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { channel, queue } from "../../messaging/mod.ts";
-import { exclusive } from "../../jobs/mod.ts";
+import { exclusive, once } from "../../jobs/mod.ts";
 import { objects } from "../../objects/mod.ts";
 import { assertSays, Machines, untilAborted } from "./_harness.ts";
 
@@ -175,6 +175,73 @@ describe("members that block for 300 ms in every turn", () => {
       assert(strategy.leaseExpiresMs - sim.clock.now() < 2_500);
     }
   });
+});
+
+describe("the crash of a member that had slow turns", () => {
+  /** Three members, of which the leader of `k` has just had such turns. */
+  async function afterTurns(count, turnMs, options, declare = () => {}) {
+    const machines = await Machines.with("abc", options);
+    const declared = machines.all.map(({ cluster }) => declare(cluster));
+    await machines.advance(2_000);
+    const slow = machines.all.find(({ cluster }) => cluster.isLeader("k"));
+    const other = machines.all.findIndex((one) => one !== slow);
+    for (let turn = 0; turn < count; turn++) {
+      slow.sim.pause(turnMs);
+      await machines.advance(turnMs + 0.5);
+    }
+    await machines.advance(1_500);
+    const leftMs = slow.strategy.leaseExpiresMs - slow.sim.clock.now();
+    const { cluster } = machines.all[other];
+    return { machines, name: slow.cluster.self.name, leftMs, cluster, handle: declared[other] };
+  }
+
+  it("stops writes for under 3 s after a hiccup", async () => {
+    const { machines, name, cluster } = await afterTurns(3, 150);
+    machines.kill(name);
+    let isWritten = false;
+    cluster.store("s").set("k", 1).then(() => isWritten = true);
+    await machines.within(3_000, () => isWritten);
+  });
+
+  for (const restarts of [false, true]) {
+    it(`drops no scheduled run under an extended lease${restarts ? ", if it restarts" : ""}`, async () => {
+      const dues = [];
+      const declare = (cluster) => once(cluster, "k", "* * * * * *", ({ due }) => dues.push(+due));
+      const { machines, name, leftMs } = await afterTurns(5, 300, {}, declare);
+      assert(leftMs > 5_000);
+      machines.kill(name);
+      if (restarts) machines.start(name);
+      const count = dues.length + 12;
+      await machines.within(25_000, () => dues.length >= count);
+      assertEquals(new Set(dues.slice(1).map((due, i) => due - dues[i])), new Set([1_000]));
+    });
+  }
+
+  for (const thread of [false, true]) {
+    it(`fails no call of an object under a lease of 15 s${thread ? ", with threads" : ""}`, async () => {
+      const declare = (cluster) =>
+        objects(cluster, "log", ({ storage }) => ({ add: () => (storage.append(0), "added") }));
+      const options = { thread, raft: { leaseMs: 5_000 } };
+      const { machines, name, leftMs, cluster, handle } = await afterTurns(
+        5,
+        600,
+        options,
+        declare,
+      );
+      assert(leftMs > 10_000);
+      const ownKey = each(String).find((key) => cluster.isLeader(key));
+      handle.get(ownKey).add();
+      await machines.advance(200);
+      machines.kill(name);
+      await machines.advance(10);
+      const results = [];
+      for (const key of ["k", ownKey]) {
+        handle.get(key).add().catch(({ reason }) => reason).then((one) => results.push(one));
+      }
+      await machines.within(20_000, () => results.length === 2);
+      assertEquals(results, ["added", "added"]);
+    });
+  }
 });
 
 describe("a controller whose port is closed", () => {

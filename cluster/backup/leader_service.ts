@@ -101,7 +101,7 @@ export class LeaderService {
       const { state } = this.#context;
       const leader = memberOf(state, state.partitions[partition]!.leader?.member ?? "");
       const sent = leader?.id === local.member
-        ? within(clock, 2 * local.leaseMs, this.#handle(request))
+        ? within(clock, local.timing.requestMs, this.#handle(request))
         : leader && rpc.request(leader.addr, BACKUP, request).catch(() => null);
       const response = await (signal && sent ? abortable(sent, signal) : sent) ??
         null;

@@ -37,7 +37,7 @@ export function createSender(runtime: RuntimeContext, soleReplicas: SoleReplicas
     provider: provide,
     clock,
     logger,
-    leaseMs: strategy.leaseMs,
+    pageMs: strategy.timing.responseMs,
     holds: (partition) =>
       runtime.state.partitions[partition]?.inSync
         .some(({ member }) => member === strategy.member) === true,

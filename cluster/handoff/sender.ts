@@ -12,7 +12,7 @@ export interface PartitionSenderOptions {
   readonly provider: DataProvider | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly leaseMs: number;
+  readonly pageMs: number;
   /** Whether this member has an in-sync replica of a partition. */
   readonly holds: (partition: number) => boolean;
   /** Whether the export can start without missing a write, given the receiver's state version. */
@@ -113,14 +113,14 @@ export class PartitionSender {
     { partition, to, attempt }: Pick<Receiver, "partition" | "to" | "attempt">,
   ): Receiver {
     this.#end(key);
-    const { clock, logger, leaseMs } = this.#options;
+    const { clock, logger, pageMs } = this.#options;
     const entries = new Export({
       provider,
       partition,
       clock,
       logger,
       rateLimiter: this.rateLimiter,
-      pageMs: leaseMs / 4,
+      pageMs,
     });
     const receiver = {
       partition,

@@ -69,7 +69,7 @@ export class Shutdown {
     const runtime = this.#runtime;
     const { strategy, requests, clock, logger, options: { drainTimeoutMs } } = runtime;
     const workDeadlineMs = clock.now() + drainTimeoutMs -
-      Math.min(strategy.leaseMs / 2, drainTimeoutMs / 8);
+      Math.min(strategy.timing.attemptMs, drainTimeoutMs / 8);
     this.#progress = "working";
     return this.#withDeadline(signal, async (wait, limit) => {
       const waitWithQuorum: Wait = (holds) => wait(() => strategy.hasQuorum && holds());

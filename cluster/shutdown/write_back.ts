@@ -31,12 +31,12 @@ export async function awaitWriteBack(
     if (found === "stored") return found;
     if (found === "lost") {
       hasLoss = true;
-      untilMs = clock.now() + 2 * strategy.leaseMs;
+      untilMs = clock.now() + strategy.failoverMs;
     }
     const pollMs = hasLoss ? POLL_MS : POLL_MS / 5;
     const dueMs = clock.now() + pollMs;
     await pauseAtMost(clock, pollMs, signal);
-    const isBusy = clock.now() - dueMs > strategy.leaseMs / 25;
+    const isBusy = clock.now() - dueMs > strategy.timing.slowTurnMs;
     if (isBusy) untilMs = Math.max(untilMs, clock.now() + strategy.leaseMs);
     else if (state === "unknown" && !hasLoss) break;
   }

@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { awaitWriteBack } from "./write_back.ts";
+import { timingOf } from "../../coordination/core/timing.ts";
 
 /** Returns the result and its time. The lease is 1 s, the deadline 10 s, and timers fire `lagMs` late. */
 async function run({ lagMs = 0, stateAt = () => "stored", dataAt = () => "stored" }) {
@@ -14,7 +15,12 @@ async function run({ lagMs = 0, stateAt = () => "stored", dataAt = () => "stored
       return () => {};
     },
   };
-  const strategy = { leaseMs: 1_000, checkState: () => Promise.resolve(stateAt(nowMs)) };
+  const strategy = {
+    leaseMs: 1_000,
+    failoverMs: 2_000,
+    timing: timingOf(1_000),
+    checkState: () => Promise.resolve(stateAt(nowMs)),
+  };
   const database = { writer: { requestVerification: () => 1 }, durability: () => dataAt(nowMs) };
   const { signal } = new AbortController();
   return [await awaitWriteBack({ clock, strategy, data: { database } }, 10_000, signal), nowMs];

@@ -43,6 +43,7 @@ export interface EngineStatus {
   readonly member: MemberId;
   readonly session: number;
   readonly leaseMs: number;
+  readonly failoverMs: number;
   readonly holdsLease: boolean;
   readonly hasQuorum: boolean;
   /** The value of `COUNTER.lapses` for the leases in this batch and later ones. */

@@ -32,7 +32,7 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly staleVersion?: number;
   /** The longer lease that a slow member asks for. Controllers of releases before 0.5.0 ignore it. */
   readonly extendedLeaseMs?: number;
-  /** A slow member's Raft term when it sent this, which may spare the controller a round of heartbeats. */
+  /** The member's Raft term when it sent this, which may spare the controller a round of heartbeats. */
   readonly term?: number;
   readonly profile: Profile;
 }

@@ -27,6 +27,7 @@ import {
 import { dueUpgrade, incompatibility } from "./levels.ts";
 import { isPersistenceDue, replacedMember } from "./persistence/loads.ts";
 import { LeaseExtensions, type LeaseRequest } from "./sessions/lease_extensions.ts";
+import { timingOf } from "./timing.ts";
 
 /** A response that needs no commit. */
 export type Verdict =
@@ -89,9 +90,10 @@ export class ControllerTerm {
     nowMs: number,
   ) {
     this.#leaseMs = leaseMs;
-    this.#sessions = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
-    this.#down = new ExpiryTracker(evictAfterMs, leaseMs / 4, nowMs);
-    this.#revocations = new ExpiryTracker(leaseMs, leaseMs / 4, nowMs);
+    const { renewalMs } = timingOf(leaseMs);
+    this.#sessions = new ExpiryTracker(leaseMs, renewalMs, nowMs);
+    this.#down = new ExpiryTracker(evictAfterMs, renewalMs, nowMs);
+    this.#revocations = new ExpiryTracker(leaseMs, renewalMs, nowMs);
     this.#quarantines = new Quarantines(leaseMs, evictAfterMs);
     this.#extensions = new LeaseExtensions(nowMs);
     const longestMs = Math.max(leaseMs, ...state.members.map((member) => member.leaseMs ?? 0));

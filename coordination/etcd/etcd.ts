@@ -9,6 +9,7 @@ import type { ClientTlsOptions } from "../../transport/http2.ts";
 import { type Coordination, coordination, memberPlaces } from "../coordination.ts";
 import type { FollowOptions } from "../external/follow.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
+import { timingOf } from "../core/timing.ts";
 
 /** Options of {@link etcd}. */
 export interface EtcdOptions {
@@ -61,8 +62,6 @@ export interface EtcdOptions {
 }
 
 const ACTION = "coordinate by etcd";
-/** Each call opens a connection and may wait for a disk, however short the lease is. */
-const MIN_TIMEOUT_MS = 250;
 const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
 
 /**
@@ -116,8 +115,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   assertRange(ACTION, "leaseMs", leaseMs, { type: "number", min: 500, max: 60_000 });
   const urls = urlsOf(options);
   const endpoints = [...new Set(urls.map(({ origin }) => origin))];
-  const timeoutMs = Math.max(MIN_TIMEOUT_MS, 0.14 * leaseMs);
-  const gateway = { endpoints, username, password, tls, timeoutMs };
+  const gateway = { endpoints, username, password, tls, timeoutMs: timingOf(leaseMs).etcdCallMs };
   return coordination("etcd", {
     durable: dir !== undefined,
     plainOptions() {

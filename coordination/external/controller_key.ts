@@ -16,6 +16,7 @@ import {
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { Heartbeat } from "./core/admission.ts";
+import type { Timing } from "../core/timing.ts";
 
 /** The value of the key. */
 export interface Holder extends Heartbeat {
@@ -43,7 +44,7 @@ export function holderOf(value: Uint8Array | undefined): Holder | undefined {
 export interface ControllerKeyOptions {
   readonly keyValue: KeyValue;
   readonly clock: Clock;
-  readonly leaseMs: number;
+  readonly timing: Timing;
   readonly key: string;
   /** The value that the first write replaces. */
   readonly before: Uint8Array | undefined;
@@ -88,8 +89,8 @@ export class ControllerKey {
   }
 
   get #overdueMs(): number {
-    const { clock, leaseMs } = this.#options;
-    return Math.max(0, clock.now() - this.#writtenMs - leaseMs / 4);
+    const { clock, timing } = this.#options;
+    return Math.max(0, clock.now() - this.#writtenMs - timing.responseMs);
   }
 
   /** Whether a value is the one that was written last. */
@@ -136,7 +137,7 @@ export class ControllerKey {
   }
 
   async #swap(changes: readonly Change[], more: Pick<Holder, "resigned">): Promise<void> {
-    const { keyValue, clock, leaseMs, key } = this.#options;
+    const { keyValue, clock, timing, key } = this.#options;
     const { signal } = this;
     const holder = { ...this.#holder, beat: this.#holder.beat + 1, ...more };
     const value = new TextEncoder().encode(JSON.stringify(holder));
@@ -148,7 +149,11 @@ export class ControllerKey {
       } catch (error) {
         signal.throwIfAborted();
         this.#problem = error as KeyValueError;
-        await pause(clock, leaseMs / (this.#problem.reason === "away" ? 20 : 4), signal);
+        await pause(
+          clock,
+          timing[this.#problem.reason === "away" ? "retryMs" : "renewalMs"],
+          signal,
+        );
       }
     }
     this.#problem = undefined;

@@ -14,13 +14,14 @@ import { reduce } from "../core/reducer/reduce.ts";
 import type { ControllerKey } from "./controller_key.ts";
 import { type Document, withState } from "./core/history.ts";
 import { changesOf, type Keys } from "./document.ts";
+import type { Timing } from "../core/timing.ts";
 
 /** Options of {@link DocumentWriter}. */
 export interface DocumentWriterOptions {
   readonly key: ControllerKey;
   readonly keys: Keys;
   readonly clock: Clock;
-  readonly leaseMs: number;
+  readonly timing: Timing;
   readonly logger: Logger;
   readonly tolerate: Faults["tolerate"];
   /** Called with each committed document. */
@@ -97,11 +98,11 @@ export class DocumentWriter {
    * @throws {Error} When the key is lost.
    */
   async run(document: Document): Promise<void> {
-    const { key, clock, leaseMs, written } = this.#options;
+    const { key, clock, timing, written } = this.#options;
     try {
       for (let lastMs = clock.now(); !this.#stopped;) {
         await pause(clock, lastMs + MIN_INTERVAL_MS - clock.now(), key.signal);
-        await this.#idle(lastMs + leaseMs / 8);
+        await this.#idle(lastMs + timing.beatMs);
         lastMs = clock.now();
         this.#isBeatDue = false;
         const batch = this.#batch(document, this.#waiting.length);

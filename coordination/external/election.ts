@@ -73,7 +73,7 @@ export class Election {
       clock: options.clock,
       prefix: keys.prefix,
       heartbeatKey: keys.controller,
-      quietMs: leaseMs / 4,
+      quietMs: options.timing.renewalMs,
       onUpdate: () => {
         runStep(() => this.#read(), options.fail);
         onUpdate();
@@ -132,7 +132,7 @@ export class Election {
 
   /** @param reachedMs When a controller last answered this member, on the clock `turns`. */
   tick(reachedMs: number): void {
-    const { clock, leaseMs, localState: { state, member } } = this.#options;
+    const { clock, timing, localState: { state, member } } = this.#options;
     const { problem, lastContactMs } = this.#mirror;
     if (this.#closed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
     if (!this.#isRead && problem === undefined) return;
@@ -151,7 +151,7 @@ export class Election {
       this.#checks.admission.isProven;
     const step = this.#succession.tick({
       available: problem === undefined,
-      slow: clock.now() - lastContactMs > 0.3 * leaseMs,
+      slow: clock.now() - lastContactMs > timing.renewalMs + timing.takeoverMs,
       holder: isStale ? undefined : this.#holder?.id,
       beat: this.#holder?.beat ?? 0,
       lost: this.#obstacle !== undefined || isOutdated,
@@ -241,10 +241,10 @@ export class Election {
   }
 
   async #poll({ id }: Holder): Promise<void> {
-    const { localState, survey, leaseMs, random, logger } = this.#options;
+    const { localState, survey, timing, random, logger } = this.#options;
     const most = await isUnreachableForMajority(
       { holder: id, addrs: this.#othersOf(localState.state), random },
-      (addr, request) => survey(addr, request, leaseMs / 10),
+      (addr, request) => survey(addr, request, timing.beatMs),
     );
     if (!most || this.#closed || this.#term !== undefined || this.holder?.id !== id) return;
     logger.info(`most members do not reach the controller ${this.holder.name}`);
@@ -252,7 +252,7 @@ export class Election {
   }
 
   #take(): void {
-    const { localState, survey, clock, leaseMs, onUpdate } = this.#options;
+    const { localState, survey, clock, leaseMs, timing, onUpdate } = this.#options;
     const stored = this.#stored;
     // Leases are expiring, so an up-to-date member uses a short timeout and skips the old
     // controller.
@@ -260,8 +260,9 @@ export class Election {
       this.#trustsHolder;
     const addrs = this.#othersOf(localState.state, stored?.state)
       .filter((addr) => !isUsual || addr !== this.#holder?.addr);
+    const { takeoverMs, responseMs } = timing;
     const ask = (addr: string, request: SurveyRequest) =>
-      survey(addr, request, leaseMs / (isUsual && request.type === "position" ? 20 : 4));
+      survey(addr, request, isUsual && request.type === "position" ? takeoverMs : responseMs);
     const term = this.#term = new Term({
       ...this.#options,
       entries: new Map(this.#mirror.entries),
@@ -289,7 +290,7 @@ export class Election {
     });
     term.ended.then(() => {
       this.#term = undefined;
-      const waitMs = term.won && !term.begun ? leaseMs : leaseMs / 20;
+      const waitMs = term.won && !term.begun ? leaseMs : takeoverMs;
       this.#succession.holdBack(this.#options.turns.now() + waitMs);
       if (!term.won) return;
       this.#isRead = false;

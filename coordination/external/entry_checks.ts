@@ -13,9 +13,6 @@ import { SecretVerifier } from "./secret_verifier.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import { runStep } from "../../kit/faults.ts";
 
-/** After a failover, running members may stay on the old primary for this many leases. */
-const OTHER_DATABASE_LEASES = 4;
-
 /** One process's checks. */
 export class EntryChecks {
   readonly admission: Admission = new Admission();
@@ -30,7 +27,8 @@ export class EntryChecks {
 
   constructor(options: ExternalStrategyOptions, onUpdate: () => void) {
     const { secret, acceptedSecrets = [] } = this.#options = options;
-    this.suspects = new Suspects(OTHER_DATABASE_LEASES * options.leaseMs);
+    // After a failover of the database, running members may stay on the old primary for this long.
+    this.suspects = new Suspects(options.timing.recoveryMs);
     this.#secrets = new SecretVerifier(
       secret === undefined ? [] : [secret, ...acceptedSecrets],
       (cause) => {
@@ -74,17 +72,13 @@ export class EntryChecks {
    * @param isStarting Whether the error becomes the {@link refusal} if it persists.
    */
   otherDatabase(addr: string, isStarting: boolean): ClusterError {
-    const { clock, leaseMs, keyValue: { service: { name, locatedBy } } } = this.#options;
+    const { clock, timing, keyValue: { service: { name, locatedBy } } } = this.#options;
     const error = new ClusterError(
       "otherDatabase",
       `Cannot join as the member at ${addr} runs this cluster on another ${name} database, and one is a copy of the other: ` +
         `correct ${locatedBy}, take another 'clusterName', or run the copy where it cannot reach the original's members`,
     );
-    const [seen, nowMs, limitMs] = [
-      this.#otherDatabase,
-      clock.now(),
-      OTHER_DATABASE_LEASES * leaseMs,
-    ];
+    const [seen, nowMs, limitMs] = [this.#otherDatabase, clock.now(), timing.recoveryMs];
     // Two failovers that are far apart are no lasting mismatch.
     if (nowMs - seen.lastMs >= limitMs) seen.sinceMs = nowMs;
     seen.lastMs = nowMs;

@@ -11,8 +11,6 @@ import { pause, pauseAtMost, within } from "../../kit/scheduling/clock_waits.ts"
 import type { Durations } from "../../kit/pure/durations.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { MESSAGES } from "../codec.ts";
-import type { Command, Outcome } from "../core/commands.ts";
-import type { Instant } from "../core/sessions/lease.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { MemberRequest, TermRequest } from "../controller/messages.ts";
@@ -30,6 +28,8 @@ import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
 import { TurnClock } from "../../kit/scheduling/turn_clock.ts";
+import { SessionStrategy } from "../controller/session_strategy.ts";
+import { usableMs } from "../core/timing.ts";
 
 type PeerRequest =
   | TermRequest
@@ -39,10 +39,9 @@ type PeerRequest =
 type Found = { readonly value: Uint8Array | undefined };
 
 /** One member of a cluster whose state is in an external service. */
-export class ExternalStrategy implements Strategy {
+export class ExternalStrategy extends SessionStrategy implements Strategy {
   readonly hasVote = false;
   readonly outage: string;
-  readonly leaseMs: number;
   readonly operations: ReadonlyMap<string, Durations>;
   readonly protocols: Protocols;
   readonly storage: Strategy["storage"];
@@ -52,7 +51,7 @@ export class ExternalStrategy implements Strategy {
   readonly #localState: LocalState;
   readonly #election: Election;
   readonly #controller: ExternalControllerClient;
-  readonly #session: MemberSession;
+  protected readonly sessions: MemberSession;
   readonly #warnings: ProblemWarnings;
   #holder: string | undefined;
   #ledSinceMs = 0;
@@ -60,15 +59,13 @@ export class ExternalStrategy implements Strategy {
   #closing: Promise<void> | undefined;
   #cancelTick: () => void = () => {};
 
-  constructor(given: ExternalStrategyOptions) {
-    const options: ExternalStrategyOptions = given.storage === undefined
-      ? given
-      : { ...given, profile: () => ({ ...given.profile(), persists: true }) };
-    this.#options = options;
-    this.storage = options.storage;
-    const { clock, leaseMs, profile } = options;
-    this.leaseMs = leaseMs;
-    const turns = this.turns = new TurnClock(clock, leaseMs / 15);
+  constructor(given: Omit<ExternalStrategyOptions, "timing">) {
+    super(given.leaseMs);
+    const { clock, leaseMs, storage } = given, { timing } = this;
+    const profile = () => ({ ...given.profile(), ...(storage && { persists: true as const }) });
+    const options = this.#options = { ...given, profile, timing };
+    this.storage = storage;
+    const turns = this.turns = new TurnClock(clock, timing.externalTurnMs);
     const { service, operations } = options.keyValue;
     this.outage = `cannot reach ${service.name} or the controller`;
     this.operations = operations;
@@ -83,7 +80,10 @@ export class ExternalStrategy implements Strategy {
       faults: options,
     });
     transport.serve({ packet: () => {}, connection: (conn) => void rpc.serve(conn) });
-    const localState = this.#localState = new LocalState(options, () => this.#session.forget());
+    const localState = this.#localState = new LocalState(
+      options,
+      () => this.sessions.renewal.forget(),
+    );
     const election = this.#election = new Election({
       ...options,
       turns,
@@ -95,8 +95,9 @@ export class ExternalStrategy implements Strategy {
         within(turns, ms, rpc.request(addr, request, { timeoutMs: leaseMs }).catch(() => {})),
       onUpdate: () => runStep(() => this.#tick(), options.fail),
     });
-    this.#controller = new ExternalControllerClient({ rpc, election, clock: turns, leaseMs });
-    this.#session = new MemberSession({ ...options, turns }, localState, this.#controller);
+    const controller = new ExternalControllerClient({ rpc, election, clock: turns, leaseMs });
+    this.#controller = controller;
+    this.sessions = new MemberSession({ ...options, turns, identity: localState, controller });
     this.#warnings = new ProblemWarnings(options.logger, service.name);
   }
 
@@ -104,32 +105,13 @@ export class ExternalStrategy implements Strategy {
     return this.#localState.member;
   }
 
-  get session(): number {
-    return this.#session.number;
-  }
-
-  get holdsLease(): boolean {
-    return this.#session.holdsLease;
-  }
-
-  holdsReadLease(version: number, now: Instant): boolean {
-    return this.#session.holdsReadLease(version, now);
-  }
-
-  readLeaseExpiresMs(version: number): number {
-    return this.#session.readLeaseExpiresMs(version);
-  }
-
-  get leaseExpiresMs(): number {
-    return this.#session.untilMs;
-  }
-
   get refusal(): string | undefined {
-    return this.#election.refusal?.message ?? this.#session.refusal;
+    return this.#election.refusal?.message ?? this.sessions.renewal.refusal;
   }
 
   get hasQuorum(): boolean {
-    return this.#options.clock.now() - this.#session.lastContactMs < 0.9 * this.#session.grantedMs;
+    const { lastContactMs, policy } = this.sessions.renewal;
+    return this.#options.clock.now() - lastContactMs < usableMs(policy.grantedMs);
   }
 
   get stalled(): boolean {
@@ -159,7 +141,7 @@ export class ExternalStrategy implements Strategy {
   }
 
   start(signal?: AbortSignal): Promise<void> {
-    return this.#session.open(async () => {
+    return this.sessions.open(async () => {
       await this.#localState.load();
       if (this.#closing !== undefined) return;
       this.#election.start();
@@ -181,22 +163,13 @@ export class ExternalStrategy implements Strategy {
       : "stored";
   }
 
-  forfeit(): void {
-    this.#session.forfeit();
-  }
-
   peerExited(_member: MemberId, session: number): void {
-    this.#session.reportExit(session).catch(this.#options.fail);
-  }
-
-  propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
-    return this.#session.send(command, signal);
+    this.sessions.reportExit(session).catch(this.#options.fail);
   }
 
   request(addr: string, request: unknown): Promise<unknown> {
-    return this.#rpc.request(addr, { type: "member", request }, {
-      timeoutMs: 2 * this.leaseMs,
-    });
+    const timeoutMs = this.timing.requestMs;
+    return this.#rpc.request(addr, { type: "member", request }, { timeoutMs });
   }
 
   /** There is no majority of members that could be lost. */
@@ -205,7 +178,7 @@ export class ExternalStrategy implements Strategy {
   }
 
   abandon(): void {
-    this.#session.halt();
+    this.sessions.halt();
     this.#cancelTick();
     this.#rpc.close();
     this.#election.close().catch(this.#options.fail);
@@ -216,15 +189,15 @@ export class ExternalStrategy implements Strategy {
   }
 
   async #close(returns: boolean): Promise<void> {
-    const { clock, leaseMs } = this.#options;
-    this.#session.abandon();
+    const { clock, timing } = this.#options;
+    this.sessions.renewal.abandon();
     // A session left in the service delays the next start, so even the last member ends its own. It
     // retries until its last renewal is too old, since the controller may be closing too.
     while (this.hasQuorum) {
-      if (await this.#session.depart(returns)) break;
-      await pause(clock, leaseMs / 100);
+      if (await this.sessions.depart(returns)) break;
+      await pause(clock, timing.pollMs);
     }
-    this.#session.close();
+    this.sessions.close();
     this.#cancelTick();
     await this.#election.close();
     this.#options.keyValue.close?.();
@@ -234,13 +207,14 @@ export class ExternalStrategy implements Strategy {
   }
 
   #scheduleTicks(): void {
-    this.#cancelTick = this.#options.clock.setTimer(this.leaseMs / 20, () => this.#scheduleTicks());
+    const { clock, timing } = this.#options;
+    this.#cancelTick = clock.setTimer(timing.retryMs, () => this.#scheduleTicks());
     this.#tick();
   }
 
   #tick(): void {
     const { clock, wallMs, sessionChanged, keyValue } = this.#options;
-    const session = this.#session;
+    const session = this.sessions;
     this.#election.tick(this.#controller.reachedMs);
     if (this.#closing !== undefined) return;
     const { holder, problem, obstacle, refusal } = this.#election;
@@ -259,7 +233,7 @@ export class ExternalStrategy implements Strategy {
     if (holder?.id !== this.#holder) {
       this.#holder = holder?.id;
       this.#ledSinceMs = wallMs();
-      session.renew();
+      session.renewal.renew();
     }
     if (holder !== undefined && this.#localState.group === undefined) {
       void session.transition(() => session.join([holder.addr]));
@@ -318,12 +292,12 @@ export class ExternalStrategy implements Strategy {
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<Found | undefined> {
-    const { clock, leaseMs } = this.#options;
+    const { clock, timing } = this.#options;
     const deadlineMs = clock.now() + timeoutMs;
-    for (let limitMs = leaseMs / 2;; limitMs *= 2) {
+    for (let limitMs = timing.attemptMs;; limitMs *= 2) {
       const found = await this.#read(key, Math.min(limitMs, deadlineMs - clock.now()), signal);
       if (found !== undefined || this.stalled) return found;
-      await pauseAtMost(clock, leaseMs / 50, signal);
+      await pauseAtMost(clock, timing.pollMs, signal);
       if (this.stalled || signal.aborted || clock.now() >= deadlineMs) return undefined;
     }
   }
@@ -331,7 +305,7 @@ export class ExternalStrategy implements Strategy {
   async #position({ peer, prove }: PositionRequest): Promise<PositionResponse> {
     const { state: { cluster, version }, hasJoined, member } = this.#localState;
     if (!prove || (hasJoined && peer === member)) return { cluster, version };
-    const found = await this.#read(this.#options.keys.controller, this.leaseMs / 8);
+    const found = await this.#read(this.#options.keys.controller, this.timing.beatMs);
     return { cluster, version, hasJoined, proof: found ? holderOf(found.value)?.id ?? "" : null };
   }
 
@@ -354,7 +328,7 @@ export class ExternalStrategy implements Strategy {
         return state;
       case "misses":
         return this.#election.holder?.id === request.holder &&
-          this.turns.now() - this.#controller.reachedMs > 0.4 * this.leaseMs;
+          this.turns.now() - this.#controller.reachedMs > this.timing.overdueMs;
     }
   }
 }

@@ -7,6 +7,7 @@ import type { KeyValue } from "./key_value.ts";
 import { systemClock } from "../../kit/clock.ts";
 import type { State } from "../core/state.ts";
 import { DocumentReader, type Keys, shareUnchanged, type Stored, textOf } from "./document.ts";
+import { timingOf } from "../core/timing.ts";
 
 /** Options of {@link follow}. */
 export interface FollowOptions {
@@ -38,7 +39,7 @@ export async function follow(
     clock: systemClock(),
     prefix: keys.prefix,
     heartbeatKey: keys.controller,
-    quietMs: leaseMs / 4,
+    quietMs: timingOf(leaseMs).renewalMs,
     onUpdate: () => {
       const stored = reader.read(mirror.entries);
       if (stored === reported) return;

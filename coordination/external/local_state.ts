@@ -5,7 +5,7 @@
  * @module
  */
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
-import type { Membership } from "../controller/session.ts";
+import type { Membership } from "../controller/renewal.ts";
 import type { MemberIdentity } from "../storage/member_storage.ts";
 import { rootOf } from "./core/history.ts";
 import { isState, shareUnchanged } from "./document.ts";

@@ -98,10 +98,10 @@ export class Term {
 
   /** Releases the key, if the service responds promptly. */
   async resign(): Promise<void> {
-    const { clock, leaseMs } = this.#options;
+    const { clock, timing } = this.#options;
     this.#writer.stop();
     if (this.key.problem !== undefined) this.key.end();
-    await this.ended.finally(clock.setTimer(leaseMs / 4, () => this.key.end()));
+    await this.ended.finally(clock.setTimer(timing.responseMs, () => this.key.end()));
   }
 
   async #run(): Promise<void> {
@@ -174,8 +174,8 @@ export class Term {
    * Retries for the length of an election in etcd, since leases may expire before the next renewal.
    */
   async #verify(): Promise<boolean> {
-    const { clock, leaseMs } = this.#options;
-    for (const untilMs = clock.now() + leaseMs / 2;;) {
+    const { clock, timing } = this.#options;
+    for (const untilMs = clock.now() + timing.attemptMs;;) {
       const waitMs = this.#verifiedMs + MIN_INTERVAL_MS - clock.now();
       if (waitMs > 0) await pause(clock, waitMs, this.key.signal);
       this.#verifiedMs = clock.now();
@@ -183,7 +183,7 @@ export class Term {
         return await this.key.verify();
       } catch (error) {
         if ((error as KeyValueError).reason !== "away" || clock.now() > untilMs) throw error;
-        await pause(clock, leaseMs / 25, this.key.signal);
+        await pause(clock, timing.retryMs, this.key.signal);
       }
     }
   }

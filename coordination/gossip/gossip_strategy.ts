@@ -21,6 +21,7 @@ import { idOf, OWN_SESSION, StateBuilder } from "./core/state.ts";
 import { GossipJoin } from "./join.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Strategy, StrategyOptions } from "../strategy.ts";
+import { type Timing, timingOf } from "../core/timing.ts";
 
 /** The gossip key of a member's announcement. */
 const KEY = "member";
@@ -32,6 +33,8 @@ const LEASE_MS = 3_600_000;
 export class GossipStrategy implements Strategy {
   readonly member: MemberId;
   readonly leaseMs = LEASE_MS;
+  readonly timing: Timing = timingOf(LEASE_MS);
+  readonly failoverMs: number = this.timing.failoverMs;
   readonly hasVote = false;
   readonly controller = undefined;
   readonly #options: StrategyOptions;

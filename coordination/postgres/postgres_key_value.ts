@@ -33,6 +33,7 @@ import {
   slowTransactions,
   Statements,
 } from "./statements.ts";
+import { type Timing, timingOf } from "../core/timing.ts";
 
 /** Options of {@link PostgresKeyValue}. */
 export interface PostgresKeyValueOptions {
@@ -73,6 +74,7 @@ export class PostgresKeyValue implements KeyValue {
     locatedBy: "'connectionString', 'pool', 'table'",
   };
   readonly operations: Map<string, Durations> = new Map();
+  readonly #timing: Timing;
   readonly #options: PostgresKeyValueOptions;
   #table: Promise<Table> | undefined;
   #replacedMs = -Infinity;
@@ -89,10 +91,11 @@ export class PostgresKeyValue implements KeyValue {
   constructor(options: PostgresKeyValueOptions) {
     this.#options = options;
     const { pool, clock, leaseMs } = options;
+    const { requestMs: idleMs } = this.#timing = timingOf(leaseMs);
     const connector: Connector = isPgPool(pool)
       ? new PrivateConnector(pool, clock)
       : new SharedConnector(pool, clock);
-    const dataTimeoutMs = Math.round(baseTimeoutMs(leaseMs) * DATA_FACTOR);
+    const dataTimeoutMs = Math.round(baseTimeoutMs(this.#timing) * DATA_FACTOR);
     // A firewall that has forgotten one connection has usually forgotten all of them.
     const onSilence = (): void => {
       this.#lanes.data.connection.suspect(dataTimeoutMs);
@@ -102,7 +105,7 @@ export class PostgresKeyValue implements KeyValue {
       this.#send("get", slowTransactions(dataTimeoutMs / 2), undefined, undefined)
         .then((rows) => rows?.length === 0, () => false);
     const lane = (check?: ServerCheck) => ({
-      connection: new Connection({ connector, clock, idleMs: 2 * leaseMs, onSilence, check }),
+      connection: new Connection({ connector, clock, idleMs, onSilence, check }),
       timeout: new AdaptiveTimeout(4),
     });
     this.#lanes = {
@@ -210,11 +213,12 @@ export class PostgresKeyValue implements KeyValue {
     role: string | undefined,
     signal: AbortSignal | undefined,
   ): Promise<readonly Fields[] | undefined> {
-    const { clock, leaseMs, table } = this.#options;
+    const { clock, table } = this.#options;
+    const { renewalMs } = this.#timing;
     const isData = op.startsWith("data_");
     const { connection, timeout } =
       this.#lanes[isData ? "data" : /swap|create/.test(op) ? "write" : "read"];
-    const usualMs = baseTimeoutMs(leaseMs) *
+    const usualMs = baseTimeoutMs(this.#timing) *
       (isData ? DATA_FACTOR : op === "load" ? LOAD_FACTOR : 1) *
       (op === "data_write" ? 1 + Math.floor(bytesOf(statements) / BYTES_PER_TIMEOUT) : 1);
     // A page may have a row of that size too, which only its failures reveal.
@@ -230,7 +234,7 @@ export class PostgresKeyValue implements KeyValue {
       const { standby, read_only } = results.find((rows) => rows.length > 0)![0]!;
       // After a failover, the pool's host name may lead to another server. A primary that is
       // read-only on purpose still serves reads, and is not dialled for each of them.
-      if (standby !== "false" || (read_only === "on" && beganMs - this.#replacedMs > leaseMs / 4)) {
+      if (standby !== "false" || (read_only === "on" && beganMs - this.#replacedMs > renewalMs)) {
         this.#replacedMs = beganMs;
         connection.replace();
       }
@@ -265,8 +269,8 @@ export class PostgresKeyValue implements KeyValue {
   }
 }
 
-function baseTimeoutMs(leaseMs: number): number {
-  return Math.max(MIN_TIMEOUT_MS, leaseMs / 4);
+function baseTimeoutMs({ responseMs }: Timing): number {
+  return Math.max(MIN_TIMEOUT_MS, responseMs);
 }
 
 /** The values of persisted partitions are sent as ASCII. */

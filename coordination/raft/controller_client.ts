@@ -9,7 +9,7 @@ const TIMEOUT_MS = 5_000;
 export class RaftControllerClient {
   readonly #rpc: JsonRpc;
   readonly #own: () => Pick<Controller, "handle"> | undefined;
-  readonly #leaseMs: number;
+  readonly #attemptMs: number;
   #hint: string | undefined;
   /**
    * The hint that led to the last renewal. After a reboot, the leader's connection to this address
@@ -17,10 +17,10 @@ export class RaftControllerClient {
    */
   #renewalHint: string | undefined;
 
-  constructor(rpc: JsonRpc, own: () => Pick<Controller, "handle"> | undefined, leaseMs: number) {
+  constructor(rpc: JsonRpc, own: () => Pick<Controller, "handle"> | undefined, attemptMs: number) {
     this.#rpc = rpc;
     this.#own = own;
-    this.#leaseMs = leaseMs;
+    this.#attemptMs = attemptMs;
   }
 
   /**
@@ -59,7 +59,7 @@ export class RaftControllerClient {
     request: ControllerRequest,
   ): Promise<ControllerResponse | undefined> {
     try {
-      const timeoutMs = request.type === "renew" ? this.#leaseMs / 2 : TIMEOUT_MS;
+      const timeoutMs = request.type === "renew" ? this.#attemptMs : TIMEOUT_MS;
       return await this.#rpc.request(addr, request, { timeoutMs }) as ControllerResponse;
     } catch {
       return undefined;

@@ -22,6 +22,8 @@ import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
 import { secondsOf, versionAt, VERSIONS_PER_SECOND } from "../core/versions.ts";
 import { ClusterError } from "../errors.ts";
+import { type DiskCheck, diskCheck } from "./log_checks.ts";
+import { timingOf } from "../core/timing.ts";
 
 /** Options of {@link RaftGroup}. */
 export interface RaftGroupOptions {
@@ -42,7 +44,7 @@ export interface RaftGroupOptions {
   readonly gone: readonly MemberId[];
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
-  readonly strategyOptions: StrategyOptions & { readonly turns: Clock };
+  readonly strategyOptions: StrategyOptions & { readonly turns: Clock; holdsLease(): boolean };
   readonly queryReplicas: QueryReplicas;
 }
 
@@ -60,52 +62,50 @@ export class RaftGroup {
   readonly cluster: string;
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
+  readonly checkDisk: DiskCheck;
   readonly #machine: ClusterStateMachine;
-  readonly #moved: Moved;
+  readonly #moved: Moved = new Map();
   readonly #complete: () => Promise<void>;
+  readonly #closing = new AbortController();
   #cancelCampaign: (() => void) | undefined;
 
   private constructor(
-    cluster: string,
-    { node, machine, controller, complete, moved }: {
-      readonly moved: Moved;
-      readonly complete: () => Promise<void>;
-      readonly node: RaftNode<Outcome>;
-      readonly machine: ClusterStateMachine;
-      readonly controller: Controller;
-    },
+    node: RaftNode<Outcome>,
+    machine: ClusterStateMachine,
+    options: RaftGroupOptions,
   ) {
+    const { cluster, leaseMs, queryReplicas, strategyOptions, peerLevel = Infinity } = options;
     this.cluster = cluster;
     this.node = node;
-    this.controller = controller;
+    this.checkDisk = diskCheck(node, leaseMs);
     this.#machine = machine;
-    this.#moved = moved;
-    this.#complete = complete;
+    let pending: Promise<void> | undefined;
+    this.#complete = () =>
+      pending ??= completeBootstrap(node, machine, options).finally(() => pending = undefined);
+    const graceEndMs = strategyOptions.clock.now() + JOIN_GRACE_MS;
+    this.controller = raftController(node, {
+      ...strategyOptions,
+      state: () => machine.state,
+      maxLevel: () => strategyOptions.clock.now() < graceEndMs ? peerLevel : Infinity,
+      leaseMs,
+      queryReplicas,
+      prepare: this.#complete,
+      moved: this.#moved,
+      signal: this.#closing.signal,
+    });
   }
 
   /** Starts the Raft node. */
   static async open(options: RaftGroupOptions): Promise<RaftGroup> {
-    const {
-      cluster,
-      member,
-      addr,
-      transport,
-      stores,
-      bootstraps,
-      leaseMs,
-      strategyOptions,
-      queryReplicas,
-    } = options;
-    const { clock, wallMs, random, defer, logger, evictAfterMs, rebalanceDelayMs } =
-      strategyOptions;
-    const { snapshotEntries = 1_024, peerLevel = Infinity } = options;
-    const id = options.id ?? raftId(member, cluster);
-    const parts: { controller?: Controller } = {};
+    const { cluster, member, addr, transport, stores, bootstraps, strategyOptions } = options;
+    const { wallMs, random, defer, logger, suspect } = strategyOptions;
+    const { snapshotEntries = 1_024, id = raftId(member, cluster) } = options;
+    let group: RaftGroup | undefined = undefined;
     const machine = new ClusterStateMachine((state) => {
       strategyOptions.changed(state);
-      parts.controller?.changed();
+      group?.controller.changed();
     });
-    const electionTimeoutMs = electionTimeoutOf(leaseMs);
+    const electionTimeoutMs = timingOf(options.leaseMs).electionMs;
     const node = await RaftNode.open<Outcome>({
       id,
       clusterName: cluster,
@@ -126,7 +126,7 @@ export class RaftGroup {
       clock: strategyOptions.turns, // safe, as the node serves no reads under a lease
       random,
       defer,
-      ...{ [CONTROL_PLANE]: true },
+      ...{ [CONTROL_PLANE]: (peer: string) => suspect?.(memberOfRaftId(peer)) },
       // Raft warns about streams for old incarnations and departed members. Both are normal here.
       logger: {
         ...logger,
@@ -136,27 +136,11 @@ export class RaftGroup {
       await transport.close(); // the next try needs the port
       throw error;
     });
-    const moved: Moved = new Map();
-    let completing: Promise<void> | undefined;
-    const complete = () =>
-      completing ??= completeBootstrap(node, machine, options).finally(() =>
-        completing = undefined
-      );
-    const graceEndMs = clock.now() + JOIN_GRACE_MS;
-    const controller = parts.controller = raftController(node, {
-      state: () => machine.state,
-      maxLevel: () => clock.now() < graceEndMs ? peerLevel : Infinity,
-      clock,
-      wallMs,
-      leaseMs,
-      evictAfterMs,
-      rebalanceDelayMs,
-      fullMembers: strategyOptions.fullMembers,
-      logger,
-      fail: strategyOptions.fail,
-      queryReplicas,
-    }, { prepare: complete, moved });
-    return new RaftGroup(cluster, { node, machine, controller, complete, moved });
+    return group = new RaftGroup(node, machine, options);
+  }
+
+  get term(): number {
+    return this.node.status.term;
   }
 
   /** The locally applied state. */
@@ -272,7 +256,7 @@ export class RaftGroup {
   /** Stops the node and keeps its stored data. */
   async close(): Promise<void> {
     this.#cancelCampaign?.();
-    this.controller.close();
+    this.#closing.abort();
     await this.node.close();
   }
 }
@@ -302,11 +286,6 @@ async function completeBootstrap(
   if (isResumed && hasFeature(machine.state, "versionSkips") && past > machine.state.version) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }
-}
-
-/** Elections are shorter than a lease, so they cost no partition its leader. */
-export function electionTimeoutOf(leaseMs: number): number {
-  return Math.min(1_000, Math.max(100, leaseMs / 5));
 }
 
 /** Makes a survivor the only voter. */

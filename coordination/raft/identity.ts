@@ -26,6 +26,7 @@ export interface RaftIdentityOptions extends StrategyOptions {
   readonly leaseMs: number;
   /** The clock of the Raft node. */
   readonly turns: StrategyOptions["clock"];
+  readonly holdsLease: () => boolean;
   readonly stores: MemberStorage;
   readonly snapshotEntries?: number;
   /** Creates the transport of each Raft group. */

@@ -11,6 +11,7 @@ import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
+import { timingOf } from "../core/timing.ts";
 
 /** What a process knows of a member. */
 export interface Whereabouts {
@@ -36,8 +37,6 @@ export interface OriginalOptions {
 
 const TIMEOUT_MS = 1_000;
 const MAX_PEERS = 16;
-/** The session of a process that has died ends within this many leases. */
-const WARN_AFTER_LEASES = 4;
 
 /** @throws {ClusterError} `nameTaken`, when the original responds. */
 export async function awaitOriginalDown(options: OriginalOptions): Promise<void> {
@@ -55,7 +54,7 @@ export async function awaitOriginalDown(options: OriginalOptions): Promise<void>
         "start the copy on a network that cannot reach it, or restore a backup into a new cluster",
     );
   };
-  for (let warnMs = clock.now() + WARN_AFTER_LEASES * leaseMs; !isStopped();) {
+  for (let warnMs = clock.now() + timingOf(leaseMs).recoveryMs; !isStopped();) {
     const [liveAt] = (await Promise.all([...addrs].map(ask))).flat();
     if (liveAt === undefined) return;
     if (addrs.size < 2 * MAX_PEERS) addrs.add(liveAt);
@@ -65,7 +64,7 @@ export async function awaitOriginalDown(options: OriginalOptions): Promise<void>
         `waiting for the member at ${liveAt} to stop, as this directory is a copy of its`,
       );
     }
-    await pause(clock, Math.min(leaseMs / 10, 250));
+    await pause(clock, timingOf(leaseMs).checkMs);
   }
 }
 

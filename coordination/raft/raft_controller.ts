@@ -13,9 +13,23 @@ import type { MemberId } from "../core/state.ts";
 import { memberOfRaftId } from "./raft_id.ts";
 import { VoterReconciler } from "./voter_changes.ts";
 import { CommandBatcher, isBatchable } from "./command_batcher.ts";
+import { commitCheck } from "./log_checks.ts";
+import { timingOf } from "../core/timing.ts";
 
 /** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
 export type Moved = Map<string, { readonly from: string; readonly to: string }>;
+
+interface RaftControllerOptions extends Omit<ControllerOptions, "log"> {
+  /** Runs before each term. */
+  readonly prepare: () => Promise<void>;
+  readonly moved: Moved;
+  readonly signal: AbortSignal;
+  readonly unreachable?: () => readonly MemberId[];
+  readonly holdsLease: () => boolean;
+}
+
+const NO_COMMITS =
+  "this member steps down as the controller, as its changes reach no majority: check its network, and the MTU on the path";
 
 /** Whether a node leads in `term`, and forms a majority with another member. */
 export function formsQuorum(
@@ -28,15 +42,13 @@ export function formsQuorum(
   return 2 * votes.length > config.voters.length;
 }
 
-/**
- * A controller that is active while its node is the Raft leader. `prepare` runs before each term.
- */
+/** A controller that is active while its node is the Raft leader, until `signal` aborts. */
 export function raftController(
   node: RaftNode<Outcome>,
-  options: Omit<ControllerOptions, "log">,
-  { prepare, moved }: { readonly prepare: () => Promise<void>; readonly moved: Moved },
+  options: RaftControllerOptions,
 ): Controller {
-  const { leaseMs } = options;
+  const { leaseMs, clock, prepare, moved, signal } = options;
+  const { retryMs, renewalMs } = timingOf(leaseMs);
   const votes = new VoterReconciler({ ...options, node });
   const commit = async (command: Command) => (await node.propose(encodeCommand(command))).result;
   const batcher = new CommandBatcher(commit);
@@ -67,8 +79,20 @@ export function raftController(
       idle: () => votes.tick(),
     },
   });
+  const mustStepDown = commitCheck(node, leaseMs);
+  let cancelCheck: (() => void) | undefined;
+  const checkCommits = () => {
+    cancelCheck?.();
+    if (signal.aborted) return;
+    if (node.status.role === "leader") cancelCheck = clock.setTimer(renewalMs, checkCommits);
+    if (!mustStepDown(options.unreachable?.() ?? [], options.holdsLease(), clock.now())) return;
+    options.logger.warn(NO_COMMITS);
+    node.stepDown();
+  };
+  signal.addEventListener("abort", () => (cancelCheck?.(), controller.close()));
   // A term starts once all earlier entries are applied locally.
   const roleChanged = () => {
+    checkCommits();
     const { role, term } = node.status;
     if (role !== "leader" || term !== activeTerm) controller.end();
     if (role !== "leader" || controller.active) return;
@@ -84,7 +108,7 @@ export function raftController(
       () => {
         const { role, term: now } = node.status;
         // After a timeout, retry: no further role event will come for this term.
-        if (role === "leader" && now === term) options.clock.setTimer(leaseMs / 20, roleChanged);
+        if (role === "leader" && now === term) clock.setTimer(retryMs, roleChanged);
       },
     ).catch(options.fail);
   };

@@ -9,8 +9,6 @@ import { type Conn, type Transport, UnreachableError } from "../../transport/tra
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
-import type { Command, Outcome } from "../core/commands.ts";
-import type { Instant } from "../core/sessions/lease.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
@@ -29,7 +27,7 @@ import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { commonLevel } from "../core/levels.ts";
 import { TurnClock } from "../../kit/scheduling/turn_clock.ts";
-import { electionTimeoutOf } from "./group.ts";
+import { SessionStrategy } from "../controller/session_strategy.ts";
 
 /** Options of {@link RaftStrategy} beside those of every strategy. */
 export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptions, "resolve"> {
@@ -48,7 +46,7 @@ const DEPART_TIMEOUT_MS = 2_000;
 const MIN_ELECTION_TURNS = 5;
 
 /** One member of a `raft()` cluster. */
-export class RaftStrategy implements Strategy {
+export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #options: RaftStrategyOptions;
   readonly protocols: Protocols;
   readonly turns: TurnClock;
@@ -56,7 +54,7 @@ export class RaftStrategy implements Strategy {
   readonly #bootstrapDriver: BootstrapDriver;
   readonly #identity: RaftIdentity;
   readonly #controller: RaftControllerClient;
-  readonly #session: MemberSession;
+  protected readonly sessions: MemberSession;
   /** Resolves once the persisted identity is loaded, and no other process runs with it. */
   readonly #loaded = Promise.withResolvers<void>();
   #isLoaded = false;
@@ -64,10 +62,11 @@ export class RaftStrategy implements Strategy {
   #closed = false;
 
   constructor(options: RaftStrategyOptions) {
+    super(options.leaseMs);
     this.#options = options;
     this.#loaded.promise.catch(() => {});
-    const { clock, transport, leaseMs } = options;
-    const turnMs = electionTimeoutOf(leaseMs) / MIN_ELECTION_TURNS;
+    const { clock, transport } = options, { timing } = this;
+    const turnMs = timing.electionMs / MIN_ELECTION_TURNS;
     const turns = this.turns = new TurnClock(clock, turnMs);
     // Its heartbeats would slow down with that clock, while the followers' timeouts may not.
     turns.turnListeners.add((blockedMs) =>
@@ -90,13 +89,14 @@ export class RaftStrategy implements Strategy {
     this.#identity = new RaftIdentity({
       ...options,
       turns,
+      holdsLease: () => this.holdsLease,
       raftTransport: () => dialingAfter(this.#loaded.promise, this.protocols.transport("raft")),
       changed: (state) => {
         options.changed(state);
         this.#bootstrapDriver.changed();
       },
       groupChanged: () => {
-        this.#session.forget();
+        this.sessions.renewal.forget();
         this.#bootstrapDriver.changed();
       },
       queryReplicas: (addr, request) =>
@@ -106,7 +106,7 @@ export class RaftStrategy implements Strategy {
       // A lease proves that the quorum works without this member, whose log may be needed otherwise.
       inconsistent: (cluster, hasHalted) => {
         if (!hasHalted && !this.holdsLease) return;
-        void this.#session.transition(() =>
+        void this.sessions.transition(() =>
           this.#identity.forget(
             cluster,
             "a member's directory may have been restored: this member has a conflicting Raft log",
@@ -115,74 +115,53 @@ export class RaftStrategy implements Strategy {
       },
       // A halted member sees no more commits, so it must not count as live.
       halted: (error) => {
-        this.#session.refuse(error);
+        this.sessions.refuse(error);
         options.fail(error);
       },
       led: () => {
         this.#ledSinceMs = options.wallMs();
-        this.#session.renew();
+        this.sessions.renewal.renew();
       },
     });
-    this.#controller = new RaftControllerClient(
+    const identity = this.#identity;
+    const own = () => identity.group?.controller;
+    const controller = this.#controller = new RaftControllerClient(
       this.#rpc,
-      () => this.#identity.group?.controller,
-      leaseMs,
+      own,
+      timing.attemptMs,
     );
-    this.#session = new MemberSession({ ...options, turns }, this.#identity, this.#controller);
+    const fault = () => identity.group?.checkDisk(clock.now()) ?? options.fault?.();
+    this.sessions = new MemberSession({ ...options, timing, turns, identity, controller, fault });
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
       rpc: this.#rpc,
       own: () => this.#own(),
       members: () => this.#identity.state.members,
-      join: (addrs) => void this.#session.transition(() => this.#session.join(addrs)),
+      join: (addrs) => void this.sessions.transition(() => this.sessions.join(addrs)),
       observeHello: (hello) => this.#identity.group?.observeHello(hello),
-      bootstrap: (gone) => void this.#session.transition(() => this.#bootstrap(gone)),
+      bootstrap: (gone) => void this.sessions.transition(() => this.#bootstrap(gone)),
       advanceIncarnation: (incarnation) =>
-        void this.#session.transition(() => this.#identity.advanceIncarnation(incarnation)),
-      evicted: (cluster) => void this.#session.transition(() => this.#identity.forget(cluster)),
+        void this.sessions.transition(() => this.#identity.advanceIncarnation(incarnation)),
+      evicted: (cluster) => void this.sessions.transition(() => this.#identity.forget(cluster)),
       addr: options.profile().addr,
       watching: this.protocols.transport("seed-watch"),
       hasQuorum: () => this.hasQuorum,
       quorumExpiresMs: () => this.#quorumExpiresMs,
       hint: (addr) => this.#controller.hint(addr),
-      denied: (error) => this.#session.refuse(error),
+      denied: (error) => this.sessions.refuse(error),
     });
-  }
-
-  get leaseMs(): number {
-    return this.#options.leaseMs;
   }
 
   get member(): MemberId {
     return this.#identity.member;
   }
 
-  get session(): number {
-    return this.#session.number;
-  }
-
-  get holdsLease(): boolean {
-    return this.#session.holdsLease;
-  }
-
-  holdsReadLease(version: number, now: Instant): boolean {
-    return this.#session.holdsReadLease(version, now);
-  }
-
-  readLeaseExpiresMs(version: number): number {
-    return this.#session.readLeaseExpiresMs(version);
-  }
-
-  get leaseExpiresMs(): number {
-    return this.#session.untilMs;
-  }
-
   get refusal(): string | undefined {
-    return this.#session.refusal;
+    return this.sessions.renewal.refusal;
   }
 
   get outage(): string | undefined {
-    return this.#session.isSlow
+    return this.sessions.renewal.state === "slow"
       ? "reaches no majority of the members in time, as its event loop is overloaded or keeps blocking"
       : undefined;
   }
@@ -192,9 +171,9 @@ export class RaftStrategy implements Strategy {
       this.#identity.group?.node.failure === undefined;
   }
 
-  /** Longer than an election, and than two renewals. */
   get #quorumExpiresMs(): number {
-    return this.#session.lastContactMs + Math.max(2_000, 0.6 * this.#session.grantedMs);
+    const { lastContactMs, policy } = this.sessions.renewal;
+    return lastContactMs + policy.grantedTiming.quorumMs;
   }
 
   get hasVote(): boolean {
@@ -251,9 +230,9 @@ export class RaftStrategy implements Strategy {
   }
 
   start(signal?: AbortSignal): Promise<void> {
-    return this.#session.open(async () => {
+    return this.sessions.open(async () => {
       const { clock, newTransport, profile } = this.#options;
-      const { processId } = this.#session;
+      const { processId } = this.sessions.renewal;
       if (newTransport) {
         const checked = assertOwnAddress(profile().addr, { processId, clock, newTransport });
         await (signal ? abortable(checked, signal) : checked);
@@ -281,21 +260,13 @@ export class RaftStrategy implements Strategy {
     }, signal);
   }
 
-  forfeit(): void {
-    this.#session.forfeit();
-  }
-
   peerExited(member: MemberId, session: number): void {
     this.#identity.group?.replaceLeader(member, this.#options.clock);
-    this.#session.reportExit(session).catch(this.#options.fail);
-  }
-
-  propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
-    return this.#session.send(command, signal);
+    this.sessions.reportExit(session).catch(this.#options.fail);
   }
 
   request(addr: string, request: unknown): Promise<unknown> {
-    const timeoutMs = 2 * this.#options.leaseMs;
+    const timeoutMs = this.timing.requestMs;
     return this.#rpc.request(addr, { type: "member", request }, { timeoutMs });
   }
 
@@ -305,7 +276,7 @@ export class RaftStrategy implements Strategy {
   }
 
   abandon(): void {
-    this.#session.halt();
+    this.sessions.halt();
     this.#bootstrapDriver.stop();
     this.#rpc.close();
     this.#identity.group?.close().catch(this.#options.fail);
@@ -314,12 +285,12 @@ export class RaftStrategy implements Strategy {
   async close(returns: boolean): Promise<void> {
     if (this.#closed) return;
     this.#bootstrapDriver.stop();
-    this.#session.abandon();
+    this.sessions.renewal.abandon();
     // A lone member ends its session too, or its next start would wait for that to expire.
     const isRemembered = returns || this.#identity.state.members.length > 1;
     if (this.hasQuorum && isRemembered) await this.#depart(returns);
     this.#closed = true;
-    this.#session.close();
+    this.sessions.close();
     this.#loaded.reject(new StoppedError("start"));
     await this.#identity.close();
     this.#rpc.close();
@@ -331,7 +302,7 @@ export class RaftStrategy implements Strategy {
     const { group } = this.#identity;
     const { addr: controllerAddr, term } = this.controller ?? {};
     if (addr !== controllerAddr || this.#closed) return;
-    const timeoutMs = electionTimeoutOf(this.leaseMs);
+    const timeoutMs = this.timing.electionMs;
     const error = await this.#rpc.request(addr, { type: "who" }, { timeoutMs: 2 * timeoutMs })
       .then(() => undefined, (error) => error);
     const isRefused = error instanceof UnreachableError && error.refused;
@@ -342,7 +313,7 @@ export class RaftStrategy implements Strategy {
 
   /** Has a timeout, since no quorum may remain when all members shut down together. */
   async #depart(returns: boolean): Promise<void> {
-    await within(this.#options.clock, DEPART_TIMEOUT_MS, this.#session.depart(returns));
+    await within(this.#options.clock, DEPART_TIMEOUT_MS, this.sessions.depart(returns));
   }
 
   /** The local part of a hello. */
@@ -354,7 +325,7 @@ export class RaftStrategy implements Strategy {
     return {
       name,
       incarnation,
-      processId: this.#session.processId,
+      processId: this.sessions.renewal.processId,
       addr,
       ...(protocols !== undefined && { protocols }),
       clusterName,
@@ -367,8 +338,8 @@ export class RaftStrategy implements Strategy {
 
   async #bootstrap(gone: readonly MemberId[]): Promise<void> {
     await this.#identity.bootstrap(commonLevel(this.#bootstrapDriver.answering), gone);
-    await this.#session.renewOnce(this.#identity.group!);
-    this.#session.renew();
+    await this.sessions.renewal.renewOnce(this.#identity.group!);
+    this.sessions.renewal.renew();
     this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap
   }
 
@@ -385,7 +356,7 @@ export class RaftStrategy implements Strategy {
     if (request.type === "member") return await this.#options.handleRequest(request.request);
     if (request.type === "who") {
       return request.member === undefined
-        ? this.#session.processId
+        ? this.sessions.renewal.processId
         : this.#whereabouts(request.member);
     }
     if (request.type !== "hello") {

@@ -72,7 +72,7 @@ export type ManualRun = number | "undeclared" | "running";
 export interface RunsOptions {
   readonly epoch: number;
   /** A run that is at most this late is delayed, not missed. */
-  readonly graceMs: number;
+  readonly graceMs: () => number;
   readonly scheduleOf: (plan: Plan) => Schedule;
   /** Whether a session has reported to this leader, is alive and is not shutting down. */
   readonly isStaying: (session: number) => boolean;
@@ -253,13 +253,13 @@ export class Runs {
     } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
       // A new schedule has no missed runs.
       if (!isSameSchedule(plan, record.plan)) {
-        const { latestMs } = dueTimesBetween(scheduleOf(plan), now - graceMs, now);
+        const { latestMs } = dueTimesBetween(scheduleOf(plan), now - graceMs(), now);
         record.handledMs = Math.max(record.handledMs, latestMs - 1);
       }
       record.plan = plan;
       this.#nextMs.delete(name);
       this.#save(name);
-    } else if (record.handledMs > now + graceMs) this.#warn(name, "ahead");
+    } else if (record.handledMs > now + graceMs()) this.#warn(name, "ahead");
     this.#schedule(name, now);
   }
 
@@ -278,12 +278,12 @@ export class Runs {
       this.#deadline = Math.min(this.#deadline, nextMs);
       return;
     }
-    if (now - nextMs <= graceMs) {
+    if (now - nextMs <= graceMs()) {
       record.handledMs = nextMs;
       return this.#issue(name, { dueMs: nextMs, attempt: 1 }, now);
     }
     const { count, latestMs } = dueTimesBetween(next, record.handledMs, now);
-    const runs = record.plan.missed === "latest" || now - latestMs <= graceMs;
+    const runs = record.plan.missed === "latest" || now - latestMs <= graceMs();
     record.handledMs = latestMs;
     this.#count(name, "missed", runs ? count - 1 : count);
     if (runs) this.#issue(name, { dueMs: latestMs, attempt: 1 }, now);
@@ -335,7 +335,7 @@ export class Runs {
   #skip({ name, dueMs }: RunGrant, startedMs: number, tookMs: number): void {
     const record = this.#records.get(name)!;
     const next = this.#options.scheduleOf(record.plan);
-    const fromMs = startedMs - dueMs <= this.#options.graceMs ? dueMs : startedMs;
+    const fromMs = startedMs - dueMs <= this.#options.graceMs() ? dueMs : startedMs;
     if (next(record.handledMs) <= fromMs) return;
     const { count, latestMs } = dueTimesBetween(next, record.handledMs, fromMs + tookMs);
     record.handledMs = latestMs;

@@ -10,7 +10,6 @@ import {
   fullError,
   LEADER_TIMEOUT_MS,
   leaderTimeoutError,
-  POLL_TIMEOUT_LEASES,
   type SendRequest,
   type UpdateResponse,
 } from "./messages.ts";
@@ -188,8 +187,8 @@ export class LockClient {
   async #reportReleases(): Promise<void> {
     const { context, signal } = this.#options;
     this.#isReportDue = true;
-    // Before the sweep, which would store the grant.
-    const afterMs = Math.min(POLL_TIMEOUT_LEASES * context.local.leaseMs, SWEEP_INTERVAL_MS) / 2;
+    // Before a leader's poll times out, and before the sweep, which would store the grant.
+    const afterMs = Math.min(context.local.timing.responseMs, SWEEP_INTERVAL_MS) / 2;
     await pauseAtMost(context.clock, afterMs, signal);
     this.#isReportDue = false;
     for (const id of this.#released) this.#cancels.add(id);

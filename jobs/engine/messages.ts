@@ -91,9 +91,6 @@ export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<
 /** How long a call tries to reach a leader. */
 export const LEADER_TIMEOUT_MS = 30_000;
 
-/** How long a leader waits for a polled holder, in leases. A holder reports a release by itself within half that time. */
-export const POLL_TIMEOUT_LEASES = 0.25;
-
 /** The warning of a member or client. */
 export const LOCK_LOST =
   "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";

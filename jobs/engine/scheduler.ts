@@ -22,7 +22,6 @@ import {
   type LeaderRequest,
   type LeaseRequest,
   type LeaseResponse,
-  POLL_TIMEOUT_LEASES,
 } from "./messages.ts";
 
 /** Options of {@link Scheduler}. */
@@ -75,7 +74,7 @@ export class Scheduler {
     this.#locks = new Locks(saved, { epoch, canAskHolders });
     this.#singletons = new Singletons(saved, epoch, local.session);
     const memberNameOf = (number: number) => memberWithSession(options.context.state, number)?.name;
-    const graceMs = 2 * local.leaseMs;
+    const graceMs = () => local.failoverMs;
     this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, memberNameOf });
     this.#claims = new Claims(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
@@ -192,7 +191,7 @@ export class Scheduler {
       this.#polls.get(key)?.();
       this.#polls.set(key, resolve);
       // A request to a leader times out after one of the member's leases.
-      await within(clock, Math.min(waitMs, local.leaseMs / 2), promise);
+      await within(clock, Math.min(waitMs, local.timing.attemptMs), promise);
       if (this.#polls.get(key) === resolve) this.#polls.delete(key);
     }
     // A stopped scheduler no longer saves what it decides.
@@ -214,9 +213,8 @@ export class Scheduler {
         partition,
         grant: holder,
       });
-      const reply =
-        await within(context.clock, POLL_TIMEOUT_LEASES * context.local.leaseMs, polled) ??
-          { outcome: sessions.hasEnded(holder.session) ? "lost" : "busy" };
+      const reply = await within(context.clock, context.local.timing.responseMs, polled) ??
+        { outcome: sessions.hasEnded(holder.session) ? "lost" : "busy" };
       if (this.#locks.blockerOf(ticket) !== holder) continue; // the release came in an update
       if (reply.outcome === "busy") return true;
       this.#replied(holder, reply);

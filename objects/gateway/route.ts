@@ -1,7 +1,7 @@
 import type { Leadership } from "../../coordination/core/state.ts";
 import type { Tally } from "../../kit/pure/tally.ts";
 import type { Failure } from "../failures.ts";
-import { GATEWAY_TIMEOUT_MS, REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
+import { GATEWAY_TIMEOUT_MS, maxWaitMs, TICK_MS } from "../limits.ts";
 import type { Message } from "../wire/messages.ts";
 import type { OwnerConnection, RouteListener } from "./owner_connection.ts";
 import type { PendingRequest } from "./pending.ts";
@@ -166,10 +166,10 @@ export class Route implements RouteListener, SocketRoute {
    * `isIsolated`: this member has lacked a quorum for a while, so its partition table may be stale.
    */
   tick(nowMs: number, isIsolated: boolean): void {
-    if (this.#unservedMs >= REQUEST_TIMEOUT_MS) this.#loseSockets();
+    if (this.#unservedMs >= maxWaitMs(this.#context.local)) this.#loseSockets();
     if (this.waiting.size === 0) return;
     if (this.#phase === "open" && !this.owner!.link.isStalled) return this.#flush();
-    const limitMs = isIsolated ? TICK_MS : REQUEST_TIMEOUT_MS;
+    const limitMs = isIsolated ? TICK_MS : maxWaitMs(this.#context.local);
     for (const pending of this.waiting.take(({ queuedAtMs }) => nowMs - queuedAtMs! >= limitMs)) {
       this.failed(pending, isIsolated ? "noMajority" : this.#timeoutReason);
     }

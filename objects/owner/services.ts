@@ -31,6 +31,7 @@ type Context = Pick<
 export class OwnerServices {
   readonly readers: Readers;
   readonly clock: Clock;
+  readonly local: Engine["local"];
   readonly wallMs: Engine["wallMs"];
   readonly defer: Engine["defer"];
   readonly pacer: Engine["pacer"];
@@ -51,6 +52,7 @@ export class OwnerServices {
     this.#context = context;
     this.readers = context;
     this.clock = context.clock;
+    this.local = context.local;
     this.wallMs = context.dateMs ?? context.wallMs; // alarms are dates of the application
     this.defer = context.defer;
     this.pacer = context.pacer;

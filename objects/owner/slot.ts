@@ -1,6 +1,6 @@
 import type { LogFields } from "../../kit/logger.ts";
 import type { Failure } from "../failures.ts";
-import { DRAIN_TIMEOUT_MS, MAX_REQUESTS, REQUEST_TIMEOUT_MS } from "../limits.ts";
+import { DRAIN_TIMEOUT_MS, MAX_REQUESTS, maxWaitMs } from "../limits.ts";
 import type { ObjectEvent } from "./event.ts";
 import { Activation, type ActivationSlot } from "./activation.ts";
 import type { ObjectId } from "./slot_id.ts";
@@ -162,7 +162,7 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
       : "unknownKind";
     this.refuse(
       reason,
-      ({ event, sinceMs }) => event.isRequest && nowMs - sinceMs >= REQUEST_TIMEOUT_MS,
+      ({ event, sinceMs }) => event.isRequest && nowMs - sinceMs >= maxWaitMs(this.services.local),
     );
     this.advance();
   }

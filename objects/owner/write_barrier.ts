@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { REQUEST_TIMEOUT_MS } from "../limits.ts";
+import { maxWaitMs } from "../limits.ts";
 import { alarmKey } from "./alarms.ts";
 import type { Output } from "./event.ts";
 import type { ObjectScope, PartitionScope } from "./scope.ts";
@@ -92,8 +92,8 @@ export class WriteBarrier {
   }
 
   tick(nowMs: number): void {
-    if (nowMs - this.#changes[0]!.sinceMs >= REQUEST_TIMEOUT_MS) {
-      this.#failed("not committed within 10 s");
+    if (nowMs - this.#changes[0]!.sinceMs >= maxWaitMs(this.#services.local)) {
+      this.#failed("not committed in time");
     }
   }
 

@@ -291,6 +291,7 @@ export class Engine<Result> {
         snapshotReceived: (message) => this.snapshots.received(message),
         unreachable: (node, error) => {
           this.announcer.unreachable(node, error);
+          Reflect.get(options, CONTROL_PLANE)?.(node);
           feed({ type: "unreachable", node });
         },
         admit: (id, storageId, address) => this.storages.admit(id, storageId, address),

@@ -86,6 +86,7 @@ export function memberIn(
 function strategyOf(world: ClusterWorld, process: Process, baseOptions: StrategyOptions): Strategy {
   const options: StrategyOptions = {
     ...baseOptions,
+    hasSlowHops: world.workloads.some((one) => one.hasSlowHops),
     changed: (state) => {
       world.committed(process, state);
       baseOptions.changed(state);

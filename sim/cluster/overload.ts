@@ -32,6 +32,7 @@ interface Tally {
 
 /** See the module. */
 export class Overload implements Workload {
+  readonly hasSlowHops: boolean;
   readonly #world: ClusterWorld;
   readonly #checks: ProgressChecks;
   readonly #fault: "crash" | "spike" | "guardedSpike" | "blocking";
@@ -43,6 +44,7 @@ export class Overload implements Workload {
     this.#world = world;
     this.#checks = new ProgressChecks(world);
     this.#fault = (["crash", "spike", "guardedSpike", "blocking"] as const)[world.int(4)]!;
+    this.hasSlowHops = world.streams.named("mounted")() < 1 / 3;
   }
 
   options(): Partial<ClusterOptions> {
@@ -133,11 +135,20 @@ export class Overload implements Workload {
 
   async #blockAll(): Promise<void> {
     this.#isBlocking = true;
+    if (this.hasSlowHops) this.#slowDownHops();
     for (const process of this.#protected) void this.#keepBlocking(process);
     await this.#checks.sleep(3 * leaseMs);
     this.#kill();
-    await this.#checks.write(this.#protected, 6 * leaseMs, "while all members block");
+    const withinMs = (this.hasSlowHops ? 10 : 6) * leaseMs;
+    await this.#checks.write(this.#protected, withinMs, "while all members block");
     this.#isBlocking = false;
+  }
+
+  /** In Deno's server a message can wait for a further turn while the event loop blocks. */
+  #slowDownHops(): void {
+    const world = this.#world;
+    const { latencyMs } = world.network;
+    world.network.latencyMs = () => latencyMs() + (this.#isBlocking ? world.int(2) * BLOCK_MS : 0);
   }
 
   async #keepBlocking(process: Process): Promise<void> {

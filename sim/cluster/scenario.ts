@@ -19,6 +19,8 @@ export interface Workload {
   options?(process: () => Process, random: Prng): Partial<ClusterOptions>;
   /** Gives a member `thread: true`. `sim` is then its engine. */
   thread?(sim: SimProcess, random: Prng): SimulatedHost["thread"];
+  /** Gives the members the leases of those that are mounted on Deno. */
+  readonly hasSlowHops?: boolean;
   /** Called before a member starts. */
   attach?(process: Process, random: Prng): void;
   /** A member has started. A rejection is a violation. */

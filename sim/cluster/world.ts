@@ -29,7 +29,7 @@ export class ClusterWorld {
   readonly living: Map<string, Process> = new Map();
   /** Persistent storage by address; `undefined` without persistence. */
   readonly disks: Map<string, PersistentStorage> | undefined;
-  readonly #streams: Streams;
+  readonly streams: Streams;
   readonly network: SimNetwork;
   readonly #log: ((atMs: number, text: string) => void) | undefined;
   readonly #cut = new Set<string>();
@@ -44,12 +44,12 @@ export class ClusterWorld {
   constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
     this.scenario = scenario;
     this.#log = log;
-    this.#streams = new Streams(seed);
-    this.random = this.#streams.named("world");
-    this.network = new SimNetwork(this.time, this.#streams.named("network"));
+    this.streams = new Streams(seed);
+    this.random = this.streams.named("world");
+    this.network = new SimNetwork(this.time, this.streams.named("network"));
     this.network.reaches = (from, to) => this.reaches(from, to);
     if (this.chance(0.3)) {
-      const latency = this.#streams.named("latency");
+      const latency = this.streams.named("latency");
       const maxMs = 1 + 49 * this.random();
       this.network.latencyMs = () => maxMs * (0.1 + 0.9 * latency());
     } else this.network.latencyMs = () => 0.25; // messages sent together arrive together
@@ -259,7 +259,7 @@ export class ClusterWorld {
     const { name, addr, weight } = slot;
     this.report(`starts ${name}`);
     const sim = new SimProcess(this.time, 1 - this.random() * 0.09);
-    const random = this.#streams.named(`${name} ${++this.#incarnations}`);
+    const random = this.streams.named(`${name} ${++this.#incarnations}`);
     const cluster = memberIn(this, { slot, sim, random, process: () => process });
     const isCut = [...this.#cut].some((pair) => pair.split(" ").includes(addr));
     const process: Process = {

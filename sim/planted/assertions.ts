@@ -57,8 +57,8 @@ export const assertedControlPlaneBugs: readonly ClusterBug[] = [
     "a read lease ends with",
     bug("read-lease-outlasts-session", "A read lease is longer than the session's lease.", [
       "coordination/core/sessions/lease.ts",
-      "deadlineMs: sentMs + usableMs",
-      "deadlineMs: sentMs + 2 * usableMs",
+      "readsFrom, deadlineMs }",
+      "readsFrom, deadlineMs: 2 * deadlineMs - sentMs }",
     ]),
   ),
 ];

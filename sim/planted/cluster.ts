@@ -22,18 +22,18 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "lease-from-response",
     what: "A member counts its lease from the response, not from the request.",
     patches: [{
-      file: "coordination/controller/session.ts",
-      search: "this.#lease.renewed(response.number, leaseStartMs,",
-      replace: "this.#lease.renewed(response.number, this.#lease.timeOf(this.#now()),",
+      file: "coordination/controller/renewal.ts",
+      search: "this.lease.renewed(response.number, leaseStartMs,",
+      replace: "this.lease.renewed(response.number, this.lease.timeOf(this.#now()),",
     }],
   },
   {
     name: "lease-overrun",
     what: "A member uses its lease after it has expired.",
     patches: [{
-      file: "coordination/core/sessions/lease.ts",
-      search: "const USABLE_FRACTION = 0.9;",
-      replace: "const USABLE_FRACTION = 1.3;",
+      file: "coordination/core/timing.ts",
+      search: "return 0.9 * leaseMs;",
+      replace: "return 1.3 * leaseMs;",
     }],
   },
   {

@@ -85,12 +85,13 @@ export class SingleFlight {
   }
 
   async #fly(miss: Miss, flight: Flight): Promise<Loaded> {
-    const { local: { leaseMs }, data } = this.#context;
+    const { local, data } = this.#context;
     const owner = JSON.stringify(this.#context.uniqueName());
     const wanted = hasFeature(data, "loaderTokens") ? NEW_TOKEN : NO_TOKEN;
     for (;;) {
       // A claim outlasts a failover, during which it cannot be renewed.
-      const claim = operation("claim", miss.key, owner, wanted, 4 * leaseMs);
+      const claimMs = Math.max(local.timing.recoveryMs, local.failoverMs);
+      const claim = operation("claim", miss.key, owner, wanted, claimMs);
       const [result, validAt] = await this.#request(miss, claim).catch(this.#notStored) ??
         [undefined, ++this.#tick];
       if (result === undefined) {
@@ -139,7 +140,7 @@ export class SingleFlight {
 
   /** Renews a claim until the returned function is called. The flight gives up if it ends before that. */
   #renew(miss: Miss, claim: Operation, flight: Flight): () => void {
-    const { clock, local: { leaseMs } } = this.#context;
+    const { clock, local: { timing } } = this.#context;
     const untilMs = clock.now() + MAX_CLAIM_MS;
     const stop = () => (cancel(), flight.verify = undefined);
     const end = () => (stop(), flight.giveUp());
@@ -149,10 +150,10 @@ export class SingleFlight {
         .then(({ type }) => type === "done" ? renewal = undefined : end(), end);
     const onTimer = () => {
       if (clock.now() >= untilMs) return end();
-      cancel = clock.setTimer(leaseMs / 2, onTimer);
+      cancel = clock.setTimer(timing.attemptMs, onTimer);
       void renew();
     };
-    let cancel = clock.setTimer(leaseMs / 2, onTimer);
+    let cancel = clock.setTimer(timing.attemptMs, onTimer);
     if (claim.argument !== NO_TOKEN) flight.verify = () => void this.#waiting(renew());
     return stop;
   }

@@ -63,7 +63,7 @@ export class Database implements DatabaseAccess {
     const { clock, local, logger } = this.host.context;
     const signal = abort ? AbortSignal.any([abort, this.signal]) : this.signal;
     const warnings = new ProblemWarnings(logger, "PostgreSQL");
-    for (;; await pause(clock, Math.min(250, local.leaseMs / 10), signal)) {
+    for (;; await pause(clock, local.timing.checkMs, signal)) {
       signal.throwIfAborted();
       try {
         await abortable(this.storage.open(), signal);
@@ -108,8 +108,8 @@ export class Database implements DatabaseAccess {
     if (this.#isLoading) this.loader.loop.wake();
     for (const partition of [...this.#reloading.keys()]) this.#proposeReload(partition);
     this.announce();
-    const problem = ownProblem(this, nameOf(local.member), clock.now() - local.leaseMs / 2);
-    if (problem !== undefined) monitor.raise(DATABASE_PROBLEM, problem, local.leaseMs / 2);
+    const problem = ownProblem(this, nameOf(local.member), clock.now() - local.timing.attemptMs);
+    if (problem !== undefined) monitor.raise(DATABASE_PROBLEM, problem, local.timing.attemptMs);
   }
 
   /** Waits while this member loads a partition. A shutdown does not wait for that. */

@@ -40,7 +40,7 @@ export class RetryLoop {
       const isFirst = this.failure === undefined;
       this.failure = (error as Error).message;
       this.#isDue = true;
-      await pauseAtMost(clock, isFirst ? 1 : Math.min(250, local.leaseMs / 10), this.#signal);
+      await pauseAtMost(clock, isFirst ? 1 : local.timing.checkMs, this.#signal);
     }
     this.#isRunning = false;
     if (this.#isDue) this.wake();

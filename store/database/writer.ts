@@ -4,6 +4,7 @@ import type { Replica } from "../core/replica.ts";
 import type { PartitionLeader } from "../server/partition_leader.ts";
 import type { DatabaseAccess } from "./host.ts";
 import { RetryLoop } from "./retry_loop.ts";
+import { usableMs } from "../../coordination/core/timing.ts";
 
 const MAX_PARTITIONS = 256;
 
@@ -103,7 +104,7 @@ export class DatabaseWriter {
     if (
       this.verified < this.#requested ||
       storage.connections !== this.#connections ||
-      clock.now() - this.#verifiedMs > 0.8 * local.leaseMs
+      clock.now() - this.#verifiedMs > usableMs(local.leaseMs)
     ) {
       await this.#verify();
     }

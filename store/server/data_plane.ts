@@ -94,7 +94,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     const { clock, defer, local, rpc } = this.context = context;
     const leaders = this.#leaders.all;
     const replicas = this.replicas = options.replicas;
-    const assignments = this.assignments = new Assignments(clock, local.leaseMs / 4);
+    const assignments = this.assignments = new Assignments(clock, local.timing.responseMs);
     const proposals = this.proposals = new Proposals(context);
     const budget = this.budget = new MemoryBudget(context, replicas, options.maxDataBytes);
     const expiryClock = this.expiryClock = new ExpiryClock(context);
@@ -134,7 +134,7 @@ export class DataPlane implements LeadersHost, RouterHost {
       clock,
       defer,
       faults: context,
-      timeoutMs: 2 * local.leaseMs,
+      timeoutMs: local.timing.requestMs,
       handlers,
       isFull: () => budget.own.full.includes(ALL_DATA),
       onFull: (id) => budget.record(parseReplicaId(id).member, { full: [ALL_DATA], throttled: [] }),
@@ -299,10 +299,8 @@ export class DataPlane implements LeadersHost, RouterHost {
   };
 
   #scheduleHeartbeat(): void {
-    this.#cancelHeartbeat = this.context.clock.setTimer(
-      this.context.local.leaseMs / 4,
-      () => this.#heartbeat(),
-    );
+    const { clock, local } = this.context;
+    this.#cancelHeartbeat = clock.setTimer(local.timing.renewalMs, () => this.#heartbeat());
   }
 
   #heartbeat(): void {

@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { ExpiryClock } from "./expiry_clock.ts";
+import { timingOf } from "../../coordination/core/timing.ts";
 
 describe("the expiry clock", () => {
   it("reads its peers again early only while it is wrong, and keeps the vote of one that is down", async () => {
@@ -10,7 +11,7 @@ describe("the expiry clock", () => {
     const clock = new ExpiryClock({
       wallMs: () => ownMs,
       clock: { now: () => 0, setTimer: () => () => {} },
-      local: { member: "self", leaseMs: 1_000 },
+      local: { member: "self", leaseMs: 1_000, timing: timingOf(1_000) },
       state: { members },
       rpc: { respond() {}, request: () => (requests++, Promise.resolve(0)) },
     });
@@ -49,7 +50,7 @@ describe("the expiry clock", () => {
       const clock = new ExpiryClock({
         wallMs: () => 1_000 * own,
         clock: { now: () => 0, setTimer: () => () => {} },
-        local: { member: "self", leaseMs: 1_000 },
+        local: { member: "self", leaseMs: 1_000, timing: timingOf(1_000) },
         state: { members: peers.map((_, i) => ({ id: `${i}`, addr: `${i}`, session: 1 })) },
         rpc: { respond() {}, request: (addr) => Promise.resolve(1_000 * peers[addr]) },
       });

@@ -8,9 +8,6 @@ import { memberNamed, nameOf } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { SESSION } from "../wire/methods.ts";
 
-/** A session that lasts this many leases was renewed, although its member is unreachable from here. */
-const MAX_LEASES = 3;
-
 /**
  * Waits until, for each stored partition of this member, `minReplicas` other replicas have
  * responded, or the state is right about all of them. A member that has just restarted can then be
@@ -23,14 +20,15 @@ export async function awaitOtherReplicas(
   options: { readonly minReplicas: number; readonly drainTimeoutMs: number },
   wait: (condition: () => boolean) => Promise<void>,
 ): Promise<void> {
-  const { clock, rpc, local: { member, leaseMs } } = context;
+  const { clock, rpc, local: { member, leaseMs, failoverMs, timing } } = context;
   const groups = context.state.partitions
     .filter(({ storeGeneration, inSync }) =>
       storeGeneration && inSync.some((one) => one.member === member)
     )
     .map(({ inSync }) => inSync.flatMap((one) => one.member === member ? [] : nameOf(one.member)));
   const names = [...new Set(groups.flat())];
-  const untilMs = clock.now() + Math.min(MAX_LEASES * leaseMs, options.drainTimeoutMs / 2);
+  // A session that lasts this long was renewed, although its member is unreachable from here.
+  const untilMs = clock.now() + Math.min(failoverMs + leaseMs, options.drainTimeoutMs / 2);
   const recordOf = (name: string) => memberNamed(context.state, name);
   const sessions = new Map(names.map((name) => [name, recordOf(name)?.session?.number]));
   /** `undefined`: no response, which agrees with the state once that has no session either. */
@@ -39,7 +37,7 @@ export async function awaitOtherReplicas(
   const ask = async (name: string) => {
     nextMs.set(name, Infinity);
     reported.set(name, await rpc.request(recordOf(name)!.addr, SESSION, null).catch(() => {}));
-    nextMs.set(name, clock.now() + leaseMs / 10);
+    nextMs.set(name, clock.now() + timing.checkMs);
   };
   await wait(() => {
     const [unclear, holding] = [new Set<string>(), new Set<string>()];

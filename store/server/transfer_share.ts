@@ -1,4 +1,5 @@
 import type { Clock } from "../../kit/clock.ts";
+import { timingOf } from "../../coordination/core/timing.ts";
 
 /** Writes are crowding out a transfer if a round trip takes this long while this much is committed. */
 const SLOW_ROUND_TRIP_MS = 10;
@@ -21,7 +22,7 @@ export class TransferShare {
 
   constructor(clock: Clock, leaseMs: number) {
     this.#clock = clock;
-    this.#maxHoldMs = Math.min(MAX_HOLD_MS, leaseMs / 2);
+    this.#maxHoldMs = Math.min(MAX_HOLD_MS, timingOf(leaseMs).attemptMs);
   }
 
   /** Whether writes are held back now. */

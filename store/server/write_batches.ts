@@ -5,8 +5,6 @@ import type { PartitionLeader } from "./partition_leader.ts";
 
 /** Leaves a late timer some of the 20 ms that are promised. */
 const BATCH_MS = 16;
-/** With a database a handoff waits longer, since no replica may outlive the shutdown. */
-const DATABASE_FLUSH_LEASES = 4;
 
 /** Replicates the leader-only writes of all partitions together, and before a handoff. */
 export class WriteBatches {
@@ -35,8 +33,9 @@ export class WriteBatches {
     leaderships.add(async (partition, { signal }) => {
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
       const leader = this.#leaders.get(partition);
-      const leases = leader?.replica.database ? DATABASE_FLUSH_LEASES : 1 / 4;
-      if (leader !== undefined) await within(clock, leases * local.leaseMs, leader.settled());
+      // With a database a handoff waits longer, since no replica may outlive the shutdown.
+      const waitMs = leader?.replica.database ? local.timing.recoveryMs : local.timing.responseMs;
+      if (leader !== undefined) await within(clock, waitMs, leader.settled());
     });
   }
 

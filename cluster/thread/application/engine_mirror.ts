@@ -28,6 +28,7 @@ import { COUNTER, type SharedMemory, TIME } from "../shared_memory.ts";
 import { patched } from "../state_patch.ts";
 import { MirroredLeaderships } from "./leaderships.ts";
 import { Services } from "../../../coordination/services.ts";
+import { type Timing, timingOf } from "../../../coordination/core/timing.ts";
 
 /** Pending calls may always take this much heap. */
 const MIN_PENDING_BYTES = 64 * 1024 * 1024;
@@ -85,6 +86,8 @@ export class EngineMirror implements MemberEngine {
   view: ClusterView;
   status: EngineStatus;
   readonly #options: EngineMirrorOptions;
+  readonly leaseMs: number;
+  readonly timing: Timing;
   readonly #views: Views;
 
   readonly #endpoints = new Map<string, unknown>();
@@ -105,6 +108,7 @@ export class EngineMirror implements MemberEngine {
     this.calls = new Calls(this.fail);
     this.dateMs = options.dateMs;
     this.status = status;
+    this.timing = timingOf(this.leaseMs = status.leaseMs);
     this.#id = `${status.name} ${Math.floor(this.random() * 2 ** 52).toString(36)}`;
     this.#views = new Views(status.name);
     this.view = this.#views.of(NO_STATE);
@@ -128,8 +132,8 @@ export class EngineMirror implements MemberEngine {
     return this.status.session;
   }
 
-  get leaseMs(): number {
-    return this.status.leaseMs;
+  get failoverMs(): number {
+    return this.status.failoverMs;
   }
 
   get hasQuorum(): boolean {

@@ -28,13 +28,14 @@ export class StatusFeed {
     this.isStale = false;
     const { addr, runtime, servesCalls } = this.#lifecycle;
     const { state, local, data, health, monitor, leaderships, soleReplicas } = runtime!;
-    const { member, session, leaseMs, holdsLease, hasQuorum } = local;
+    const { member, session, leaseMs, failoverMs, holdsLease, hasQuorum } = local;
     const status: EngineStatus = {
       name: this.#name,
       addr,
       member,
       session,
       leaseMs,
+      failoverMs,
       holdsLease,
       hasQuorum,
       health,

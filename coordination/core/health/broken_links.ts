@@ -24,8 +24,9 @@ export class BrokenLinks {
   readonly #confirmMs: number;
   readonly #reports = new Map<MemberId, Report>();
 
-  constructor(leaseMs: number) {
-    this.#confirmMs = leaseMs / 5; // less than the renewal interval
+  /** @param confirmMs Less than the renewal interval. */
+  constructor(confirmMs: number) {
+    this.#confirmMs = confirmMs;
   }
 
   /** Records a renewal, and the members that its sender cannot reach. */

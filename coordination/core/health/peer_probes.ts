@@ -1,4 +1,5 @@
 import type { MemberId, MemberRecord } from "../state.ts";
+import { timingOf } from "../timing.ts";
 
 /**
  * A new session has at least this long for its first response, however short the lease. After a
@@ -81,17 +82,17 @@ export class PeerProbes {
     if (peer?.session !== session) return;
     peer.isInFlight = false;
     peer.isSuspect = !hasResponded || (peer.isSuspect && !isLarge);
-    peer.dueInMs = peer.isSuspect ? this.#leaseMs / 4 : this.#leaseMs;
+    peer.dueInMs = peer.isSuspect ? timingOf(this.#leaseMs).renewalMs : this.#leaseMs;
     peer.hasResponded ||= hasResponded;
     if (hasResponded) peer.waitedMs = undefined;
   }
 
-  /** The peers that have not responded for this many leases. */
-  unreachable(leases: number): readonly MemberId[] {
+  /** The peers that have not responded for this long. */
+  unreachable(forMs: number = this.#leaseMs): readonly MemberId[] {
     const ids: MemberId[] = [];
     for (const [id, { waitedMs = 0, hasResponded }] of this.#peers) {
       if (!hasResponded && waitedMs < FIRST_RESPONSE_MS) continue;
-      if (waitedMs >= leases * this.#leaseMs) ids.push(id);
+      if (waitedMs >= forMs) ids.push(id);
     }
     return ids;
   }

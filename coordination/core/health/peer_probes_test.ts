@@ -33,7 +33,7 @@ describe("PeerProbes", () => {
 
   it("reports a peer after a lease, but gives a new session 2.5 s for its first response", () => {
     const probes = new PeerProbes(1_000);
-    const silentFor = (ms) => (probing(probes)(ms, false), probes.unreachable(1).join());
+    const silentFor = (ms) => (probing(probes)(ms, false), probes.unreachable().join());
     assertEquals([0, 2_499, 1].map(silentFor), ["", "", "b~1"]);
     probing(probes)(250);
     assertEquals([1_000, 999, 1].map(silentFor), ["", "", "b~1"]);

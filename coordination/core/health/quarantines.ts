@@ -15,13 +15,10 @@ import {
   type Quarantine,
   type State,
 } from "../state.ts";
+import { type Timing, timingOf } from "../timing.ts";
 
 /** This many failures in a row are a crash loop. */
 const CRASH_LOOP_FAILURES = 3;
-/** The first backoff. Each further failure doubles it. */
-const BACKOFF_LEASES = 4;
-/** A member that serves for this long is no longer held to its earlier failures. */
-const STABLE_LEASES = 12;
 const MAX_HISTORIES = 1_024;
 
 /** A member's failures of one kind in a row. */
@@ -33,7 +30,7 @@ interface History {
 
 /** The quarantines of one controller term. A new controller resets all backoffs. */
 export class Quarantines {
-  readonly #leaseMs: number;
+  readonly #timing: Timing;
   readonly #maxBackoffMs: number;
   readonly #links: BrokenLinks;
   /** By name, since a restart without persistence changes the id. */
@@ -43,9 +40,9 @@ export class Quarantines {
   #untilMs = new Map<number, number>();
 
   constructor(leaseMs: number, maxBackoffMs: number) {
-    this.#leaseMs = leaseMs;
+    this.#timing = timingOf(leaseMs);
     this.#maxBackoffMs = maxBackoffMs;
-    this.#links = new BrokenLinks(leaseMs);
+    this.#links = new BrokenLinks(this.#timing.stallMs);
   }
 
   /** Records a renewal, and the members that its sender cannot reach. */
@@ -137,11 +134,11 @@ export class Quarantines {
   }
 
   #isStable({ servesFromMs }: History, nowMs: number): boolean {
-    return nowMs - servesFromMs >= STABLE_LEASES * this.#leaseMs;
+    return nowMs - servesFromMs >= this.#timing.stableMs;
   }
 
   #backoffMs(doublings: number): number {
-    return Math.min(this.#maxBackoffMs, BACKOFF_LEASES * this.#leaseMs * 2 ** doublings);
+    return Math.min(this.#maxBackoffMs, this.#timing.recoveryMs * 2 ** doublings);
   }
 }
 

@@ -1,4 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
+import { usableMs } from "../timing.ts";
 
 /**
  * An instant on both clocks: the monotonic clock stops during suspend, and the wall clock can be
@@ -9,8 +10,6 @@ export interface Instant {
   readonly wallMs: number;
 }
 
-/** The fraction of a lease that a member uses, which tolerates 10 % clock drift. */
-export const USABLE_FRACTION = 0.9;
 const WALL_RESOLUTION_MS = 1;
 /** A lease spans four renewals. */
 const MAX_READ_LEASES = 4;
@@ -42,7 +41,7 @@ export class SessionLease {
   #readLeases: { readonly fromVersion: number; readonly deadlineMs: number }[] = [];
 
   constructor(leaseMs: number) {
-    this.#usableMs = leaseMs * USABLE_FRACTION;
+    this.#usableMs = usableMs(leaseMs);
     assert(this.#usableMs < leaseMs, "a lease expires at its member first");
   }
 
@@ -72,10 +71,10 @@ export class SessionLease {
     if (session < this.#session) return;
     if (session > this.#session) this.ended();
     this.#session = session;
-    const usableMs = Math.max(this.#usableMs, extendedMs * USABLE_FRACTION);
-    this.#deadlineMs = Math.max(this.#deadlineMs, sentMs + usableMs);
+    const deadlineMs = sentMs + Math.max(this.#usableMs, usableMs(extendedMs));
+    this.#deadlineMs = Math.max(this.#deadlineMs, deadlineMs);
     if (readsFrom === undefined) return;
-    const granted = { fromVersion: readsFrom, deadlineMs: sentMs + usableMs };
+    const granted = { fromVersion: readsFrom, deadlineMs };
     this.#readLeases = [granted, ...this.#readLeases].slice(0, MAX_READ_LEASES);
   }
 

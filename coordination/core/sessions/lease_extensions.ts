@@ -11,73 +11,19 @@
 import { assert } from "../../../kit/pure/assert.ts";
 import type { Command } from "../commands.ts";
 import type { MemberRecord, State } from "../state.ts";
+import { timingOf } from "../timing.ts";
 
-const MIN_EXTENSION_FACTOR = 3;
-/** A lease must outlast its own renewal, an election and the next renewal. */
-const HOPS_PER_LEASE = 24;
-/** The mean duration follows about this many renewals. */
-const RENEWAL_SAMPLES = 8;
-const MAX_LEASE_MS = 60_000;
-/** In configured leases: a turn of the first length is slow, and an extension outlasts the last sign by the second. */
-const SLOW_TURN = 1 / 25, HOLD = 4;
+/** The bound of a failover under the leases in force. Times are monotonic. */
+export class FailoverBound {
+  /** By the length of a lease. It outlasts its session, since calls still wait for that failover. */
+  readonly #untilMs = new Map<number, number>();
 
-/** The least lease for slow hops: it lets turns of 300 ms begin, and last until an extension arrives. */
-const SLOW_HOPS_LEASE_MS = 3_500;
-/** Keeps a failover within two configured leases. */
-const MAX_RESERVE_FACTOR = 1.4;
-
-/** The length of a member's leases while it has no extension. */
-export function usualLeaseMs(leaseMs: number, hasSlowHops: boolean): number {
-  if (!hasSlowHops || leaseMs >= SLOW_HOPS_LEASE_MS) return leaseMs;
-  return Math.min(SLOW_HOPS_LEASE_MS, Math.floor(MAX_RESERVE_FACTOR * leaseMs));
-}
-
-/** A member's side: it decides when to ask for an extension. Times are monotonic. */
-export class ExtensionDemand {
-  readonly #leaseMs: number;
-  readonly #minFactor: number;
-  #slowTurnMs = -Infinity;
-  #untilMs = -Infinity;
-  #meanHopMs = 0;
-
-  /** @param hasSlowHops Whether an election's hops may take more turns than recent renewals show. */
-  constructor(leaseMs: number, hasSlowHops: boolean = false) {
-    this.#leaseMs = leaseMs;
-    this.#minFactor = MIN_EXTENSION_FACTOR + (hasSlowHops ? 1 : 0);
-  }
-
-  /** Records a turn of the event loop. A single pause is no reason. @returns Whether the turn was slow. */
-  turn(blockedMs: number, nowMs: number): boolean {
-    if (blockedMs < SLOW_TURN * this.#leaseMs) return false;
-    if (this.hadSlowTurn(nowMs - blockedMs)) this.overloaded(nowMs);
-    this.#slowTurnMs = nowMs;
-    return true;
-  }
-
-  /** Whether a turn was slow within the last interval between renewals. */
-  hadSlowTurn(nowMs: number): boolean {
-    return nowMs - this.#slowTurnMs < this.#leaseMs / 4;
-  }
-
-  overloaded(nowMs: number): void {
-    this.#untilMs = nowMs + HOLD * this.#leaseMs;
-  }
-
-  wantsExtension(nowMs: number): boolean {
-    return nowMs < this.#untilMs;
-  }
-
-  /** Records the time that a granted renewal took. A pause counts for no more than a lease. */
-  renewed(durationMs: number, hops: number): void {
-    const hopMs = Math.min(durationMs, this.#leaseMs) / hops;
-    this.#meanHopMs += (hopMs - this.#meanHopMs) / RENEWAL_SAMPLES;
-  }
-
-  /** The lease that a slow member asks for. It is a multiple of the configured one, since each new length costs a commit. */
-  get extendedMs(): number {
-    const needed = Math.ceil(HOPS_PER_LEASE * this.#meanHopMs / this.#leaseMs);
-    const lengthMs = Math.max(this.#minFactor, needed) * this.#leaseMs;
-    return Math.max(this.#leaseMs, Math.min(MAX_LEASE_MS, lengthMs));
+  /** Call it several times per lease. `ownMs` is this member's lease. */
+  update({ members }: State, ownMs: number, nowMs: number): number {
+    const leases = members.map(({ session, leaseMs = ownMs }) => session ? leaseMs : ownMs);
+    for (const ms of new Set(leases)) this.#untilMs.set(ms, nowMs + timingOf(ms).failoverMs);
+    for (const [ms, untilMs] of this.#untilMs) if (nowMs > untilMs) this.#untilMs.delete(ms);
+    return timingOf(Math.max(ownMs, ...this.#untilMs.keys())).failoverMs;
   }
 }
 
@@ -116,7 +62,7 @@ export class LeaseExtensions {
     extension.isShortening ||= isUnused;
     if (!extension.isShortening && wantedMs <= recordedMs) return undefined;
     if (nowMs < extension.nextCommandMs) return undefined;
-    extension.nextCommandMs = nowMs + configuredMs / 2;
+    extension.nextCommandMs = nowMs + timingOf(configuredMs).attemptMs;
     const leaseMs = extension.isShortening
       ? configuredMs
       : Math.max(wantedMs, extension.proposedMs);

@@ -2,43 +2,13 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { ExtensionDemand, LeaseExtensions } from "./lease_extensions.ts";
+import { FailoverBound, LeaseExtensions } from "./lease_extensions.ts";
 
 const SHORT = { configuredMs: 1_000, wantedMs: 1_000 };
 const LONG = { configuredMs: 1_000, wantedMs: 3_000 };
 const LONGER = { configuredMs: 1_000, wantedMs: 5_000 };
 const recordOf = (leaseMs) => ({ name: "a", leaseMs, session: { number: 7 } });
 const update = (leaseMs) => ({ type: "update", name: "a", profile: { leaseMs } });
-
-describe("a slow member", () => {
-  it("asks for three leases, up to a minute", () => {
-    assertEquals(
-      [2_500, 30_000, 60_000].map((leaseMs) => new ExtensionDemand(leaseMs).extendedMs),
-      [7_500, 60_000, 60_000],
-    );
-  });
-
-  it("asks for the whole leases that 24 hops take, and for no more after one pause", () => {
-    const after = (renewals, durationMs, hops) => {
-      const demand = new ExtensionDemand(2_500);
-      for (let i = 0; i < renewals; i++) demand.renewed(durationMs, hops);
-      return demand.extendedMs;
-    };
-    assertEquals([after(99, 620, 2), after(99, 630, 2)], [7_500, 10_000]);
-    assertEquals([after(99, 1_200, 4), after(99, 2_000, 4)], [7_500, 12_500]);
-    assertEquals(after(1, 60_000, 2), 7_500);
-  });
-
-  it("asks after two slow turns in a row, until four leases after the last", () => {
-    const demand = new ExtensionDemand(2_500);
-    assertEquals([demand.turn(99, 100), demand.turn(99, 200)], [false, false]);
-    assertEquals([demand.turn(100, 1_000), demand.turn(2_000, 3_625)], [true, true]);
-    assert(!demand.wantsExtension(3_625));
-    assertEquals([4_249, 4_250].map((nowMs) => demand.hadSlowTurn(nowMs)), [true, false]);
-    demand.turn(300, 4_000);
-    assertEquals([13_999, 14_000].map((nowMs) => demand.wantsExtension(nowMs)), [true, false]);
-  });
-});
 
 describe("LeaseExtensions", () => {
   it("grants an extension once it is committed, and repeats a lost command", () => {
@@ -106,9 +76,13 @@ describe("LeaseExtensions", () => {
   });
 });
 
-describe("the least extension", () => {
-  it("is three leases, or four with slow hops", () => {
-    const extendedMs = (hasSlowHops) => new ExtensionDemand(2_500, hasSlowHops).extendedMs;
-    assertEquals([extendedMs(false), extendedMs(true)], [7_500, 10_000]);
+describe("FailoverBound", () => {
+  it("follows the longest live lease, until a failover after its end", () => {
+    const bound = new FailoverBound();
+    const at = (nowMs, ...members) => bound.update({ members }, 1_000, nowMs);
+    assertEquals(at(0, recordOf(500), recordOf(undefined), { leaseMs: 9_000 }), 2_000);
+    assertEquals(at(1_000, recordOf(5_000), recordOf(3_000)), 10_000);
+    assertEquals(at(9_000, recordOf(3_000)), 10_000);
+    assertEquals([at(11_000), at(11_001), at(15_001)], [10_000, 6_000, 2_000]);
   });
 });

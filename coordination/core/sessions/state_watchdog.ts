@@ -1,7 +1,6 @@
 import { ExpiryTracker } from "./session_expiry.ts";
+import { timingOf } from "../timing.ts";
 
-/** Longer than the transport takes to replace a dead connection. */
-const MIN_STALE_MS = 4_000;
 /** Updates may wait behind the clients that an overloaded server has yet to accept: on Node, for 13 s. */
 const OVERLOAD_FACTOR = 5;
 
@@ -15,9 +14,9 @@ export class StateWatchdog {
   #controllerVersion = 0;
 
   constructor(leaseMs: number, nowMs: number) {
-    const staleMs = Math.max(MIN_STALE_MS, leaseMs);
-    this.#behind = new ExpiryTracker(staleMs, leaseMs / 2, nowMs);
-    this.#farBehind = new ExpiryTracker(OVERLOAD_FACTOR * staleMs, leaseMs / 2, nowMs);
+    const { staleStateMs, attemptMs } = timingOf(leaseMs);
+    this.#behind = new ExpiryTracker(staleStateMs, attemptMs, nowMs);
+    this.#farBehind = new ExpiryTracker(OVERLOAD_FACTOR * staleStateMs, attemptMs, nowMs);
   }
 
   /** Records the controller's version, from the response to a renewal. It falls after a restore. */

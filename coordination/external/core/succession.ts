@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { type Timing, timingOf } from "../../core/timing.ts";
 
 /** A member's observation at one tick. */
 export interface Observation {
@@ -36,7 +37,7 @@ export type Step = "wait" | "take" | "poll";
 
 /** Follows the key for one member. */
 export class Succession {
-  readonly #leaseMs: number;
+  readonly #timing: Timing;
   #last: Observation | undefined;
   #holderSinceMs = 0;
   #beatMs = 0;
@@ -46,7 +47,7 @@ export class Succession {
   #wasAway = false;
 
   constructor(leaseMs: number) {
-    this.#leaseMs = leaseMs;
+    this.#timing = timingOf(leaseMs);
   }
 
   /** Lets others try first. */
@@ -69,16 +70,16 @@ export class Succession {
       this.#holderSinceMs = this.#beatMs = nowMs;
     } else if (beat !== last.beat) this.#beatMs = nowMs;
     if (!available || slow || nowMs < this.#notBeforeMs) return "wait";
-    const halfMs = this.#leaseMs / 2;
+    const { attemptMs, takeoverMs, beatMs } = this.#timing;
     // A new member yields: its secret may be wrong, or the service may have lost the existing members.
     const yieldsMs = role === "new"
-      ? (others || this.#wasAway ? halfMs : 0)
-      : (role === "leaving" && others ? this.#leaseMs / 20 : 0);
+      ? (others || this.#wasAway ? attemptMs : 0)
+      : (role === "leaving" && others ? takeoverMs : 0);
     const silentMs = nowMs - (lost ? this.#holderSinceMs : this.#beatMs);
-    if (silentMs >= yieldsMs + (holder === undefined ? 0 : halfMs)) return "take";
+    if (silentMs >= yieldsMs + (holder === undefined ? 0 : attemptMs)) return "take";
     const unreachedMs = nowMs - Math.max(this.#holderSinceMs, reachedMs);
-    if (holder === undefined || role === "new" || unreachedMs < halfMs) return "wait";
-    if (nowMs - this.#polledMs < this.#leaseMs / 8) return "wait";
+    if (holder === undefined || role === "new" || unreachedMs < attemptMs) return "wait";
+    if (nowMs - this.#polledMs < beatMs) return "wait";
     this.#polledMs = nowMs;
     return "poll";
   }

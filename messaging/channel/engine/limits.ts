@@ -30,8 +30,8 @@ export const MAX_BACKLOG_BYTES: number = 32 * MIB;
 export const MAX_TOTAL_BACKLOG_BYTES: number = 128 * MIB;
 /** A link is reset after this many ticks of silence. Together they last two leases. */
 export const TIMEOUT_TICKS = 4;
-/** Replaces the lease of `gossip()`, which never expires. */
-export const DEFAULT_LEASE_MS = 2_500;
+/** The timeout of a silent peer with `gossip()`, whose lease never expires. */
+export const GOSSIP_TIMEOUT_MS = 5_000;
 
 export function isChannelName(name: unknown): boolean {
   return typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH;

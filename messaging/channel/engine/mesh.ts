@@ -5,7 +5,7 @@ import type { MemberContext } from "../../../coordination/member_context.ts";
 import { detached } from "../../../kit/context.ts";
 import type { Connection, Reply } from "../../../transport/rpc/connection.ts";
 import type { Method } from "../../../transport/rpc/method.ts";
-import { DEFAULT_LEASE_MS, TIMEOUT_TICKS } from "./limits.ts";
+import { GOSSIP_TIMEOUT_MS, TIMEOUT_TICKS } from "./limits.ts";
 import type { Link } from "./link.ts";
 import { Peer, type PeerHost } from "./peer.ts";
 import {
@@ -146,7 +146,7 @@ export class Mesh {
   #tick(): void {
     const { clock, coordination, local } = this.#context;
     const hasLease = backendOf(coordination)!.hasConsensus !== false;
-    const timeoutMs = 2 * (hasLease ? local.leaseMs : DEFAULT_LEASE_MS);
+    const timeoutMs = hasLease ? local.timing.requestMs : GOSSIP_TIMEOUT_MS;
     this.#cancelTick = clock.setTimer(timeoutMs / TIMEOUT_TICKS, () => this.#tick());
     this.update();
     for (const [addr, peer] of this.#peers) {

@@ -8,13 +8,9 @@
  * @module
  */
 import { assert } from "../../../kit/pure/assert.ts";
-import { USABLE_FRACTION } from "../../../coordination/core/sessions/lease.ts";
+import { type Timing, timingOf, usableMs } from "../../../coordination/core/timing.ts";
 
 const RENEWALS_PER_LEASE = 10;
-/** In session leases: time for an election, a new session and a partition's failover. */
-const GRACE_LEASES = 4;
-/** A timer that is late by this fraction of a session lease shows that the process was blocked. */
-const BLOCKED_FRACTION = 0.2;
 
 /** What a claim survives once no session covers it. For a member these are protocol levels 2, 3 and 4. */
 export type Survival = "nothing" | "blocking" | "outages";
@@ -39,20 +35,18 @@ export class ClaimLeases {
   readonly renewalIntervalMs: number;
   readonly #stalledAfterMs: number;
   readonly #marginMs: number;
-  readonly #sessionLeaseMs: number;
+  readonly #timing: Timing;
+  readonly #isClient: boolean;
   #resumedMs = -Infinity;
 
   /** @param sessionLeaseMs `Infinity` for a client. */
   constructor(stalledAfterMs: number, sessionLeaseMs: number) {
     assert(stalledAfterMs > 0 && sessionLeaseMs > 0, "leases have a length");
-    this.#sessionLeaseMs = sessionLeaseMs;
+    this.#timing = timingOf(sessionLeaseMs);
+    this.#isClient = sessionLeaseMs === Infinity;
     this.#stalledAfterMs = stalledAfterMs;
     this.#marginMs = Math.ceil(stalledAfterMs / RENEWALS_PER_LEASE);
     this.renewalIntervalMs = Math.min(this.#marginMs, sessionLeaseMs);
-  }
-
-  get #isClient(): boolean {
-    return this.#sessionLeaseMs === Infinity;
   }
 
   /** Call when the claim request is sent. */
@@ -64,7 +58,7 @@ export class ClaimLeases {
   }
 
   timerFired(dueMs: number, nowMs: number): void {
-    if (nowMs - dueMs >= this.#sessionLeaseMs * BLOCKED_FRACTION) this.#resumedMs = nowMs;
+    if (nowMs - dueMs >= this.#timing.stallMs) this.#resumedMs = nowMs;
   }
 
   /**
@@ -84,10 +78,9 @@ export class ClaimLeases {
     // A session can end before its lease would have.
     lease.startMs = cover > 0 ? nowMs + cover : Math.min(lease.startMs, nowMs);
     if (cover > 0 || lease.survives === "nothing") return cover;
-    const endMs = lease.startMs + lease.lengthMs * USABLE_FRACTION;
+    const endMs = lease.startMs + usableMs(lease.lengthMs);
     if (lease.survives === "outages") return endMs - nowMs;
-    const graceMs = GRACE_LEASES * this.#sessionLeaseMs;
-    const graceEndMs = Math.max(this.#resumedMs, lease.renewedMs) + graceMs;
+    const graceEndMs = Math.max(this.#resumedMs, lease.renewedMs) + this.#timing.recoveryMs;
     return Math.min(endMs, graceEndMs) - nowMs;
   }
 

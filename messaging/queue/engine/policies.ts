@@ -185,7 +185,7 @@ export class Policies {
         // One unreachable leader must not hold up the calls to all others.
         return await within(
           context.clock,
-          2 * context.local.leaseMs,
+          context.local.timing.requestMs,
           appliedByLeaders(context, signal),
         );
       } catch (error) {

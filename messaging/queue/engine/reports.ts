@@ -68,7 +68,7 @@ export class Reports {
    * Undoes a claim whose outcome is unknown. A copy of it may still be on its way, so this is
    * repeated for as long as one can arrive, and often enough that its lease does not expire.
    */
-  async cancel(partition: number, { session, id }: Claimant, leaseMs: number): Promise<void> {
+  async cancel(partition: number, { session, id }: Claimant, claimMs: number): Promise<void> {
     const { clock, lateClaimMs, stopped } = this.#host;
     const command = { type: "cancel", queue: this.#queue, session, id } as const;
     const untilMs = clock.now() + lateClaimMs;
@@ -76,7 +76,7 @@ export class Reports {
     await this.#send(partition, command, 1);
     await this.#send(partition, command, 0);
     for (let waitMs = RETRY_MS; clock.now() < untilMs && !stopped.aborted; waitMs *= 2) {
-      await pauseAtMost(clock, Math.min(waitMs, leaseMs / 2), stopped);
+      await pauseAtMost(clock, Math.min(waitMs, claimMs / 2), stopped);
       await this.#send(partition, command, 0);
     }
   }

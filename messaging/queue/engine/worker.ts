@@ -21,7 +21,7 @@ import { Backlogs } from "./backlogs.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { Reports } from "./reports.ts";
 import type { TaskHandler } from "./task_handler.ts";
-import { USABLE_FRACTION } from "../../../coordination/core/sessions/lease.ts";
+import { usableMs } from "../../../coordination/core/timing.ts";
 import { leaseExpired, type TaskRunner } from "./task_runner.ts";
 
 /** A claim that takes longer gives up its slots, so that a stalled partition blocks no other. */
@@ -283,7 +283,7 @@ export class TaskWorker {
     const { queue, timeoutMs, stalledAfterMs } = this.#settings;
     const { application, wallMs } = this.#host;
     const startByMs = application
-      ? wallMs() - application.blockedMs + USABLE_FRACTION * stalledAfterMs
+      ? wallMs() - application.blockedMs + usableMs(stalledAfterMs)
       : Infinity;
     const onStart = timeoutMs === Infinity ? undefined : () => {
       if (!this.#running.has(attempt)) return;

@@ -15,7 +15,7 @@ export const databaseBugs: readonly ClusterBug[] = [
   bug(
     "close-without-flush",
     "A shutdown does not wait for writes that only the leader acknowledged.",
-    ["store/server/write_batches.ts", "DATABASE_FLUSH_LEASES = 4", "DATABASE_FLUSH_LEASES = 0"],
+    ["store/server/write_batches.ts", "local.timing.recoveryMs", "0"],
   ),
   // After replication
   bug("database-before-replicas", "The database gets changes that an in-sync replica lacks.", [

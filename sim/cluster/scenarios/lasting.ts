@@ -16,7 +16,7 @@ function bug(
 
 const bugs: readonly ClusterBug[] = [
   bug("link-not-reported", "Members do not report unreachable peers.", "no progress", [
-    "coordination/controller/session.ts",
+    "coordination/controller/renewal.ts",
     "unreachable.length > 0 &&",
     "false &&",
   ]),

@@ -39,8 +39,8 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("stuck-controller-stays", "A controller whose entries are lost keeps its role.", [
-      "coordination/raft/log_watchdog.ts",
-      "this.node.stepDown();",
+      "coordination/raft/raft_controller.ts",
+      "node.stepDown();",
       "",
     ]),
     trips: "large packets",
@@ -49,7 +49,7 @@ const bugs: readonly ClusterBug[] = [
     ...bug(
       "stuck-controller-trusts-small-probes",
       "A controller whose entries are lost sends the voters no large probes.",
-      ["coordination/controller/session.ts", "suspect?.(voter);", "void voter;"],
+      ["coordination/raft/group.ts", "suspect?.(memberOfRaftId(peer))", "void peer"],
     ),
     trips: "large packets",
   },

@@ -3,7 +3,7 @@ import { Application } from "../application.ts";
 import { Overload } from "../overload.ts";
 import type { Scenario } from "../scenario.ts";
 
-const EXTENSIONS = "coordination/core/sessions/lease_extensions.ts";
+const TIMING = "coordination/core/timing.ts";
 
 const bugs: readonly ClusterBug[] = [
   {
@@ -24,9 +24,17 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("lease-not-extended", "A slow member keeps its configured lease.", [
-      EXTENSIONS,
-      "const MAX_LEASE_MS = 60_000;",
-      "const MAX_LEASE_MS = 0;",
+      TIMING,
+      "(hasSlowHops ? 4 : 3) * leaseMs",
+      "leaseMs",
+    ]),
+    trips: "has lost its",
+  },
+  {
+    ...bug("slow-hops-get-no-reserve", "A mounted member on Deno holds its configured lease.", [
+      TIMING,
+      "Math.max(leaseMs, reserveMs)",
+      "leaseMs",
     ]),
     trips: "has lost its",
   },

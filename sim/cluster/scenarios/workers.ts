@@ -54,7 +54,7 @@ export const scenario: Scenario = {
     ]),
     bug("worker-outlasts-claim", "A worker aborts later than its leader reassigns.", [
       LEASES,
-      "lease.lengthMs * USABLE_FRACTION",
+      "usableMs(lease.lengthMs)",
       "lease.lengthMs * 1.5",
     ]),
     bug("worker-ignores-suspend", "A worker measures its leases on the monotonic clock only.", [

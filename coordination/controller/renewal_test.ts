@@ -3,47 +3,43 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 import { Log, profile } from "../core/_harness.ts";
-import { MemberSession } from "./session.ts";
+import { SessionRenewal } from "./renewal.ts";
+import { timingOf } from "../core/timing.ts";
 
 /** The renewals of one lease, in a session that is open and has had no slow turn. */
-async function renewals({ voters, hasSlowHops, leaseMs = 1_000 }) {
+async function renewals({ hasSlowHops, leaseMs = 1_000 }) {
   const clock = new VirtualClock();
   const log = new Log().bootstrap();
   const number = log.join("a~1", {}, "process");
-  const status = { term: 5, config: { voters: Array(voters).fill("voter") } };
   const sent = [];
-  const session = new MemberSession({
+  const session = new SessionRenewal({
     clock,
     wallMs: () => clock.now(),
     random: () => 0,
     leaseMs,
     hasSlowHops,
-    turns: { turnListeners: new Set(), close() {} },
+    turns: { turnListeners: new Set() },
     profile: () => profile("a:1"),
     sessionChanged() {},
-  }, {
-    member: "a~1",
-    state: log.state,
-    group: { cluster: log.state.cluster, node: { status } },
-  }, {
-    request: (request) => (sent.push(request), Promise.resolve({ type: "session", number })),
-  });
+    timing: timingOf(leaseMs),
+    identity: { member: "a~1", state: log.state, group: { cluster: log.state.cluster, term: 5 } },
+    controller: {
+      request: (request) => (sent.push(request), Promise.resolve({ type: "session", number })),
+    },
+  }, () => {});
   session.renew();
   for (let step = 0; step < 40; step++) {
     if (step === 20) sent.length = 0;
     await clock.advance(leaseMs / 20);
   }
-  const heldMs = session.untilMs - session.lastContactMs;
-  session.close();
+  const heldMs = session.lease.untilMs - session.lastContactMs;
+  session.abandon();
   return { terms: sent.map(({ term }) => term), askedMs: sent.at(-1).profile.leaseMs, heldMs };
 }
 
 describe("a session's renewals", () => {
-  it("are twice as frequent, and carry the term, with slow hops among three voters", async () => {
-    assertEquals((await renewals({ voters: 3, hasSlowHops: true })).terms, Array(8).fill(5));
-    for (const options of [{ voters: 3 }, { voters: 4, hasSlowHops: true }]) {
-      assertEquals((await renewals(options)).terms, Array(4).fill(undefined));
-    }
+  it("are four in a lease, and carry the term", async () => {
+    assertEquals((await renewals({})).terms, Array(4).fill(5));
   });
 
   it("ask for a longer lease with slow hops, and hold it for less than they ask", async () => {
@@ -56,7 +52,7 @@ describe("a session's renewals", () => {
         [5_000, true, 5_000],
       ]
     ) {
-      const { askedMs, heldMs } = await renewals({ voters: 3, hasSlowHops, leaseMs });
+      const { askedMs, heldMs } = await renewals({ hasSlowHops, leaseMs });
       assertEquals(askedMs, expectedMs);
       assert(heldMs > 0.85 * expectedMs && heldMs < expectedMs, `${heldMs} of ${expectedMs} ms`);
     }

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { LogWatchdog } from "./log_watchdog.ts";
+import { commitCheck, diskCheck } from "./log_checks.ts";
 import { raftId } from "./raft_id.ts";
 
 const LEASE_MS = 1_000;
@@ -9,21 +9,22 @@ const LEASE_MS = 1_000;
 function leader(names = "abc") {
   const voters = [...names].map((name) => raftId(`${name}~1`, "cluster"));
   const status = { role: "leader", lastIndex: 9, commitIndex: 5, config: { voters } };
-  const node = { status, stepDown: () => status.role = "follower" };
-  const watchdog = new LogWatchdog(node, LEASE_MS, 0);
+  const mustStepDown = commitCheck({ status }, LEASE_MS);
   let nowMs = 0;
   /** Leads until it steps down, for at most 20 leases. Returns how many that took. */
   function lead(unreachable, holdsLease, eachCheck = () => {}) {
     const check = () =>
-      watchdog.checkCommits([...unreachable].map((name) => `${name}~1`), holdsLease, nowMs);
+      mustStepDown([...unreachable].map((name) => `${name}~1`), holdsLease, nowMs);
     assertEquals(check(), false);
     status.role = "leader";
     for (let checks = 0; checks <= 80; checks++, nowMs += LEASE_MS / 4) {
       eachCheck();
-      if (check()) return status.role === "follower" && checks / 4;
+      if (!check()) continue;
+      status.role = "follower";
+      return checks / 4;
     }
   }
-  return { status, lead, suspects: () => watchdog.suspects(nowMs) };
+  return { status, lead };
 }
 
 describe("a leader whose commits have stopped", () => {
@@ -45,15 +46,6 @@ describe("a leader whose commits have stopped", () => {
     assertEquals(lead("", false), 2);
   });
 
-  it("suspects the voters from half a lease on, until it commits", () => {
-    const { status, lead, suspects } = leader(), seen = [];
-    lead("", true, () => {
-      seen.push(suspects().join());
-      if (seen.length === 4) status.commitIndex = status.lastIndex;
-    });
-    assertEquals(seen.slice(0, 6), ["", "", "a~1,b~1,c~1", "a~1,b~1,c~1", "", ""]);
-  });
-
   it("is not one that commits slowly, or has nothing to commit", () => {
     const slow = leader(), idle = leader();
     const advance = () => (slow.status.commitIndex++, slow.status.lastIndex++);
@@ -68,9 +60,9 @@ describe("a log whose disk has stopped", () => {
   function hang(status, leaseMs = LEASE_MS) {
     let transfers = 0;
     const transferLeadership = () => (transfers++, Promise.reject(new Error("no successor")));
-    const watchdog = new LogWatchdog({ status, transferLeadership }, leaseMs, 0);
+    const check = diskCheck({ status, transferLeadership }, leaseMs);
     for (let nowMs = 0; nowMs <= 20_000; nowMs += LEASE_MS / 4) {
-      if (watchdog.check(nowMs)) return { nowMs, transfers };
+      if (check(nowMs)) return { nowMs, transfers };
     }
   }
   const follower = { role: "follower", durableIndex: 5, commitIndex: 5, lastIndex: 6 };
