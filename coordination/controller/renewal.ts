@@ -68,13 +68,10 @@ export class SessionRenewal {
     this.failoverMs = options.timing.failoverMs;
     this.#stateWatchdog = new StateWatchdog(leaseMs, clock.now());
     options.turns.turnListeners.add((blockedMs) => {
+      if (!this.policy.turn(blockedMs, clock.now())) return;
       const expiredAgoMs = clock.now() - this.lease.untilMs;
-      if (
-        blockedMs >= options.timing.slowTurnMs && expiredAgoMs >= 0 && expiredAgoMs <= blockedMs
-      ) {
-        logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
-      }
-      if (this.policy.turn(blockedMs, clock.now()) && this.lease.session !== 0) this.renew();
+      if (expiredAgoMs < 0 || expiredAgoMs > blockedMs) return;
+      logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
     });
   }
 

@@ -49,18 +49,14 @@ export class LeasePolicy {
     return state === "steady" && holdsLease ? {} : { urgent: true };
   }
 
-  /**
-   * Records a turn of the event loop. A single pause makes no member slow, however long it is.
-   *
-   * @returns Whether to renew at once, since a response may now take several such turns.
-   */
+  /** A single pause makes no member slow, however long it is. @returns Whether the turn was slow. */
   turn(blockedMs: number, nowMs: number): boolean {
     const { slowTurnMs, renewalMs, hiccupMs } = this.#timing;
     if (blockedMs < slowTurnMs) return false;
     const continues = nowMs - blockedMs - this.#series.endMs < renewalMs;
     this.#series = { totalMs: blockedMs + (continues ? this.#series.totalMs : 0), endMs: nowMs };
     if (continues && this.#series.totalMs >= hiccupMs) this.overloaded(nowMs);
-    return this.grantedMs === this.usualMs;
+    return true;
   }
 
   overloaded(nowMs: number): void {
