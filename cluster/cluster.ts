@@ -149,7 +149,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   /**
    * Whether a new request would wait for more than about a quarter of a second, behind the handlers of
    * earlier results or behind the current turn of the event loop. Refuse requests while it is true. It
-   * is cheap, describes only this process, and is `false` before the start and after `close()`.
+   * is cheap, describes only this process, and is `false` before the start and after `close()`. The jobs
+   * and tasks that workers have claimed do not count.
    *
    * @example Usage
    * ```ts

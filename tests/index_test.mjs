@@ -4,6 +4,7 @@
 import { it } from "node:test";
 import "../adapters/better-auth_test.ts";
 import "../adapters/bullmq/api/channel_test.ts";
+import "../adapters/bullmq/backlog_test.ts";
 import "../adapters/bullmq/core/memory_test.ts";
 import "../adapters/bullmq/core/ordered_set_test.ts";
 import "../adapters/bullmq/core/partition_test.ts";
@@ -184,6 +185,7 @@ import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
 import "../kit/pure/utf8_length_test.ts";
 import "../kit/runtime_version_test.ts";
+import "../kit/scheduling/claim_gate_test.ts";
 import "../kit/scheduling/clock_waits_test.ts";
 import "../kit/scheduling/next_turn_test.ts";
 import "../kit/scheduling/pacer_test.ts";

@@ -7,13 +7,18 @@
  * @module
  */
 import type { Clock } from "../clock.ts";
+import { ClaimGate } from "./claim_gate.ts";
 import { microtask } from "./microtask.ts";
 import { Queue } from "../pure/queue.ts";
 import { runStep } from "../faults.ts";
 
 /** Shorter slices let Node accept more connections than it can serve, as it accepts one in each turn. */
 const SLICE_MS = 25;
+/** A request takes several turns, so claimed jobs start only in this first part of a slice. */
+const JOB_SLICE_MS = 10;
 const OVERLOAD_MS = 250;
+/** Workers claim less beyond this wait. A lower limit shrinks their batches, and costs throughput. */
+const BEHIND_MS = 80;
 /** An overload is reported once it has lasted this long, and then again at this interval. */
 const REPORT_INTERVAL_MS = 1_000;
 /** The mean cost follows about this many handlers. */
@@ -24,6 +29,9 @@ const COST_SAMPLES = 32;
  */
 const COSTLY_MICROTASKS = 16;
 const COSTLY_MS = 0.05;
+/** The same for claimed jobs, which BullMQ passes through many more promises. */
+const COSTLY_JOB_MICROTASKS = 64;
+const COSTLY_JOB_MS = 0.25;
 
 /** Options of {@link Pacer}. */
 export interface PacerOptions {
@@ -41,6 +49,8 @@ interface Waiter {
   settle: ((value: never) => void) | undefined;
   readonly value: unknown;
   readonly sinceMs: number;
+  /** The total time of claimed jobs when it arrived. */
+  readonly jobsMs: number;
   readonly abort: Abort | undefined;
 }
 
@@ -52,7 +62,8 @@ export interface Abort {
 
 /**
  * See the module. Results wait in one line, in order. Starts of user code wait in another, since they
- * hold a lock, a claim or a bounded backlog. The lines take turns to be first in a slice.
+ * hold a lock or a bounded backlog. The jobs that workers have claimed wait in a third, and are no
+ * overload: refusing requests removes none of them. The lines take turns to be first in a slice.
  *
  * The lines have no bound of their own: a waiting result is smaller than its caller's state.
  */
@@ -60,12 +71,25 @@ export class Pacer {
   readonly #options: PacerOptions;
   readonly #results = new Queue<Waiter>();
   readonly #starts = new Queue<Waiter>();
+  readonly #jobs = new Queue<Waiter>();
+  /** In the order of this slice. */
+  readonly #lines: Queue<Waiter>[] = [this.#results, this.#starts, this.#jobs];
+  readonly #claims: ClaimGate;
   /** One listener serves all waiters of a signal, as an `EventTarget` takes linear time for each. */
   readonly #bySignal = new Map<AbortSignal, Set<Waiter>>();
   #sliceMs = SLICE_MS;
   /** When user code first ran in this turn. */
   #sliceStartMs: number | undefined;
-  #areStartsFirst = false;
+  /** The same, since the last start or end of a claimed job. */
+  #requestsStartMs: number | undefined;
+  /** The first and the last end of a claimed job in this turn. */
+  #firstJobEndMs: number | undefined;
+  #lastJobEndMs = 0;
+  #isJobReleased = false;
+  #jobsMs = 0;
+  #meanJobStartMs = 0;
+  /** Shows the cost of jobs that resume from I/O of their own. */
+  #meanJobEndGapMs = 0;
   #isReleasing = false;
   #releasedMs = 0;
   #microtasksLeft = 0;
@@ -76,6 +100,11 @@ export class Pacer {
 
   constructor(options: PacerOptions) {
     this.#options = options;
+    this.#claims = new ClaimGate({
+      clock: options.clock,
+      isBehind: (nowMs) => this.#isBehind(nowMs),
+      costMs: () => Math.max(this.#meanCostMs, this.#meanJobStartMs, this.#meanJobEndGapMs),
+    });
   }
 
   /** Whether a result waits beyond the slice in which it arrived, so that a later one must not overtake it. */
@@ -98,7 +127,7 @@ export class Pacer {
   get isOverloaded(): boolean {
     const nowMs = this.#options.clock.now();
     return this.#sliceMs < Infinity &&
-      this.#checkOverload(Math.max(this.#elapsedMs(nowMs), this.#waitMs(nowMs)), nowMs);
+      this.#checkOverload(Math.max(this.#requestsMs(nowMs), this.#waitMs(nowMs)), nowMs);
   }
 
   /** {@link isOverloaded}, for the lines alone. */
@@ -132,8 +161,25 @@ export class Pacer {
 
   /** Calls `act` in a later slice, after {@link hasTime} was false. */
   resume(act: () => void): void {
-    this.#starts.push({ settle: act, value: undefined, sinceMs: this.#now(), abort: undefined });
+    this.#starts.push(this.#waiterOf(act, undefined, this.#now()));
     if (!this.#isReleasing) this.#releaseSoon();
+  }
+
+  /** Calls `start` when a claimed job may start. An urgent one overtakes the other jobs. */
+  startJob<T>(start: (job: T) => void, job: T, isUrgent: boolean = false): void {
+    if (!this.#isReleasing) this.#releaseSoon();
+    this.#jobs.insert(isUrgent ? 0 : this.#jobs.size, this.#waiterOf(start, job, this.#releasedMs));
+  }
+
+  /** See {@link ClaimGate.admit}. */
+  endJob(): Promise<void> | undefined {
+    const nowMs = this.#now();
+    this.#elapsedMs(nowMs);
+    this.#requestsStartMs = undefined;
+    if (this.#firstJobEndMs === undefined) this.#firstJobEndMs = nowMs;
+    else this.#meanJobEndGapMs = meanWith(this.#meanJobEndGapMs, nowMs - this.#lastJobEndMs);
+    this.#lastJobEndMs = nowMs;
+    return this.#claims.admit(nowMs);
   }
 
   /** Calls `act` in this turn, after the results that fit its slice, so that their handlers' calls form one batch. */
@@ -147,6 +193,7 @@ export class Pacer {
   /** Stops pacing, as there is no lease left to protect. */
   close(): void {
     this.#sliceMs = Infinity;
+    this.#claims.close();
     if (!this.#isReleasing) this.#releaseSoon();
   }
 
@@ -157,24 +204,53 @@ export class Pacer {
   /** The age of this turn's slice, which begins with the first call. */
   #elapsedMs(nowMs: number): number {
     if (this.#sliceStartMs === undefined) {
-      this.#sliceStartMs = nowMs;
+      this.#sliceStartMs = this.#requestsStartMs = nowMs;
       this.#options.defer(this.#endTurn);
     }
     return nowMs - this.#sliceStartMs;
   }
 
+  #requestsMs(nowMs: number): number {
+    this.#elapsedMs(nowMs);
+    return nowMs - (this.#requestsStartMs ??= nowMs);
+  }
+
   #waitMs(nowMs: number): number {
-    const oldestMs = Math.min(
-      this.#results.at(0)?.sinceMs ?? nowMs,
-      this.#starts.at(0)?.sinceMs ?? nowMs,
+    return Math.max(
+      this.#ageMs(this.#results.at(0), nowMs),
+      this.#ageMs(this.#starts.at(0), nowMs),
+      (this.#results.size + this.#starts.size) * this.#meanCostMs,
     );
-    return Math.max(nowMs - oldestMs, (this.#results.size + this.#starts.size) * this.#meanCostMs);
+  }
+
+  #ageMs(waiter: Waiter | undefined, nowMs: number): number {
+    return waiter === undefined ? 0 : nowMs - waiter.sinceMs - (this.#jobsMs - waiter.jobsMs);
+  }
+
+  #isBehind(nowMs: number): boolean {
+    return this.#sliceMs < Infinity && (
+      this.#waitMs(nowMs) > BEHIND_MS || this.#jobs.size * this.#meanJobStartMs > OVERLOAD_MS ||
+      nowMs - (this.#firstJobEndMs ?? nowMs) > BEHIND_MS
+    );
+  }
+
+  #waiterOf(settle: Waiter["settle"], value: unknown, sinceMs: number, abort?: Abort): Waiter {
+    return { settle, value, sinceMs, jobsMs: this.#jobsMs, abort };
+  }
+
+  /** The first line that has a waiter and time for it. */
+  #nextLine(nowMs: number): Queue<Waiter> | undefined {
+    for (const line of this.#lines) {
+      const reservedMs = line === this.#jobs ? SLICE_MS - JOB_SLICE_MS : 0;
+      if (line.size > 0 && this.#elapsedMs(nowMs) < this.#sliceMs - reservedMs) return line;
+    }
+    return undefined;
   }
 
   #add(line: Queue<Waiter>, settle: Waiter["settle"], value: unknown, abort?: Abort): void {
     if (abort?.signal.aborted) return abort.reject(abort.signal.reason);
     const nowMs = this.#isReleasing ? this.#releasedMs : this.#now();
-    const waiter = { settle, value, sinceMs: nowMs, abort };
+    const waiter = this.#waiterOf(settle, value, nowMs, abort);
     line.push(waiter);
     if (!this.#isReleasing) this.#release(nowMs);
     if (abort === undefined || waiter.settle === undefined) return;
@@ -185,10 +261,9 @@ export class Pacer {
 
   /** Releases one waiter if the slice has time, and returns for the next after its handler. */
   #release(nowMs: number): void {
-    const isStart = this.#starts.size > 0 && (this.#areStartsFirst || this.#results.size === 0);
-    const line = isStart ? this.#starts : this.#results;
-    this.#isReleasing = line.size > 0 && this.#elapsedMs(nowMs) < this.#sliceMs;
-    if (!this.#isReleasing) {
+    const line = this.#nextLine(nowMs);
+    this.#isReleasing = line !== undefined;
+    if (line === undefined) {
       if (this.#afterResults.length > 0) this.#afterResults.splice(0).forEach(microtask);
       return;
     }
@@ -196,7 +271,12 @@ export class Pacer {
     const { settle, value } = waiter;
     this.#forget(waiter);
     this.#releasedMs = nowMs;
-    this.#microtasksLeft = this.#meanCostMs < COSTLY_MS ? 0 : COSTLY_MICROTASKS;
+    this.#isJobReleased = line === this.#jobs;
+    if (this.#isJobReleased) {
+      // The cost of the last one would otherwise never show.
+      const isCheap = this.#meanJobStartMs < COSTLY_JOB_MS && line.size > 0;
+      this.#microtasksLeft = isCheap ? 0 : COSTLY_JOB_MICROTASKS;
+    } else this.#microtasksLeft = this.#meanCostMs < COSTLY_MS ? 0 : COSTLY_MICROTASKS;
     try {
       settle?.(value as never);
     } catch (error) {
@@ -210,7 +290,12 @@ export class Pacer {
   readonly #afterHandler = (): void => {
     if (this.#microtasksLeft-- > 0) return microtask(this.#afterHandler);
     const nowMs = this.#now();
-    this.#meanCostMs += (nowMs - this.#releasedMs - this.#meanCostMs) / COST_SAMPLES;
+    const costMs = nowMs - this.#releasedMs;
+    if (this.#isJobReleased) {
+      this.#meanJobStartMs = meanWith(this.#meanJobStartMs, costMs);
+      this.#jobsMs += costMs;
+      this.#requestsStartMs = undefined;
+    } else this.#meanCostMs = meanWith(this.#meanCostMs, costMs);
     this.#release(nowMs);
   };
 
@@ -223,9 +308,13 @@ export class Pacer {
   readonly #releaseNow = (): void => this.#release(this.#now());
 
   readonly #endTurn = (): void => {
-    this.#sliceStartMs = undefined;
-    if (this.#results.size + this.#starts.size === 0) return;
-    this.#areStartsFirst = !this.#areStartsFirst;
+    this.#sliceStartMs = this.#firstJobEndMs = undefined;
+    if (this.#results.size + this.#starts.size + this.#jobs.size === 0) {
+      // The caller of an add continues before its job starts.
+      while (this.#lines[0] !== this.#results) this.#lines.push(this.#lines.shift()!);
+      return;
+    }
+    do this.#lines.push(this.#lines.shift()!); while (this.#lines[0]!.size === 0);
     if (!this.#isReleasing) this.#releaseSoon();
     const nowMs = this.#now();
     this.#checkOverload(this.#waitMs(nowMs), nowMs);
@@ -259,4 +348,8 @@ export class Pacer {
     this.#bySignal.delete(signal!);
     signal!.removeEventListener("abort", this.#onAbort);
   }
+}
+
+function meanWith(meanMs: number, sampleMs: number): number {
+  return meanMs + (sampleMs - meanMs) / COST_SAMPLES;
 }

@@ -30,6 +30,15 @@ function loop() {
       deferred = [];
       for (const act of due) act();
     },
+    /** Claims jobs together, each with a handler that is as far away as BullMQ's. */
+    jobs(costs, ran = []) {
+      costs.forEach(async (costMs) => {
+        await new Promise((start) => own.pacer.startJob(start));
+        for (let hop = 0; hop < 30; hop++) await null;
+        own.nowMs += costMs;
+        ran.push("job");
+      });
+    },
     /** Completes calls together, each with a handler that is `depth` awaits away. */
     burst(costs, depth = 0, ran = []) {
       costs.forEach(async (costMs, i) => {
@@ -42,7 +51,7 @@ function loop() {
     },
   };
   own.pacer = new Pacer({
-    clock: { now: () => own.nowMs },
+    clock: { now: () => own.nowMs, setTimer: () => () => {} },
     defer: (act) => deferred.push(act),
     onOverload: (waitMs) => own.reports.push([own.nowMs, waitMs]),
   });
@@ -193,5 +202,78 @@ describe("Pacer", () => {
     own.pacer.close();
     await settle();
     assertEquals([ran.length, own.pacer.isOverloaded], [100, false]);
+  });
+});
+
+describe("claimed jobs", () => {
+  /** A loop that has seen a costly job. */
+  async function warmLoop() {
+    const own = loop();
+    own.jobs([10]);
+    await own.run();
+    return own;
+  }
+
+  it("start for 10 ms in each turn, and leave the rest of the slice to results", async () => {
+    const own = await warmLoop();
+    own.jobs(Array(6).fill(5));
+    assertEquals(await own.run(() => assert(own.pacer.hasTime)), [10, 10, 10, 0]);
+  });
+
+  it("are no overload, however many and long, nor is a result that waits behind them", async () => {
+    const own = await warmLoop();
+    own.jobs(Array(20).fill(300));
+    await own.run(() => {
+      assertEquals([own.pacer.isOverloaded, own.pacer.hasBacklog], [false, false]);
+      if (own.nowMs < 3_000) own.burst([30]);
+    });
+    assertEquals(own.reports, []);
+  });
+
+  it("hide no spike of requests, in the lines or in a turn", async () => {
+    const own = await warmLoop();
+    own.jobs(Array(100).fill(8));
+    await settle();
+    assert(!own.pacer.isOverloaded);
+    own.nowMs += 251;
+    assert(own.pacer.isOverloaded);
+    own.burst(Array(700).fill(5));
+    await own.run();
+    assert(own.reports.length >= 3);
+  });
+
+  it("take turns with results and starts, and an urgent one goes first", async () => {
+    const own = await warmLoop();
+    const ran = own.burst([25, 25, 25]);
+    await settle();
+    own.jobs([25, 25], ran);
+    own.pacer.startJob((name) => ran.push(name), "urgent", true);
+    for (let i = 0; i < 2; i++) own.pacer.resume(() => (own.nowMs += 25, ran.push("start")));
+    await own.run();
+    assertEquals(ran, [0, "start", "urgent", "job", 1, "start", "job", 2]);
+  });
+
+  const BEHIND = {
+    "results wait": (own) => own.burst(Array(200).fill(8)),
+    "many jobs wait": (own) => own.jobs(Array(1_000).fill(8)),
+    "jobs that end fill a turn": (own) => (own.pacer.endJob(), own.nowMs += 81),
+  };
+  for (const [name, fallBehind] of Object.entries(BEHIND)) {
+    it(`hold their slots while ${name}, until the pacer closes`, async () => {
+      const own = await warmLoop();
+      fallBehind(own);
+      await settle();
+      const held = own.pacer.endJob();
+      assert(held !== undefined);
+      own.pacer.close();
+      await held;
+      assertEquals(own.pacer.endJob(), undefined);
+    });
+  }
+
+  it("do not hold their slots for their own length", async () => {
+    const own = await warmLoop();
+    own.jobs([300, 300]);
+    await own.run(() => assertEquals(own.pacer.endJob(), undefined));
   });
 });

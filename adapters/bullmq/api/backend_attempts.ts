@@ -27,6 +27,8 @@ type Removal = boolean | number | KeepJobs;
 type Failed = Readonly<Record<string, unknown>> | undefined;
 /** The job, its id, how long the limiter lasts, and when the next delayed job is due; or nothing. */
 type NextJob = unknown[];
+/** The response to the end of an attempt: an error's code, or the next claim. */
+type Ended = number | Claimed | null;
 
 interface Finished {
   readonly result: NextJob;
@@ -36,23 +38,38 @@ interface Finished {
 /** The methods of a backend by which workers take jobs and end their attempts. */
 export class BackendAttempts extends BackendReads {
   readonly #furtherStalled: string[] = [];
+  /** Each ends the wait of a slot that the pacer holds. */
+  readonly #heldSlots = new Set<(mayClaim: boolean) => void>();
+  #fetches = 0;
 
   async moveToActive(token: string, name?: string): Promise<NextJob> {
+    this.#fetches++;
     try {
       // As while it connects to Redis, a new worker leaves the jobs to those that were waiting.
       if (this.announcing !== undefined) await this.announcing;
       const claimed = await this.call("claim", this.#claim(token, name));
       this.hasMissedJob = claimed.hasMissed === true;
-      // The job's add may have been in the same batch, and its caller must continue first.
-      const { defer, waiting } = this.connection.link();
-      if (claimed.id !== undefined) await waiting(new Promise<void>((resolve) => defer(resolve)));
+      if (claimed.id !== undefined) {
+        const { defer, pacer, waiting } = this.connection.link();
+        // A worker's loop fetches one job at a time, and starts none meanwhile.
+        const isUrgent = this.#fetches === 1;
+        // The job's add may have been in the same batch, and its caller must continue first.
+        await waiting(new Promise((start) => defer(() => pacer.startJob(start, null, isUrgent))));
+      }
       return await this.#nextJobOf(claimed, token);
     } catch (error) {
       if (error instanceof TypeError || (error as ClusterError).reason === "tooLarge") {
         await pause(this.connection.link().clock, FAILED_CLAIM_PAUSE_MS);
       }
       throw error;
+    } finally {
+      this.#fetches--;
     }
+  }
+
+  override disconnectBlocking(): Promise<void> {
+    for (const end of this.#heldSlots) end(false);
+    return super.disconnectBlocking();
   }
 
   moveToCompleted<T, R, N extends string>(
@@ -90,8 +107,19 @@ export class BackendAttempts extends BackendReads {
   ): Promise<NextJob> {
     const result = await fitting(fieldsToUpdate, (failed) => {
       const attempt = attemptOf(jobId, token, failed, timestamp);
-      const next = fetchNext && !this.closing ? this.#claim(attempt.token) : null;
-      return this.call("postpone", attempt, Number(delay), !skipAttempt, next);
+      return this.#endAttempt(
+        attempt,
+        fetchNext,
+        (next) =>
+          this.connection.callUnpaced(
+            this.qualifiedName,
+            "postpone",
+            attempt,
+            Number(delay),
+            !skipAttempt,
+            next,
+          ),
+      );
     });
     this.running.delete(jobId, token);
     if (typeof result !== "number") {
@@ -165,19 +193,56 @@ export class BackendAttempts extends BackendReads {
   ): Promise<Finished> {
     const { removeOnComplete, removeOnFail, metrics } = this.opts;
     const attempt = attemptOf(jobId, token, failed);
-    const result = await this.call("finish", attempt, {
+    const outcome = {
       state,
       text,
       retention: retentionOf(removal, state === "completed" ? removeOnComplete : removeOnFail),
       maxAttempts: attempts === Infinity ? Number.MAX_SAFE_INTEGER : numberOf(attempts) ?? 0,
       maxPoints: Math.max(0, Math.ceil(numberOf(metrics?.maxDataPoints) ?? 0)),
-    }, fetchNext && !this.closing ? this.#claim(attempt.token) : null);
+    };
+    const result = await this.#endAttempt(
+      attempt,
+      fetchNext,
+      (next) => this.connection.callUnpaced(this.qualifiedName, "finish", attempt, outcome, next),
+    );
     this.running.delete(attempt.id, token);
     if (typeof result === "number") {
       throw errorOf(result, { command: "moveToFinished", jobId, state: "active" });
     }
     this.hasMissedJob = result?.hasMissed === true;
     return { result: await this.#nextJobOf(result, token), finishedOn: attempt.nowMs };
+  }
+
+  /** Sends the end of an attempt at once. It also claims the next job, unless the pacer holds the slot. */
+  #endAttempt(
+    { token }: Attempt,
+    fetchNext: boolean | undefined,
+    send: (next: Claim | null) => Promise<Ended>,
+  ): Promise<Ended> {
+    const { pacer } = this.connection.link();
+    if (!fetchNext || this.closing) return pacer.pace(send(null));
+    const held = pacer.endJob();
+    const ended = held ? this.#claimLater(send(null), held, token) : send(this.#claim(token));
+    return new Promise((start, reject) =>
+      ended.then((next) => pacer.startJob(start, next), reject)
+    );
+  }
+
+  /** Given no job, BullMQ would fetch for all its free slots, and then start those jobs in one turn. */
+  async #claimLater(ended: Promise<Ended>, held: Promise<void>, token: string): Promise<Ended> {
+    const { promise: mayClaim, resolve } = Promise.withResolvers<boolean>();
+    this.#heldSlots.add(resolve);
+    void held.then(() => resolve(true));
+    try {
+      const result = await ended;
+      if (typeof result === "number") return result;
+      if (!await this.connection.link().waiting(mayClaim) || this.running.isStopping) return null;
+      // The attempt has ended, and must not fail with this claim.
+      return await this.connection.callUnpaced(this.qualifiedName, "claim", this.#claim(token))
+        .catch(() => null);
+    } finally {
+      this.#heldSlots.delete(resolve);
+    }
   }
 
   #recoverStalled(): Promise<string[]> {

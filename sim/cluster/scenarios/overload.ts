@@ -17,8 +17,8 @@ const bugs: readonly ClusterBug[] = [
   {
     ...bug("overload-not-signalled", "`isOverloaded` ignores the handlers that wait.", [
       "kit/scheduling/pacer.ts",
-      "Math.max(this.#elapsedMs(nowMs), this.#waitMs(nowMs))",
-      "this.#elapsedMs(nowMs)",
+      "Math.max(this.#requestsMs(nowMs), this.#waitMs(nowMs))",
+      "this.#requestsMs(nowMs)",
     ]),
     trips: "no service in a guarded spike",
   },
