@@ -32,6 +32,7 @@ export interface RelayedTasks {
   /** Gets their signals. */
   readonly running: Set<Pick<Held, "signal">>;
   readonly pacer: Pacer;
+  readonly holdSlots: (change: number) => void;
 }
 
 /** Wraps a user's handler. */
@@ -46,7 +47,7 @@ export function runnerOf(
     try {
       if (startByMs < Infinity && relayed !== undefined) {
         relayed.running.add(abort);
-        await relayed.pacer.start();
+        await new Promise((start) => relayed.pacer.startJob(start, null));
         if (abort.signal.aborted || wallMs() >= startByMs) return DECLINED;
       }
       if (onStart !== undefined) callGuarded(onStart, () => {}); // the engine has ended
@@ -64,9 +65,17 @@ export function runnerOf(
       );
       return keepsResult ? encodeResult(returned) : undefined;
     } finally {
-      relayed?.running.delete(abort);
+      if (relayed?.running.delete(abort)) paceSlot(relayed.pacer, relayed.holdSlots);
     }
   };
+}
+
+/** Call on the handler's thread when a task has ended. */
+export function paceSlot(pacer: Pacer, holdSlots: (change: number) => void): void {
+  const held = pacer.endJob();
+  if (held === undefined) return;
+  holdSlots(1);
+  void held.then(() => holdSlots(-1));
 }
 
 export function leaseExpired(): ClusterError {

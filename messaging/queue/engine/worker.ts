@@ -22,7 +22,7 @@ import { LeaseKeeper } from "./lease_keeper.ts";
 import { Reports } from "./reports.ts";
 import type { TaskHandler } from "./task_handler.ts";
 import { usableMs } from "../../../coordination/core/timing.ts";
-import { leaseExpired, type TaskRunner } from "./task_runner.ts";
+import { leaseExpired, paceSlot, type TaskRunner } from "./task_runner.ts";
 
 /** A claim that takes longer gives up its slots, so that a stalled partition blocks no other. */
 const SLOW_CLAIM_MS = 1_000;
@@ -67,6 +67,7 @@ export class TaskWorker {
   readonly #closed = Promise.withResolvers<void>();
   readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
   #claimedSlots = 0;
+  #heldSlots = 0;
   #isUpdateDue = false;
   #isShuttingDown = false;
 
@@ -138,6 +139,12 @@ export class TaskWorker {
     }
   };
 
+  /** Changes the number of slots that the pacer keeps from claiming. */
+  readonly holdSlots = (change: number): void => {
+    this.#heldSlots += change;
+    this.#updateSoon();
+  };
+
   /** Aborts the attempts whose leases have ended, without waiting for the timer. */
   checkLeases(): void {
     this.#leases.check();
@@ -174,7 +181,7 @@ export class TaskWorker {
   }
 
   get #freeSlots(): number {
-    return this.#settings.concurrency - this.#running.size - this.#claimedSlots;
+    return this.#settings.concurrency - this.#running.size - this.#claimedSlots - this.#heldSlots;
   }
 
   #claimSuspect(): void {
@@ -246,7 +253,7 @@ export class TaskWorker {
     const attempts: Attempt[] = [];
     tasks.forEach((claimed, index) => {
       const data = lines[index + 1]!;
-      if (data === "" || this.#freeSlots <= 0) {
+      if (data === "" || this.#freeSlots + this.#heldSlots <= 0) {
         return this.#report(partition, [claimed[0], claimed[2], "released"], turn);
       }
       const attempt = new Attempt(partition, claimed, data, logger);
@@ -254,18 +261,17 @@ export class TaskWorker {
       this.#running.set(attempt, lease);
       attempts.push(attempt);
     });
-    this.#start(attempts.reverse(), lease);
+    this.#start(attempts, lease);
   }
 
-  /** Starts the attempts of one claim from the end of the list, and releases those whose lease has ended meanwhile. */
-  #start(attempts: Attempt[], lease: ClaimLease, firstMs?: number): void {
+  /** Starts the attempts of one claim, and releases those whose lease has ended meanwhile. */
+  #start(attempts: readonly Attempt[], lease: ClaimLease): void {
     const { clock, pacer } = this.#host;
+    let firstMs: number | undefined;
     let admittedMs = -Infinity;
     let holdsLease = false;
-    while (attempts.length > 0) {
-      if (!pacer.hasTime) return pacer.resume(() => this.#start(attempts, lease, firstMs));
-      const attempt = attempts.pop()!;
-      if (!this.#running.has(attempt)) continue;
+    const start = (attempt: Attempt): void => {
+      if (!this.#running.has(attempt)) return;
       const nowMs = clock.now();
       // The handler of the previous task may have blocked.
       if (nowMs - admittedMs >= 1) {
@@ -276,12 +282,13 @@ export class TaskWorker {
         attempt.startedMs = nowMs;
         detached(() => this.#run(attempt)).catch(this.#host.fail);
       } else this.#end(attempt, [attempt.name, attempt.token, "released"]);
-    }
+    };
+    for (const attempt of attempts) pacer.startJob(start, attempt);
   }
 
   async #run(attempt: Attempt): Promise<void> {
     const { queue, timeoutMs, stalledAfterMs } = this.#settings;
-    const { application, wallMs } = this.#host;
+    const { application, pacer, wallMs } = this.#host;
     const startByMs = application
       ? wallMs() - application.blockedMs + usableMs(stalledAfterMs)
       : Infinity;
@@ -298,6 +305,8 @@ export class TaskWorker {
       report = await attempt.run(this.#runner, startByMs, onStart);
     } catch (error) {
       return this.#fail(attempt, error);
+    } finally {
+      if (!application) paceSlot(pacer, this.holdSlots);
     }
     this.#end(attempt, report);
   }

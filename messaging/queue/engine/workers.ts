@@ -16,7 +16,7 @@ import type { TaskRunner } from "./task_runner.ts";
 export const WORKERS: Endpoint<Workers> = {
   name: "workers",
   create: (context: StoreContext) => detached(() => new Workers(context)),
-  methods: { run: "essential", close: "notification", release: "notification" },
+  methods: { run: "essential", close: "notification", release: "notification", holdSlots: "notification" },
 };
 
 /** The workers of one member, and their part in its shutdown. */
@@ -68,6 +68,10 @@ export class Workers {
 
   release(id: number, reason: Error): void {
     this.#workers.get(id)?.release(reason);
+  }
+
+  holdSlots(id: number, change: number): void {
+    this.#workers.get(id)?.holdSlots(change);
   }
 
   #update(): void {
