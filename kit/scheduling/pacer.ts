@@ -14,7 +14,7 @@ import { runStep } from "../faults.ts";
 
 /** Shorter slices let Node accept more connections than it can serve, as it accepts one in each turn. */
 const SLICE_MS = 25;
-/** A request takes several turns, so claimed jobs start only in this first part of a slice. */
+/** A request takes several turns, so costly jobs start only in this first part of a slice. Cheap ones need large batches. */
 const JOB_SLICE_MS = 10;
 const OVERLOAD_MS = 250;
 /** Workers claim less beyond this wait. A lower limit shrinks their batches, and costs throughput. */
@@ -31,7 +31,7 @@ const COSTLY_MICROTASKS = 16;
 const COSTLY_MS = 0.05;
 /** The same for claimed jobs, which BullMQ passes through many more promises. */
 const COSTLY_JOB_MICROTASKS = 64;
-const COSTLY_JOB_MS = 0.25;
+const COSTLY_JOB_MS = 0.5;
 
 /** Options of {@link Pacer}. */
 export interface PacerOptions {
@@ -197,6 +197,10 @@ export class Pacer {
     if (!this.#isReleasing) this.#releaseSoon();
   }
 
+  get #areJobsCostly(): boolean {
+    return this.#meanJobStartMs >= COSTLY_JOB_MS;
+  }
+
   #now(): number {
     return this.#options.clock.now();
   }
@@ -241,7 +245,7 @@ export class Pacer {
   /** The first line that has a waiter and time for it. */
   #nextLine(nowMs: number): Queue<Waiter> | undefined {
     for (const line of this.#lines) {
-      const reservedMs = line === this.#jobs ? SLICE_MS - JOB_SLICE_MS : 0;
+      const reservedMs = line === this.#jobs && this.#areJobsCostly ? SLICE_MS - JOB_SLICE_MS : 0;
       if (line.size > 0 && this.#elapsedMs(nowMs) < this.#sliceMs - reservedMs) return line;
     }
     return undefined;
@@ -274,7 +278,7 @@ export class Pacer {
     this.#isJobReleased = line === this.#jobs;
     if (this.#isJobReleased) {
       // The cost of the last one would otherwise never show.
-      const isCheap = this.#meanJobStartMs < COSTLY_JOB_MS && line.size > 0;
+      const isCheap = !this.#areJobsCostly && line.size > 0;
       this.#microtasksLeft = isCheap ? 0 : COSTLY_JOB_MICROTASKS;
     } else this.#microtasksLeft = this.#meanCostMs < COSTLY_MS ? 0 : COSTLY_MICROTASKS;
     try {

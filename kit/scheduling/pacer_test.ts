@@ -209,7 +209,7 @@ describe("claimed jobs", () => {
   /** A loop that has seen a costly job. */
   async function warmLoop() {
     const own = loop();
-    own.jobs([10]);
+    own.jobs([20]);
     await own.run();
     return own;
   }
@@ -218,6 +218,12 @@ describe("claimed jobs", () => {
     const own = await warmLoop();
     own.jobs(Array(6).fill(5));
     assertEquals(await own.run(() => assert(own.pacer.hasTime)), [10, 10, 10, 0]);
+  });
+
+  it("use the whole slice if they are cheap", async () => {
+    const own = loop();
+    own.jobs(Array(160).fill(0.125));
+    assertEquals(await own.run(), [20, 0]);
   });
 
   it("are no overload, however many and long, nor is a result that waits behind them", async () => {

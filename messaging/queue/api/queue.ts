@@ -104,7 +104,11 @@ function startWorker(
       workers.run(
         id,
         limits,
-        runnerOf(handler, context.wallMs, { running: relayed, pacer: context.pacer, holdSlots: (change) => workers.holdSlots(id, change) }),
+        runnerOf(handler, context.wallMs, {
+          running: relayed,
+          pacer: context.pacer,
+          holdSlots: (change) => workers.holdSlots(id, change),
+        }),
       )
     );
     started = { context, ended: ended.catch(() => {}) }; // the engine has ended

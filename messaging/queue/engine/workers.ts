@@ -16,7 +16,12 @@ import type { TaskRunner } from "./task_runner.ts";
 export const WORKERS: Endpoint<Workers> = {
   name: "workers",
   create: (context: StoreContext) => detached(() => new Workers(context)),
-  methods: { run: "essential", close: "notification", release: "notification", holdSlots: "notification" },
+  methods: {
+    run: "essential",
+    close: "notification",
+    release: "notification",
+    holdSlots: "notification",
+  },
 };
 
 /** The workers of one member, and their part in its shutdown. */
