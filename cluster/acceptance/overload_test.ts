@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { channel, queue } from "../../messaging/mod.ts";
 import { exclusive, once } from "../../jobs/mod.ts";
+import { median } from "../../kit/pure/median.ts";
 import { objects } from "../../objects/mod.ts";
 import { assertSays, Machines, untilAborted } from "./_harness.ts";
 
@@ -149,6 +150,43 @@ describe("handlers that become due together", () => {
       /lease has expired, as its event loop was blocked/,
     );
   });
+});
+
+describe("a backlog of tasks", () => {
+  /** What a handler awaits before its 8 ms of work. */
+  const WAITS = {
+    "nothing": () => {},
+    "a call": (cluster) => cluster.store("s").set("k", 1),
+  };
+  for (const [name, wait] of Object.entries(WAITS)) {
+    for (const thread of [false, true]) {
+      it(`that await ${name} lets visitors in${thread ? ", with a thread" : ""}`, async () => {
+        const machines = await Machines.with("abc", { thread, partitions: 3 });
+        const { cluster, sim, application } = machines.of("a"), { time } = machines;
+        const process = thread ? application : sim, tasks = queue(cluster, "q"), waits = [];
+        await time.during(Promise.all(Array.from({ length: 600 }, (_, i) => tasks.add(i))));
+        let [runs, refused] = [0, 0];
+        tasks.work(async () => {
+          await wait(cluster);
+          runs++, process.work(8);
+        }, { concurrency: 50 });
+        await machines.advance(1_000);
+        runs = 0;
+        for (let afterMs = 0; afterMs < 2_500; afterMs += 100) {
+          const dueMs = process.clock.now() + afterMs;
+          process.clock.setTimer(afterMs, async () => {
+            if (cluster.isOverloaded) refused++;
+            await cluster.store("s").get("session");
+            waits.push(process.clock.now() - dueMs);
+          });
+        }
+        await machines.advance(3_000);
+        assertEquals([refused, waits.length], [0, 25]);
+        assert(median(waits) <= 100, `visitors waited ${median(waits)} ms`);
+        assert(runs * 8 >= 0.9 * 3_000, `${runs} tasks ran`);
+      });
+    }
+  }
 });
 
 describe("members that block for 300 ms in every turn", () => {
