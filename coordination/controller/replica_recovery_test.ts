@@ -1,7 +1,12 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { awaitsAbsentDisk, describeRecovery, isEvictable } from "../core/replicas/recovery.ts";
+import {
+  awaitsAbsentDisk,
+  describeRecovery,
+  isEvictable,
+  partitionsInRecovery,
+} from "../core/replicas/recovery.ts";
 import { recoverReplicas } from "./replica_recovery.ts";
 
 const LIVE = { session: { number: 1 } },
@@ -72,6 +77,13 @@ describe("a recovery", () => {
     assertEquals(await recover(stateOf({ a: LIVE, b: GONE }, "b"), { a: [] }), [
       { partition: 0, recovered: true, empty: true, lost: true },
     ]);
+  });
+
+  it("also covers a partition without an in-sync replica, unless it can be loaded", () => {
+    const state = stateOf({ a: LIVE }, "a", "", "");
+    for (const record of state.partitions) delete record.recovering;
+    state.partitions[2].persistedGeneration = 1;
+    assertEquals(partitionsInRecovery(state), [1]);
   });
 
   it("keeps absent disks from eviction until it has ended", () => {
