@@ -50,19 +50,24 @@ describe("after a re-bootstrap", () => {
     await increment(machines, machines.of("a"), { to: 2, withinMs: 15_000 });
   });
 
-  it("a silent learner is still waited for", async () => {
-    const machines = await Machines.with("abc", { seeds: [addrOf("a")], replicas: 4 });
-    const a = machines.of("a");
-    machines.start("d");
-    await machines.advance(6_000);
-    await increment(machines, a, { to: 1 });
-    machines.split("d");
-    machines.kill("bc");
-    await machines.advance(20_000);
-    assertSays(a, /recovery of partitions waits for "d"/);
-    machines.split();
-    await increment(machines, a, { to: 2 });
-  });
+  for (const wasListed of [false, true]) {
+    it(`a silent learner is ${wasListed ? "gone once discovery drops it" : "waited for if discovery never listed it"}`, async () => {
+      const { machines, platform } = await discovered("abc");
+      const a = machines.of("a");
+      if (wasListed) platform.names = "abcd";
+      machines.start("d", { replicas: 4 });
+      await machines.advance(6_000);
+      machines.split("bcd");
+      machines.kill("bc");
+      platform.names = "a";
+      await machines.advance(25_000);
+      if (!wasListed) {
+        assertSays(a, /recovery of partitions waits for "d"/);
+        machines.split();
+      }
+      await increment(machines, a, { to: 2 });
+    });
+  }
 
   it("pods of a lost node are waited for until they are deleted, as the log advises", async () => {
     const { machines, platform } = await discovered("abc");

@@ -51,6 +51,10 @@ export class StateChecker {
     if (before !== undefined && before.version > state.version) return undefined;
     this.#latest.set(state.cluster, state);
     if (before === undefined) return undefined;
+    const running = state.members.find(({ id, isGone }) =>
+      isGone && this.#living().some(({ strategy, closing }) => !closing && strategy?.member === id)
+    );
+    if (running !== undefined) return `${running.id} counts as gone, although it runs`;
     // The first member to reach a version has skipped no command.
     for (const partition of state.partitions.keys()) {
       const violation = this.#change(partition, before, state);

@@ -17,6 +17,14 @@ export function bug(
 
 /** The bugs of `Cluster` that the simulator must find. */
 export const clusterBugs: readonly ClusterBug[] = Object.freeze([
+  {
+    ...bug("silent-member-given-up", "A re-bootstrap takes a silent member for gone.", [
+      "coordination/core/bootstrap/bootstrap.ts",
+      "members.filter(isGone)",
+      "members.filter(goneBy(this.#currentHellos(nowMs), () => true))",
+    ]),
+    trips: "counts as gone",
+  },
   // Leases
   {
     name: "lease-from-response",

@@ -60,6 +60,8 @@ export class Bootstrap {
   /** Since when this member is eligible to bootstrap. All peers must respond again after that. */
   #eligibleSinceMs: number | undefined;
   readonly #listing = new DiscoveryHistory();
+  /** The current seeds, and the former ones that members still have. */
+  #onceListed: ReadonlySet<string> = new Set();
   #obstacle: string | undefined;
   readonly #probers = new Map<string, { readonly hello: Hello; readonly atMs: number }>();
   #waiting: readonly WaitReason[] = [];
@@ -95,6 +97,11 @@ export class Bootstrap {
         this.#partial = input.partial;
         this.#obstacle = input.obstacle;
         this.#listing.add(input, nowMs);
+        this.#onceListed = new Set([
+          ...input.addrs,
+          ...this.#local.members?.flatMap(([, addr]) => this.#onceListed.has(addr) ? addr : []) ??
+            [],
+        ]);
         return [];
       case "own":
         if (input.own.hello.incarnation !== this.#local.hello.incarnation) {
@@ -338,7 +345,15 @@ export class Bootstrap {
   provedGone(nowMs: number): readonly MemberId[] {
     const { hello, members = [] } = this.#local;
     if (hello.disk) return [];
-    const isGone = goneBy(this.#currentHellos(nowMs), (addr) => this.#isVacant(addr, nowMs));
+    // Discovery says nothing about a learner that it has never listed.
+    const covered = new Set([
+      ...this.#onceListed,
+      ...votersOf(hello.cluster).map(([, addr]) => addr),
+    ]);
+    const isGone = goneBy(
+      this.#currentHellos(nowMs),
+      (addr) => covered.has(addr) ? this.#isVacant(addr, nowMs) : this.hasRefused(addr),
+    );
     return members.filter(isGone).map(([id]) => id);
   }
 
