@@ -1,5 +1,6 @@
 // @ts-nocheck: test code
 /** The values that the comparison with Redis tries for BullMQ's options. */
+import { defaultRepeatStrategy } from "bullmq";
 import { readFileSync } from "node:fs";
 
 /** Redis expires keys by the real clock, so no window or `ttl` may end during a test. */
@@ -90,6 +91,10 @@ export const WORKER: object = {
 export const QUEUE: object = {
   defaultJobOptions: oneIn(4, { attempts: 2 }),
   streams: oneIn(4, { events: { maxLen: 5_000 } }),
+  // For `immediately`, BullMQ's own strategy reads the real clock.
+  settings: oneOf({
+    repeatStrategy: (ms, options) => options.immediately ? ms : defaultRepeatStrategy(ms, options),
+  }),
   skipMetasUpdate: oneIn(4, true),
 };
 
@@ -112,7 +117,7 @@ const DECLARATIONS = {
   "interfaces/queue-options": [
     QUEUE,
     "connection prefix",
-    "blockingConnection skipVersionCheck skipWaitingForReady telemetry settings jobsAddedMetricAttributes name data opts autorun lastEventId blockingTimeout",
+    "blockingConnection skipVersionCheck skipWaitingForReady telemetry jobsAddedMetricAttributes name data opts autorun lastEventId blockingTimeout",
   ],
 };
 
