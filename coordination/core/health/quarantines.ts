@@ -7,7 +7,7 @@
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { type BrokenLink, BrokenLinks } from "./broken_links.ts";
 import type { SetQuarantine } from "../commands.ts";
-import { canHostReplicas } from "../replicas/planning.ts";
+import { canHostReplicas, isEstablishedHost } from "../replicas/planning.ts";
 import {
   type MemberId,
   memberOf,
@@ -104,12 +104,10 @@ export class Quarantines {
     return command;
   }
 
-  /** Prefers the end with more broken links, then one without partitions, then the unreachable one. */
   #start(state: State, links: readonly BrokenLink[], nowMs: number): SetQuarantine | undefined {
     for (const { from, to, isConfirmed } of links) {
       if (!isConfirmed || from.quarantine !== undefined || to.quarantine !== undefined) continue;
-      const order = peersOf(from, links).length - peersOf(to, links).length;
-      const ends = order > 0 ? [from] : order < 0 ? [to] : from.weight > 0 ? [to, from] : [from];
+      const ends = faultyEnds(state, links, from, to);
       const member = ends.find((end) => canSpare(state, end));
       if (member !== undefined) {
         this.#count(this.#linkFailures, member.name, nowMs);
@@ -140,6 +138,29 @@ export class Quarantines {
   #backoffMs(doublings: number): number {
     return Math.min(this.#maxBackoffMs, this.#timing.recoveryMs * 2 ** doublings);
   }
+}
+
+/** Prefers the end on probation, then that with more broken links, then one without partitions, then the unreachable one. */
+function faultyEnds(
+  state: State,
+  links: readonly BrokenLink[],
+  from: MemberRecord,
+  to: MemberRecord,
+): readonly MemberRecord[] {
+  if (outranksPeers(state, links, from)) return [to];
+  if (outranksPeers(state, links, to)) return [from];
+  const order = peersOf(from, links).length - peersOf(to, links).length;
+  return order > 0 ? [from] : order < 0 ? [to] : from.weight > 0 ? [to, from] : [from];
+}
+
+/**
+ * Whether an established member has broken links only to members on probation, which can all be spared.
+ * A struggling release reports such links, and a quarantine would hand it the replicas that are held.
+ */
+function outranksPeers(state: State, links: readonly BrokenLink[], member: MemberRecord): boolean {
+  const peers = peersOf(member, links);
+  return isEstablishedHost(member) && peers.every(({ onProbation }) => onProbation) &&
+    canSpare(state, ...peers);
 }
 
 /** Quarantines a member for its broken links to these peers; without any, ends its quarantine. */
@@ -175,11 +196,13 @@ function canReplace(
     canSpare({ ...state, members }, faulty);
 }
 
-/** Whether `minReplicas` members, and half of those that run, could hold the data without this one. */
-function canSpare({ members }: State, member: MemberRecord): boolean {
-  if (member.weight === 0) return true;
-  const others = members.filter((other) => other !== member);
-  const running = 1 + others.filter(({ session, weight }) => session && weight > 0).length;
+/** Whether `minReplicas` members, and half of those that run, could hold the data without these. */
+function canSpare({ members }: State, ...spared: readonly MemberRecord[]): boolean {
+  const hosts = spared.filter(({ weight }) => weight > 0);
+  if (hosts.length === 0) return true;
+  const others = members.filter((other) => !spared.includes(other));
+  const running = hosts.length +
+    others.filter(({ session, weight }) => session && weight > 0).length;
   const minReplicas = Math.max(...members.map((one) => one.minReplicas));
   return others.filter(canHostReplicas).length >= Math.max(minReplicas, running / 2);
 }

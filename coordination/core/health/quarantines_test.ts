@@ -19,13 +19,13 @@ function controllerOf(members, level = 2) {
   /** @param reports The peers that each member cannot reach; `null`: it does not renew. */
   const run = (ms, reports = {}) => {
     for (const endMs = nowMs + ms; nowMs < endMs; nowMs += LEASE_MS / 4) {
-      for (const { id, name, session, protocols } of log.state.members) {
+      for (const { id, name, session, protocols, onProbation } of log.state.members) {
         if (reports[name] === null || session === undefined) continue;
         const unreachable = [...reports[name] ?? ""].map((peer) => `${peer}~1`);
         const request = {
           member: id,
           processId: session.processId,
-          profile: { protocols },
+          profile: { protocols, onProbation },
           unreachable,
         };
         term.renewed(log.state, request, nowMs);
@@ -49,6 +49,16 @@ describe("quarantines for broken links", () => {
   it("hit the unreachable member, unless the other has no partitions to give up", () => {
     assertEquals(controllerOf(three).run(1_000, { b: "c" }), "c");
     assertEquals(controllerOf({ ...three, d: { weight: 0 } }).run(1_000, { d: "c" }), "d");
+  });
+
+  it("hit members on probation in place of an established one, if that cures its links", () => {
+    const fresh = { onProbation: true }, release = { x: fresh, y: fresh, z: fresh };
+    const quarantined = (old, reports) => controllerOf({ ...old, ...release }).run(5_000, reports);
+    assertEquals(quarantined(three, { x: "a" }), "x");
+    assertEquals(quarantined(three, { a: "xyz" }), "xyz");
+    assertEquals(quarantined(three, { a: "xb" }), "a");
+    assertEquals(quarantined(three, { x: "y" }), "y");
+    assertEquals(quarantined({ a: {} }, { a: "xyz" }), "a");
   });
 
   it("hit a member that accuses all others", () => {

@@ -25,8 +25,11 @@ export function heldReplicas(
   const established = holdersOf(state);
   return [...Map.groupBy(surplus, ({ partition }) => partition)].flatMap(([partition, extra]) => {
     const surplusOn = (id: MemberId) => extra.find(({ member }) => member === nameOf(id));
-    const holders = state.partitions[partition]!.inSync.map(({ member }) => member)
-      .filter((id) => established.has(id));
+    const { inSync, lagging } = state.partitions[partition]!;
+    // A struggling leader may demote the held replica, which must then catch up.
+    const holders = [inSync, lagging]
+      .map((replicas) => replicas.map(({ member }) => member).filter((id) => established.has(id)))
+      .find((ids) => ids.length > 0) ?? [];
     const holder = holders.find((id) => !full.includes(id));
     return holder !== undefined && holders.every(surplusOn) ? surplusOn(holder)! : [];
   });

@@ -61,6 +61,23 @@ describe("members on probation", () => {
     assertEquals(tableOf(single), tableOf({ ...single, onProbation: false }));
   });
 
+  it("let a held replica catch up after a demotion", () => {
+    const { log, run } = deployed({ old: 1 });
+    const [{ partition }] = heldReplicasOf(log.state);
+    const { version: expectedVersion, inSync } = log.state.partitions[partition];
+    const others = inSync.map(({ member }) => member).filter((id) => id !== "old0~1");
+    const change = {
+      partition,
+      expectedVersion,
+      inSync: others,
+      lagging: ["old0~1"],
+      unreachable: true,
+    };
+    assert(log.do({ type: "assign", changes: [change], atMs: 0 }).done);
+    run();
+    assertEquals(on("old", log.state.partitions[partition]), 1);
+  });
+
   it("release the held replicas once they are established", () => {
     const { log, run } = deployed();
     assert(extras(log.state).length > 0);

@@ -20,7 +20,7 @@ import {
 import { levelOf } from "../levels.ts";
 import { heldReplicas } from "./probation.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
-import type { MemberId, MemberRecord, Move, Replica, State } from "../state.ts";
+import type { MemberId, MemberRecord, Move, PartitionRecord, State } from "../state.ts";
 import { TransferWindow } from "./transfer_window.ts";
 import { awaitsLoads, dueLoads } from "../persistence/loads.ts";
 
@@ -237,14 +237,10 @@ export class Rebalancer {
     const unwanted = surplus.filter((replica) => !held.has(replica));
     for (const { partition, member } of unwanted) {
       const record = state.partitions[partition]!;
-      const isAwaited = ({ member: id }: Replica) => {
-        const { name, session, quarantine } = members.get(id)!;
-        // Two surplus replicas on members that are down would wait for each other.
-        const isAbandoned = session === undefined && !replicas[partition]!.includes(name);
-        return name !== member && quarantine === undefined && !isAbandoned;
-      };
-      // Wait until the new replicas are in sync.
-      if (changes.has(partition) || record.lagging.some(isAwaited)) continue;
+      const holder = members.get(ids.get(member)!)!;
+      if (changes.has(partition) || awaitsLagging(record, holder, replicas[partition]!, members)) {
+        continue;
+      }
       if (record.leader?.member === ids.get(member)) continue; // it hands off leadership first
       if (!removals.has(partition)) removals.set(partition, ids.get(member)!);
     }
@@ -285,6 +281,24 @@ export class Rebalancer {
       );
     return idle && isMoving(state) ? { ...assign(wallMs, []), endsRebalance: true } : undefined;
   }
+}
+
+/** Whether the removal of a surplus replica must wait until lagging ones are in sync. */
+function awaitsLagging(
+  { inSync, lagging, minInSync = Infinity }: PartitionRecord,
+  holder: MemberRecord,
+  planned: readonly string[],
+  members: ReadonlyMap<MemberId, MemberRecord>,
+): boolean {
+  const staying = inSync.filter(({ member }) => canHostReplicas(members.get(member)!));
+  // A shutdown would end before an eviction.
+  const awaitsReturn = holder.leaving !== "permanently" || staying.length < minInSync;
+  return lagging.some(({ member }) => {
+    const { name, session, quarantine } = members.get(member)!;
+    if (member === holder.id || quarantine !== undefined) return false;
+    // Two surplus replicas on members that are down would wait for each other.
+    return session !== undefined || (awaitsReturn && planned.includes(name));
+  });
 }
 
 /** Requests leader handoffs toward the plan, without delay if the leader is draining. */

@@ -16,6 +16,27 @@ function shares(
 }
 
 describe("Rebalancer", () => {
+  it("lets a member leave beside a lagging one that is down, if enough stay in sync", () => {
+    const isRemoved = (minInSync, command) => {
+      const [log, control] = [new Log().bootstrap(1), new Rebalancer()];
+      const sessions = ["a~1", "b~1", "c~1", "d~1"].map((id) => log.join(id));
+      const change = { inSync: ["a~1", "b~1", "c~1"], lagging: ["d~1"], lead: "a~1" };
+      const expectedVersion = log.state.partitions[0].version;
+      log.do({ type: "assign", changes: [{ partition: 0, expectedVersion, ...change }], atMs: 0 });
+      log.do({ type: "end", member: "d~1", session: sessions[3], atMs: 0, leads: [] });
+      log.do(command);
+      const state = { ...log.state, partitions: [{ ...log.state.partitions[0], minInSync }] };
+      return control.next(state, 0, 0)?.changes[0].inSync.join() === "a~1,b~1";
+    };
+    const leave = { type: "leave", member: "c~1", returns: false };
+    const drain = { type: "update", name: "c", profile: { weight: 0 } };
+    assertEquals([isRemoved(2, leave), isRemoved(3, leave), isRemoved(2, drain)], [
+      true,
+      false,
+      false,
+    ]);
+  });
+
   it("gives the first member everything at once", () => {
     const log = new Log().bootstrap(8);
     log.join("a~1");

@@ -40,17 +40,28 @@ async function surge(fleet: Fleet, old: readonly Slot[]): Promise<void> {
   const release = fleet.create(3 + world.int(4));
   for (let restarts = world.int(3);; restarts--) {
     await fleet.wait(lifetimeMs(fleet));
+    if (world.chance(0.4)) await struggle(fleet, release[0]!, old[world.int(old.length)]!);
     const spreadMs = world.chance(0.5) ? 0 : 2_000;
     for (const slot of release) {
       await fleet.wait(spreadMs * world.random());
       fleet.crash([slot]);
     }
+    world.heal();
     await fleet.checkService(old[0]!, AFTER_CRASH_MS);
     if (restarts === 0) break;
     for (const slot of release) world.start(slot);
   }
   await checkRepair(fleet, old);
   await fleet.delete(release);
+}
+
+/** Before its crash, a new copy gets no responses from an old one, until a quarantine has dealt with that. */
+function struggle(fleet: Fleet, fresh: Slot, old: Slot): Promise<void> {
+  const { world } = fleet;
+  world.report(`cuts ${fresh.name} from ${old.name}`);
+  world.cut(fresh.addr, old.addr);
+  world.cut(old.addr, fresh.addr);
+  return fleet.wait(30_000);
 }
 
 /** The established members replace the replicas that were only in memory, long before an eviction. */
