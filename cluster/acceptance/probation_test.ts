@@ -10,13 +10,13 @@ const heldOf = async ({ cluster }) =>
   (await (await cluster.api().request("/plan")).json()).held ?? [];
 
 /** Six members start beside three that are established. */
-async function deployed(options = {}) {
+async function deployed(options = {}, probationMs = 15_000) {
   const machines = await Machines.with("abc", { probationMs: 1_000, ...options });
   const a = machines.of("a"), store = a.cluster.store("kept");
   const all = (call) => machines.time.during(Promise.all(KEYS.map(call)));
   await all((key) => store.set(key, 1));
   for (const name of "defghi") {
-    machines.start(name, { probationMs: 15_000, maxDataBytes: undefined });
+    machines.start(name, { probationMs, maxDataBytes: undefined });
   }
   await machines.advance(6_000);
   assert((await heldOf(a)).length > 0);
@@ -31,6 +31,29 @@ describe("probationMs", () => {
     assertEquals(await all(async (key) => (await store.increment(key)).value), KEYS.map(() => 2));
     assert(machines.time.nowMs - crashedMs < 15_000);
   });
+
+  for (const cutMs of [4_000, 12_000]) {
+    it(`does so if a new leader has not reached the last old replica for ${cutMs} ms`, async () => {
+      const { machines, a, store } = await deployed({}, 600_000);
+      const oldOf = ({ replicas }) => replicas.filter(({ name }) => name <= "c");
+      const record = a.cluster.partitions.find((one) =>
+        one.leader.name > "c" && oldOf(one).length === 1 &&
+        oldOf(one)[0].name !== a.strategy.controller.name
+      );
+      const key = KEYS.find((key) => a.cluster.partition(key) === record.id);
+      const ends = [record.leader.addr, oldOf(record)[0].addr];
+      machines.network.reaches = (from, to) =>
+        from === to || !(ends.includes(from) && ends.includes(to));
+      machines.network.changed();
+      let acknowledged = 1;
+      store.increment(key).then(({ value }) => acknowledged = value);
+      await machines.advance(cutMs);
+      if (cutMs > 10_000) assertEquals(acknowledged, 2);
+      machines.kill("defghi");
+      await machines.within(15_000, () => acknowledged === 2);
+      assertEquals(await machines.time.during(store.get(key)), 2);
+    });
+  }
 
   it("shows what is held in a healthy cluster, and drops it when the time has passed", async () => {
     const { machines, a } = await deployed();

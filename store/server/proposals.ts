@@ -1,5 +1,6 @@
 import type { Command, PartitionChange } from "../../coordination/core/commands.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { hasLastEstablishedReplica } from "../../coordination/core/replicas/probation.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Assignment } from "../core/messages.ts";
 import type { Proposal } from "../core/replicator.ts";
@@ -27,11 +28,14 @@ export class Proposals {
     // A handoff can take long, and each new version would prompt another request. A successor that
     // is behind yields in turn.
     if (type === "yield" && this.#context.state.partitions[partition]!.nextLeader) return;
+    const { member, addedVersion } = parseReplicaId(replica);
+    if (type === "demote" && hasLastEstablishedReplica(this.#context.state, partition, member)) {
+      return;
+    }
     const key = `${partition} ${expectedVersion}`; // only one change can follow a version
     if (this.#inFlight.has(key)) return;
     this.#inFlight.add(key);
     if (type === "invalidate") return this.#assign(key, { partition, expectedVersion });
-    const { member, addedVersion } = parseReplicaId(replica);
     if (type === "yield") {
       return this.#assign(key, { partition, expectedVersion, nextLeader: member });
     }

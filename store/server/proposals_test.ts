@@ -8,7 +8,7 @@ describe("a leader's proposals", () => {
     const record = { version: 1 };
     const changes = [];
     const proposals = new Proposals({
-      state: { partitions: [record] },
+      state: { members: [], partitions: [record] },
       defer: (task) => queueMicrotask(task),
       propose({ changes: [change] }) {
         changes.push(change.nextLeader ?? change.inSync);

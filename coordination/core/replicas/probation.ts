@@ -25,14 +25,23 @@ export function heldReplicas(
   const established = holdersOf(state);
   return [...Map.groupBy(surplus, ({ partition }) => partition)].flatMap(([partition, extra]) => {
     const surplusOn = (id: MemberId) => extra.find(({ member }) => member === nameOf(id));
-    const { inSync, lagging } = state.partitions[partition]!;
-    // A struggling leader may demote the held replica, which must then catch up.
-    const holders = [inSync, lagging]
-      .map((replicas) => replicas.map(({ member }) => member).filter((id) => established.has(id)))
-      .find((ids) => ids.length > 0) ?? [];
+    const holders = state.partitions[partition]!.inSync.map(({ member }) => member)
+      .filter((id) => established.has(id));
     const holder = holders.find((id) => !full.includes(id));
     return holder !== undefined && holders.every(surplusOn) ? surplusOn(holder)! : [];
   });
+}
+
+/**
+ * Whether a member has a partition's only established in-sync replica. A struggling new leader must not
+ * demote it: writes wait until the controller has quarantined one of the two, or ended its session.
+ */
+export function hasLastEstablishedReplica(state: State, partition: number, id: MemberId): boolean {
+  const established = holdersOf(state);
+  return established.has(id) &&
+    state.partitions[partition]!.inSync.every(({ member }) =>
+      member === id || !established.has(member)
+    );
 }
 
 /** The replicas that are held now, for operators. It needs no plan, as every other surplus is brief. */

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log, settle } from "../_harness.ts";
 import { memberNamed } from "../state.ts";
-import { heldReplicasOf } from "./probation.ts";
+import { hasLastEstablishedReplica, heldReplicasOf } from "./probation.ts";
 import { isMoving, Rebalancer } from "./rebalancer.ts";
 
 /** A balanced cluster of the members `old0`, …, which `new0`, … have joined. */
@@ -61,21 +61,17 @@ describe("members on probation", () => {
     assertEquals(tableOf(single), tableOf({ ...single, onProbation: false }));
   });
 
-  it("let a held replica catch up after a demotion", () => {
-    const { log, run } = deployed({ old: 1 });
-    const [{ partition }] = heldReplicasOf(log.state);
-    const { version: expectedVersion, inSync } = log.state.partitions[partition];
-    const others = inSync.map(({ member }) => member).filter((id) => id !== "old0~1");
-    const change = {
-      partition,
-      expectedVersion,
-      inSync: others,
-      lagging: ["old0~1"],
-      unreachable: true,
-    };
-    assert(log.do({ type: "assign", changes: [change], atMs: 0 }).done);
-    run();
-    assertEquals(on("old", log.state.partitions[partition]), 1);
+  it("may demote any replica but the last on an established member in service", () => {
+    const { log, end } = deployed({ old: 2, added: 1 });
+    const kept = () =>
+      log.state.members.filter(({ id }) => hasLastEstablishedReplica(log.state, 0, id)).map((
+        { name },
+      ) => name);
+    assertEquals(kept(), []);
+    log.do(end("old0"));
+    assertEquals(kept(), ["old1"]);
+    log.do(end("old1"));
+    assertEquals(kept(), []);
   });
 
   it("release the held replicas once they are established", () => {

@@ -55,13 +55,13 @@ async function surge(fleet: Fleet, old: readonly Slot[]): Promise<void> {
   await fleet.delete(release);
 }
 
-/** Before its crash, a new copy gets no responses from an old one, until a quarantine has dealt with that. */
+/** Before its crash, a new copy gets no responses from an old one. */
 function struggle(fleet: Fleet, fresh: Slot, old: Slot): Promise<void> {
   const { world } = fleet;
   world.report(`cuts ${fresh.name} from ${old.name}`);
   world.cut(fresh.addr, old.addr);
   world.cut(old.addr, fresh.addr);
-  return fleet.wait(30_000);
+  return fleet.wait(20_000 * world.random());
 }
 
 /** The established members replace the replicas that were only in memory, long before an eviction. */
