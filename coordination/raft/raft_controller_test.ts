@@ -89,11 +89,11 @@ describe("raftController", () => {
   });
 
   it("ends its term with its role, and not on another event", async () => {
-    const { controller, change } = await controlling();
+    const { controller, change, renew } = await controlling();
     change({});
     assertEquals(controller.active, true);
     change({ role: "follower" });
-    assertEquals(controller.active, false);
+    assertEquals([controller.active, await renew(5)], [false, "notController"]);
   });
 
   it("ends its term on a re-election, and begins the next only after that term's barrier", async () => {
