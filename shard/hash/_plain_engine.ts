@@ -17,15 +17,15 @@ const TAIL = STATE + 32;
 const LENGTH = STATE + 64;
 const HEX = STATE + 192;
 
-const P1 = new Word(0x9e3779b1, 0x85ebca87);
-const P2 = new Word(0xc2b2ae3d, 0x27d4eb4f);
-const P3 = new Word(0x165667b1, 0x9e3779f9);
-const P4 = new Word(0x85ebca77, 0xc2b2ae63);
-const P5 = new Word(0x27d4eb2f, 0x165667c5);
-const XORSHIFT = new Word(0x2545f491, 0x4f6cdd1d);
-const JUMP = new Word(0x27bb2ee6, 0x87b0b0fd);
-const ZERO = new Word();
-const ONE = new Word(0, 1);
+const P1 = /* @__PURE__ */ new Word(0x9e3779b1, 0x85ebca87);
+const P2 = /* @__PURE__ */ new Word(0xc2b2ae3d, 0x27d4eb4f);
+const P3 = /* @__PURE__ */ new Word(0x165667b1, 0x9e3779f9);
+const P4 = /* @__PURE__ */ new Word(0x85ebca77, 0xc2b2ae63);
+const P5 = /* @__PURE__ */ new Word(0x27d4eb2f, 0x165667c5);
+const XORSHIFT = /* @__PURE__ */ new Word(0x2545f491, 0x4f6cdd1d);
+const JUMP = /* @__PURE__ */ new Word(0x27bb2ee6, 0x87b0b0fd);
+const ZERO = /* @__PURE__ */ new Word();
+const ONE = /* @__PURE__ */ new Word(0, 1);
 /** Each lane's rotation in the final merge. */
 const ROTATIONS = [1, 7, 12, 18];
 

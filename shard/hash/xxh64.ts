@@ -38,7 +38,7 @@ class Xxh64Stream implements HashStream {
  * assertEquals(xxh64.hash(new Uint8Array()), 0xef46db3751d8e999n);
  * ```
  */
-export const xxh64: HashFamily = Object.freeze({
+export const xxh64: HashFamily = /* @__PURE__ */ Object.freeze({
   name: "xxh64",
   bits: 64,
   hash(bytes: Uint8Array): bigint {
