@@ -131,6 +131,17 @@ describe("adapters on a client or a function", NEEDS, () => {
     await runtimeOf(member).until(({ stores }) => stores?.some(({ evict }) => evict), "test");
   });
 
+  it("restore their policy in a rollback, after another member has changed it", async () => {
+    const runtime = runtimeOf(member), name = "rolled back", maxBytes = 1 << 20;
+    for (let deploys = 0; deploys < 2; deploys++) {
+      await using copy = await connect(member.self.addr);
+      await keyvStore(copy, { name, evict: "lru", maxBytes }).set("a", "1");
+      const isDeclared = ({ stores }) => stores?.some((one) => one.maxBytes === maxBytes);
+      await runtime.until(isDeclared, "test", AbortSignal.timeout(20_000));
+      await runtime.propose({ type: "configureStore", name, evict: true, maxBytes: 1 << 16 });
+    }
+  });
+
   it("count exactly in spite of a tolerance", async () => {
     const hits = rateLimitStore(client, { name: "api", tolerance: 0.5 });
     hits.init({ windowMs: 60_000, limit: 100 });

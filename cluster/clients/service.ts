@@ -5,6 +5,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { ChannelRelay, ClientStream } from "../../messaging/channel/engine/relay.ts";
 import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import {
   AWAIT_PENDING_WRITES,
@@ -14,6 +15,7 @@ import {
 } from "../../store/client/arguments.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
+import { forgetPolicy } from "../../store/client/policy.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
 import { storeOf } from "../../store/store.ts";
@@ -42,6 +44,8 @@ export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
   readonly hasSecret: boolean;
   readonly isClosing: () => boolean;
 }
+
+const MAX_DECLARED_POLICIES = 1_024;
 
 type RequestOf<Type> = ClientRequest & { readonly type: Type };
 
@@ -148,8 +152,10 @@ export class ClientService {
     const declared = this.#declaredPolicies.get(stream) ?? new Set<string>();
     const text = JSON.stringify([store, policy]);
     if (declared.has(text)) return;
+    forgetPolicy(this.#context, store);
     storeOf(store, policy, this.#host);
     this.#declaredPolicies.set(stream, declared.add(text));
+    trimOldest(declared, MAX_DECLARED_POLICIES);
   }
 
   #callStore({ store, method, args, awaitsPendingWrites }: RequestOf<"store">): Promise<unknown> {

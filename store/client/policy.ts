@@ -25,10 +25,7 @@ const RETRY_MS = 250;
  */
 export function declarePolicy(context: StoreContext, policy: Policy): void {
   const { name } = policy;
-  const declared = context.services.get(
-    STORE_POLICIES,
-    () => new Map<string, { text: string; done: Promise<void> }>(),
-  );
+  const declared = context.services.get(STORE_POLICIES, () => new Map());
   const text = JSON.stringify(policy);
   const previous = declared.get(name);
   if (previous?.text === text) return;
@@ -51,6 +48,12 @@ export function declarePolicy(context: StoreContext, policy: Policy): void {
     }
   };
   declared.set(name, { text, done: commit().catch(() => {}).then(release) }); // the member has closed
+}
+
+/** Makes the next declaration count even if it repeats the last, which another member may have replaced since. */
+export function forgetPolicy(context: StoreContext, name: string): void {
+  const previous = context.services.get(STORE_POLICIES, () => new Map()).get(name);
+  if (previous !== undefined) previous.text = "";
 }
 
 async function propose(context: StoreContext, command: ConfigureStore): Promise<boolean> {
