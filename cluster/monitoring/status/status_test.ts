@@ -91,7 +91,8 @@ describe("GET /status", () => {
     const { world, join, a, c } = await three();
     const runtime = engineInternalsOf(c, "test").running("test");
     const { state, view } = runtime;
-    Object.defineProperties(runtime, { state: { value: state }, view: { value: view } });
+    const stuck = (value) => ({ get: () => value, set() {} });
+    Object.defineProperties(runtime, { state: stuck(state), view: stuck(view) });
     await join("d");
     await world.advance(10_000);
     for (const asked of [a, c]) {
