@@ -46,6 +46,7 @@ const SLOW: readonly RegExp[] = [
 
 /** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */
 const LONG: readonly RegExp[] = [
+  /^adapters\/bullmq\/(backlog|standby)_test/, // BullMQ also needs permissions to load
   /^cluster\/(thread\/blocked|http\/api|monitoring\/metrics\/\w+|backup\/format)_test/,
   /^(cluster\/acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
   /^store\/(invalidation|operations|table\/table|wire\/methods)_test/,

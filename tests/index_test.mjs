@@ -4,7 +4,6 @@
 import { it } from "node:test";
 import "../adapters/better-auth_test.ts";
 import "../adapters/bullmq/api/channel_test.ts";
-import "../adapters/bullmq/backlog_test.ts";
 import "../adapters/bullmq/core/memory_test.ts";
 import "../adapters/bullmq/core/ordered_set_test.ts";
 import "../adapters/bullmq/core/partition_test.ts";
@@ -12,7 +11,6 @@ import "../adapters/bullmq/core/step_size_test.ts";
 import "../adapters/bullmq/engine/leader_test.ts";
 import "../adapters/bullmq/engine/lock_clock_test.ts";
 import "../adapters/bullmq/engine/waiters_test.ts";
-import "../adapters/bullmq/standby_test.ts";
 import "../adapters/nestjs-throttler_test.ts";
 import "../adapters/rate-limit/core/grants_test.ts";
 import "../adapters/rate-limit/core/local_counts_test.ts";
@@ -431,10 +429,12 @@ import "../transport/websocket/tls_test.ts";
 for (
   const file of [
     "adapters/bullmq/api/link_test.ts",
+    "adapters/bullmq/backlog_test.ts",
     "adapters/bullmq/bounds_test.ts",
     "adapters/bullmq/copy_test.ts",
     "adapters/bullmq/monitoring_test.ts",
     "adapters/bullmq/parity_test.ts",
+    "adapters/bullmq/standby_test.ts",
     "adapters/bullmq_test.ts",
     "adapters/calls_test.ts",
     "adapters/express-session_test.ts",
