@@ -103,6 +103,9 @@ const LEVELS = {
   unrecoverableErrors: 5,
   /** The operation `count`, with which rate limiters send the requests that they counted locally. */
   windowCounts: 5,
+
+  /** One request lists or clears a prefix in all partitions that a member leads. */
+  memberPrefixRequests: 6,
 } as const;
 
 /** The name of a feature. */
