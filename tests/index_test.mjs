@@ -379,6 +379,7 @@ import "../tasks/failures/bullmq/checks_test.ts";
 import "../tasks/network/checkers_test.ts";
 import "../tasks/network/recovery_test.ts";
 import "../tasks/network/schedule_test.ts";
+import "../tasks/package/licences_test.ts";
 import "../tasks/purity_test.ts";
 import "../tasks/test_index_test.ts";
 import "../tests/abortable_test.ts";

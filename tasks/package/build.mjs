@@ -5,13 +5,14 @@
  *
  * @module
  */
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join, parse } from "node:path";
 import { rolldown } from "rolldown";
 import { planChunks } from "./chunks.mjs";
 import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
-import { bin, exports, externals } from "./manifest.mjs";
+import { bundledPackages, licences } from "./licences.mjs";
+import { bin, bundled, exports, externals } from "./manifest.mjs";
 import { reduceImports } from "./reduce_imports.mjs";
 
 const entries = Object.values(exports).map(({ source }) => source.slice(2));
@@ -90,20 +91,6 @@ function ascii(code) {
   return code.replace(/[\u0080-\uffff]/g, escape);
 }
 
-/** Collects the licences of the bundled dependencies. */
-async function licences(moduleIds) {
-  const folders = new Set(
-    moduleIds.map((id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+\//.exec(id)?.[0]),
-  );
-  folders.delete(undefined);
-  const texts = [...folders].sort().map(async (folder) => {
-    const { name, version } = JSON.parse(await readFile(`${folder}package.json`, "utf8"));
-    const file = (await readdir(folder)).find((file) => /^licen[cs]e/i.test(file));
-    return `${name} ${version}\n\n${await readFile(folder + file, "utf8")}`;
-  });
-  return (await Promise.all(texts)).join(`\n${"-".repeat(80)}\n\n`);
-}
-
 /** The shortest ignore list that excludes everything but `kept`. */
 async function ignored(kept, folder = "") {
   const lines = [];
@@ -120,7 +107,14 @@ await rm(`${root}dist`, { recursive: true, force: true });
 const groups = await chunkGroups();
 const chunks = await modules("esm", "dist", groups);
 for (const [path, code] of reduceImports(chunks)) await write(`dist/${path}`, ascii(code));
-await write("dist/LICENSES.txt", await licences(chunks.flatMap(({ moduleIds }) => moduleIds)));
+const packages = bundledPackages(chunks.flatMap(({ moduleIds }) => moduleIds), root);
+const names = [...packages.keys()].sort().join();
+if (names !== bundled.toSorted().join()) {
+  throw new Error(
+    `Cannot build as the bundled packages must be ${bundled}: current value is ${names}`,
+  );
+}
+await write("dist/LICENSES.txt", await licences(packages.values()));
 // For Jest, for TypeScript that emits CommonJS, and for Node before it could require() a module.
 await modules("cjs", "dist/cjs", groups);
 await write("dist/cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');

@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { root } from "./imports.mjs";
 
 /** Small dependencies that every program loads. They use less memory when bundled. */
-const bundled = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
+export const bundled = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
 
 const manifest = JSON.parse(await readFile(`${root}package.json`, "utf8"));
 

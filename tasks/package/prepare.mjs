@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, execSync } from "node:child_process";
 import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -20,7 +20,8 @@ async function fetchBundler() {
   try {
     await writeFile(`${folder}/package.json`, JSON.stringify({ dependencies: { rolldown } }));
     const client = process.env.npm_config_user_agent?.startsWith("bun") ? "bun" : "npm";
-    execFileSync(client, ["install", "--ignore-scripts"], { cwd: folder, stdio: "inherit" });
+    // On Windows, npm needs a shell.
+    execSync(`${client} install --ignore-scripts`, { cwd: folder, stdio: "inherit" });
     await rename(`${folder}/node_modules`, `${here}node_modules`);
   } finally {
     await rm(folder, { recursive: true });
@@ -44,7 +45,8 @@ try {
   await fetchBundler();
   fetched = true;
 }
-await import("./build.mjs");
+// Windows cannot delete the bundler's binary while a process has it loaded.
+execFileSync(process.execPath, [`${here}build.mjs`], { stdio: "inherit" });
 if (fetched) await rm(`${here}node_modules`, { recursive: true });
 // Bun installs all of a git repository, and would follow these paths from the `bin` to the sources.
 if (/[\\/]node_modules[\\/]/.test(here)) await rm(`${here}../../jsconfig.json`, { force: true });

@@ -232,7 +232,10 @@ export class Program implements AsyncDisposable {
   signal(signal: NodeJS.Signals): void {
     try {
       // Deno's child.kill() works only once, closes the input and hides the exit code.
-      if (this.#options.detached && open.has(this)) process.kill(-this.pid, signal);
+      if (process.platform === "win32") {
+        // Windows has no process groups, and can only terminate another process.
+        if (this.running) process.kill(this.pid, "SIGKILL");
+      } else if (this.#options.detached && open.has(this)) process.kill(-this.pid, signal);
       else if (this.running) process.kill(this.pid, signal);
     } catch {
       // It has just exited.
