@@ -106,6 +106,8 @@ const LEVELS = {
 
   /** One request lists or clears a prefix in all partitions that a member leads. */
   memberPrefixRequests: 6,
+  /** A write's first attempt is marked, and need not be logged if it changes nothing. */
+  unloggedAttempts: 6,
 } as const;
 
 /** The name of a feature. */

@@ -184,6 +184,8 @@ export class StoreClient {
     if (call.isFinished || operation !== call.operation || (number !== call.attempts && !isDone)) {
       return;
     }
+    // The retry may still take effect, so only its result ends the call.
+    if (isDone && result.isUnlogged && number !== call.attempts) return;
     if (result.type === "refused") this.#refused(call, result.reason);
     else this.#served(call, result);
   }
@@ -236,6 +238,8 @@ export class StoreClient {
       : operation.type !== "get";
     if (isOrdered && hasFeature(this.#data, "callOrder")) operation.stamp = this.#stampOf(call);
     operation.request = call.request;
+    operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined &&
+      hasFeature(this.#data, "unloggedAttempts");
     this.#data.route(call.partition, operation, new Attempt(this, call));
   }
 

@@ -29,6 +29,8 @@ export interface Outcome {
   readonly writes: readonly Write[];
   /** JSON, or as in `Change`. */
   readonly result: string | null | undefined;
+  /** If there are no writes, a first attempt is answered like a read, without a change. */
+  readonly mayGoUnlogged?: boolean;
 }
 
 /**
@@ -75,6 +77,8 @@ function evaluateClear(tail: LogTail, operation: Operation, now: Now): Outcome {
   return {
     writes: isFirstPage ? [...writes, ...revokeAll(tail, operation.key)] : writes,
     result: JSON.stringify([writes.length, cursor]),
+    // An uncommitted deletion may still be lost.
+    mayGoUnlogged: writes.length === 0 && tail.pendingKeys(operation.key).length === 0,
   };
 }
 

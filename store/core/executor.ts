@@ -1,5 +1,6 @@
 import { bytesOfChange, type Change, fitsMessage, type RequestId, resultOf } from "./change.ts";
 import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
+import { isNamed } from "./deduplication.ts";
 import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
 import { CLAIMS, namespaceOf } from "./keys.ts";
@@ -12,6 +13,7 @@ import {
   REFUSED,
   type Refused,
   type Result,
+  unlogged,
   type Value,
 } from "./operation.ts";
 import { NEEDS_BUDGET, type Procedure } from "./procedure.ts";
@@ -252,7 +254,15 @@ export class Executor<Caller> {
       procedure.refused?.(operation);
       return this.#respond(caller, refusal, 0);
     }
-    const { writes, result = null } = this.#evaluate(procedure, operation, now, full !== undefined);
+    const outcome = this.#evaluate(procedure, operation, now, full !== undefined);
+    const { writes, result = null } = outcome;
+    if (goesUnlogged(operation, outcome)) {
+      return this.#respondUnlogged(
+        caller,
+        this.#responseTo(operation, result),
+        this.#lastCallIndex,
+      );
+    }
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
     this.#lastCallIndex = position;
     if (stamp !== undefined) this.#order.markAppended(stamp);
@@ -300,6 +310,7 @@ export class Executor<Caller> {
       return this.#refuseUntilReady(caller);
     }
     const outcome = evaluate(this.#tail, operation, now);
+    if (goesUnlogged(operation, outcome)) return this.#respondUnlogged(caller, outcome.result, 0);
     const change = this.append(outcome, operation.request, now);
     if ("reason" in change) return this.#respond(caller, change, 0);
     if (operation.stamp !== undefined) this.#order.markAppended(operation.stamp);
@@ -309,7 +320,30 @@ export class Executor<Caller> {
     } else this.#respond(caller, done(outcome.result, position, epoch), position);
   }
 
+  /**
+   * The write does not count as appended: one that is pipelined behind it must wait for this
+   * response, or a retry could take effect after it.
+   */
+  #respondUnlogged(caller: Caller, result: Outcome["result"], revealedIndex: number): void {
+    const { log } = this.#tail.replica;
+    const index = Math.max(revealedIndex, this.#readyIndex, log.commitIndex);
+    this.#respondToRead(
+      caller,
+      unlogged(result, index, log.epochAt(index)),
+      this.#uncommitted(index),
+    );
+  }
+
   #enqueue(key: string, input: ClientRequest<Caller>): void {
     if (!this.queues.enqueue(key, input)) this.#respond(input.caller, REFUSED.busy, 0);
   }
+}
+
+/**
+ * An unlogged write leaves no record for deduplication. So a retry is always logged, or a delayed
+ * first attempt could take effect after the call has ended. A later call can repeat a named request.
+ */
+function goesUnlogged({ isFirstAttempt, request }: Operation, outcome: Outcome): boolean {
+  if (outcome.mayGoUnlogged !== true || outcome.writes.length > 0) return false;
+  return isFirstAttempt && !isNamed(request![0]);
 }

@@ -75,6 +75,8 @@ export interface Operation {
   request: RequestId | undefined;
   /** The client sets it before each attempt of an ordered write. */
   stamp: OrderStamp | undefined;
+  /** Whether this write has not been sent before. The client sets it from protocol 6 on. */
+  isFirstAttempt: boolean;
 }
 
 /** Whether an operation only reads. */
@@ -91,7 +93,17 @@ export function operation(
   ttlMs: number = 0,
   leaderOnly: boolean = false,
 ): Operation {
-  return { type, key, text, argument, ttlMs, leaderOnly, request: undefined, stamp: undefined };
+  return {
+    type,
+    key,
+    text,
+    argument,
+    ttlMs,
+    leaderOnly,
+    request: undefined,
+    stamp: undefined,
+    isFirstAttempt: false,
+  };
 }
 
 /** The state of a key. In response to `swap`: another write came first. */
@@ -108,6 +120,8 @@ export interface Done extends Mark {
   readonly type: "done";
   /** `undefined`: the value of the operation was written. */
   readonly result: string | null | undefined;
+  /** The write changed nothing and left no record, so this result says nothing about a retry. */
+  readonly isUnlogged?: true;
 }
 
 /** The result of `scan`. */
@@ -166,4 +180,9 @@ export function valueOfRead({ result }: Done): Value {
 /** Creates a {@link Done}. */
 export function done(result: Done["result"], position: number = 0, epoch: number = 0): Done {
   return { type: "done", result, position, epoch };
+}
+
+/** Creates the {@link Done} of a write that was not logged. */
+export function unlogged(result: Done["result"], position: number = 0, epoch: number = 0): Done {
+  return { type: "done", result, position, epoch, isUnlogged: true };
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
 import { namespaceOf } from "../core/keys.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
@@ -14,6 +15,7 @@ import {
   type Operation,
   REFUSED,
   type Result,
+  unlogged,
 } from "../core/operation.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { PeerHandlers } from "../wire/peers.ts";
@@ -36,12 +38,13 @@ export type RouterHost = Pick<
   | "replicas"
 >;
 
+const NOTHING_CLEARED = JSON.stringify([0, END_CURSOR]);
+
 /** What a partition without data responds. Other operations first commit that it has data. */
 const EMPTY_RESULTS: Partial<Record<Operation["type"], Result>> = {
   get: ABSENT,
   query: done(null),
   scan: { type: "page", entries: [], cursor: END_CURSOR },
-  clear: done(JSON.stringify([0, END_CURSOR])),
 };
 
 /** See the module. */
@@ -120,12 +123,20 @@ export class Router {
     if (epoch === undefined || this.#host.hasData(partition)) {
       return reply.resolve(REFUSED.notLeader);
     }
-    const result = EMPTY_RESULTS[operation.type];
+    const result = this.#emptyResultOf(operation);
     if (result !== undefined) return reply.resolve(result);
     this.#host.proposals.markStored(partition, epoch).then(() => {
       if (this.#leaders.has(partition)) this.#execute(partition, operation, reply);
       else reply.resolve(REFUSED.notLeader);
     }).catch(this.#host.context.fail);
+  }
+
+  /** The retry of a `clear` must be logged here too, once senders mark their first attempts. */
+  #emptyResultOf({ type, isFirstAttempt }: Operation): Result | undefined {
+    if (type !== "clear") return EMPTY_RESULTS[type];
+    if (isFirstAttempt) return unlogged(NOTHING_CLEARED);
+    const marksAttempts = hasFeature(this.#host.assignments.state, "unloggedAttempts");
+    return marksAttempts ? undefined : done(NOTHING_CLEARED);
   }
 
   #replicate(partition: number, request: ReplicaRequest, reply: Callback<ReplicaResponse>): void {

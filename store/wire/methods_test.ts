@@ -100,6 +100,7 @@ const CODECS = {
         argument: fc.integer(),
         ttlMs: nat,
         leaderOnly: flag,
+        isFirstAttempt: flag,
         request,
         stamp: optional(
           record("", {
@@ -117,6 +118,7 @@ const CODECS = {
     EXECUTE.response,
     fc.oneof(
       record("done", { result: optional(fc.option(text)), position: nat, epoch: nat }),
+      record("done", { result: text, position: nat, epoch: nat, isUnlogged: fc.constant(true) }),
       record("value", {
         text: fc.option(text),
         position: nat,

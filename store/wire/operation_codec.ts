@@ -10,11 +10,12 @@ import {
   REFUSALS,
   REFUSED,
   type Result,
+  unlogged,
 } from "../core/operation.ts";
 
 /** The flags of a header. The six bits between them hold the code of the operation. */
-const LEADER_ONLY = 1, HAS_NUMBERS = 2, HAS_STAMP = 256;
-const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3;
+const LEADER_ONLY = 1, HAS_NUMBERS = 2, HAS_STAMP = 256, FIRST_ATTEMPT = 512;
+const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3, UNLOGGED = 127;
 
 export const requestIdCodec: Codec<RequestId | undefined> = {
   write(writer, request) {
@@ -53,11 +54,12 @@ const stampCodec: Codec<OrderStamp> = {
 
 export const operationCodec: Codec<Operation | undefined> = {
   write(writer, sent) {
-    const { type, key, text, argument, ttlMs, leaderOnly, request, stamp } = sent!;
+    const { type, key, text, argument, ttlMs, leaderOnly, request, stamp, isFirstAttempt } = sent!;
     const hasNumbers = argument !== 0 || ttlMs !== 0;
     writer.uint(
       OPERATIONS.indexOf(type) << 2 | (hasNumbers ? HAS_NUMBERS : 0) |
-        (leaderOnly ? LEADER_ONLY : 0) | (stamp === undefined ? 0 : HAS_STAMP),
+        (leaderOnly ? LEADER_ONLY : 0) | (stamp === undefined ? 0 : HAS_STAMP) |
+        (isFirstAttempt ? FIRST_ATTEMPT : 0),
     );
     requestIdCodec.write(writer, request);
     if (stamp !== undefined) stampCodec.write(writer, stamp);
@@ -71,7 +73,7 @@ export const operationCodec: Codec<Operation | undefined> = {
     const header = reader.uint();
     const request = requestIdCodec.read(reader);
     const stamp = header & HAS_STAMP ? stampCodec.read(reader) : undefined;
-    const type = OPERATIONS[(header & ~HAS_STAMP) >> 2];
+    const type = OPERATIONS[(header & ~(HAS_STAMP | FIRST_ATTEMPT)) >> 2];
     if (type === undefined) return undefined;
     const key = reader.string();
     const text = reader.optionalString() ?? null;
@@ -80,6 +82,7 @@ export const operationCodec: Codec<Operation | undefined> = {
     const read = operation(type, key, text, argument, ttlMs, (header & LEADER_ONLY) !== 0);
     read.request = request;
     read.stamp = stamp;
+    read.isFirstAttempt = (header & FIRST_ATTEMPT) !== 0;
     return read;
   },
 };
@@ -88,7 +91,7 @@ export const resultCodec: Codec<Result> = {
   write(writer, result) {
     switch (result.type) {
       case "done":
-        writer.uint(DONE);
+        writer.uint(result.isUnlogged ? UNLOGGED : DONE);
         writer.string(result.result);
         writer.uint(result.position);
         return writer.float(result.epoch);
@@ -109,6 +112,7 @@ export const resultCodec: Codec<Result> = {
   read(reader) {
     const tag = reader.uint();
     if (tag === DONE) return done(reader.optionalString(), reader.uint(), reader.float());
+    if (tag === UNLOGGED) return unlogged(reader.optionalString(), reader.uint(), reader.float());
     if (tag === VALUE) {
       const text = reader.optionalString() ?? null;
       return { type: "value", text, position: reader.uint(), expiresAtMs: reader.float() };
