@@ -4,7 +4,7 @@
  * @module
  */
 import type { GossipCounter, GossipStats } from "../gossip/strategy.ts";
-import { Durations } from "../kit/pure/durations.ts";
+import { Durations, roundBoundsMs } from "../kit/pure/durations.ts";
 import type { Peer, PeerState } from "../shard/peer.ts";
 import { type GossipEvent, registerCounts } from "./_counts.ts";
 import { FAILED_READS, FailedReads, failedReadsOf, type ReadFailed } from "./_failed_reads.ts";
@@ -235,12 +235,12 @@ export function nodeMetrics(options: NodeMetricsOptions): NodeMetrics {
   const propagated = timing(
     "cluster_gossip_propagation_seconds",
     "Time from a local state change to its last retransmission",
-    [50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000],
+    roundBoundsMs(50, 60_000),
   );
   const lagged = timing(
     "cluster_event_loop_lag_seconds",
     "Event loop lag, measured as the lateness of a timer",
-    [1, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000],
+    roundBoundsMs(1, 30_000),
   );
 
   const unregister = own.registerIn(registry, `node ${options.name}`);

@@ -5,12 +5,12 @@
  * @module
  */
 import { ClusterError } from "../coordination/errors.ts";
-import { Durations } from "../kit/pure/durations.ts";
+import { Durations, roundBoundsMs } from "../kit/pure/durations.ts";
 import { NamedCounters } from "../kit/pure/named_counters.ts";
 import { isGrouped } from "./core/keys.ts";
 
 /** From 0.1 ms to the timeout of a call. */
-const BOUNDS_MS = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 100, 250, 1_000, 5_000, 30_000];
+const BOUNDS_MS = /* @__PURE__ */ roundBoundsMs(0.1, 30_000);
 /** A prime, so that a loop over keys or methods is not always timed at the same step. */
 const SAMPLE_EVERY_CALLS = 17;
 /** Calls that are further apart are all timed. */

@@ -30,7 +30,11 @@ function promtool(args: string[], content: object) {
 /** What a healthy cluster of two shows: the lines of `/metrics`. */
 async function scraped() {
   const coordination = memory();
-  await using a = await Cluster.join({ name: "a", coordination });
+  await using a = await Cluster.join({
+    name: "a",
+    coordination,
+    hooks: { partitionAssigned() {} },
+  });
   await using b = await Cluster.join({ name: "b", coordination });
   const store = a.store("carts", { maxBytes: 1_000_000 });
   await store.set("key", 1);
@@ -77,6 +81,30 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ClusterQueueWithoutWorkers: ['queue_oldest_ready_age_seconds{queue="typo"}', "0+60x20"],
 };
 
+/** The bounds that release 0.5.0 had in the histograms that now have more. */
+const RELEASED_BOUNDS = {
+  store_call_duration_seconds:
+    "0.0001 0.00025 0.0005 0.001 0.0025 0.005 0.01 0.025 0.1 0.25 1 5 30",
+  lock_wait_duration_seconds: "0.001 0.005 0.025 0.1 0.5 1 5 30 60 300",
+  queue_attempt_duration_seconds: "0.001 0.005 0.025 0.1 0.5 1 5 30 60 300",
+  hook_duration_seconds: "0.001 0.01 0.05 0.1 0.5 1 5 10 60 300 600 3600",
+  rebalance_duration_seconds: "0.001 0.01 0.05 0.1 0.5 1 5 10 60 300 600 3600",
+};
+
+describe("a cluster's histograms", () => {
+  it("keep their released bounds, and have no bucket wider than a factor of 2.5", async () => {
+    const buckets = (await scraped()).matchAll(/^clusterkit_(\w+)_bucket\{le="([\d.]+)"/gm);
+    const byName = Map.groupBy(buckets, ([, name]) => name);
+    const boundsOf = (name) => [...new Set(byName.get(name)?.map(([, , le]) => le))];
+    for (const [name, released] of Object.entries(RELEASED_BOUNDS)) {
+      assertEquals(released.split(" ").filter((le) => !boundsOf(name).includes(le)), [], name);
+    }
+    for (const name of byName.keys()) {
+      assertEquals(boundsOf(name).filter((le, i, all) => le > 2.5 * all[i - 1]), [], name);
+    }
+  });
+});
+
 describe("alert rules and dashboards", { skip }, () => {
   it("are what promtool takes", () => {
     const queries = ["cluster", "node"]
@@ -96,6 +124,35 @@ describe("alert rules and dashboards", { skip }, () => {
     for (const name of used) {
       assert(new RegExp(`${name.replace(/_bucket$/, "")}\\b`).test(known), name);
     }
+  });
+
+  it("take quantiles from the buckets that all members have, during an upgrade and after it", () => {
+    const queries = JSON.parse(text("monitoring/cluster-dashboard.json")).panels
+      .map(({ targets }) => targets[0].expr.replaceAll("$__rate_interval", "5m"))
+      .filter((expr) =>
+        Object.keys(RELEASED_BOUNDS).some((name) => expr.includes(`${name}_bucket`))
+      );
+    assertEquals(queries.length, 4);
+    // Of 200 calls, 4 take 7.8 s.
+    const old = { 5: 196, 30: 200, "+Inf": 200 };
+    const current = { ...old, 10: 200, 20: 200 };
+    const tests = queries.flatMap((expr) =>
+      [[[old, current], 17_500], [[current, current], 7_500]].map(([members, value]) => ({
+        interval: "1m",
+        input_series: members.flatMap((buckets, i) =>
+          Object.entries(buckets).map(([le, count]) => ({
+            series: `${expr.match(/\w+_bucket/)}{job="$job",instance="${i}",le="${le}"}`,
+            values: `0+${count}x10`,
+          }))
+        ),
+        promql_expr_test: [{
+          expr: `round(1000 * ${expr})`,
+          eval_time: "10m",
+          exp_samples: [{ labels: "{}", value }],
+        }],
+      }))
+    );
+    promtool(["test", "rules"], { tests });
   });
 
   it("have an entry in the runbook", () => {

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { Durations } from "../../kit/pure/durations.ts";
+import { Durations, roundBoundsMs } from "../../kit/pure/durations.ts";
 import type { HookArgument, MemberHooks } from "../hook_calls.ts";
 import type { ClusterEvent } from "../monitoring/event_map.ts";
 
 /** From 1 ms to an hour. */
-const BOUNDS_MS = [1, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 600_000, 3_600_000];
+const BOUNDS_MS = /* @__PURE__ */ roundBoundsMs(1, 3_600_000);
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"] as const;
 
 /** The outcome of a forwarded request. */

@@ -6,13 +6,13 @@
  */
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Clock } from "../../kit/clock.ts";
-import { Durations } from "../../kit/pure/durations.ts";
+import { Durations, roundBoundsMs } from "../../kit/pure/durations.ts";
 import type { JobProgress } from "../core/runs.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 
 const JOB_METRICS: ServiceKey<JobMetrics> = { name: "job metrics" };
 
-const WAIT_BOUNDS_MS = [1, 5, 25, 100, 500, 1_000, 5_000, 30_000, 60_000, 300_000];
+const WAIT_BOUNDS_MS = /* @__PURE__ */ roundBoundsMs(1, 300_000);
 
 /** The member's one instance. */
 export function jobMetricsOf(context: MemberContext): JobMetrics {

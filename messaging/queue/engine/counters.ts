@@ -4,12 +4,12 @@
  * @module
  */
 import type { MemberContext } from "../../../coordination/member_context.ts";
-import { Durations } from "../../../kit/pure/durations.ts";
+import { Durations, roundBoundsMs } from "../../../kit/pure/durations.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import { CallStats } from "../../../store/stats.ts";
 import { COUNTERS_SERVICE } from "./method.ts";
 
-const BOUNDS_MS = [1, 5, 25, 100, 500, 1_000, 5_000, 30_000, 60_000, 300_000];
+const BOUNDS_MS = /* @__PURE__ */ roundBoundsMs(1, 300_000);
 
 /** The counters of one queue. */
 export class QueueCounters {
