@@ -352,6 +352,7 @@ import "../store/core/tests/replicator_test.ts";
 import "../store/core/tests/reserve_test.ts";
 import "../store/core/tests/sequence_set_test.ts";
 import "../store/core/tests/snapshot_test.ts";
+import "../store/core/tests/write_delay_test.ts";
 import "../store/core/tests/write_order_test.ts";
 import "../store/full_disk_test.ts";
 import "../store/limits_test.ts";
@@ -362,6 +363,7 @@ import "../store/server/drain_test.ts";
 import "../store/server/expiry_clock_test.ts";
 import "../store/server/follower_test.ts";
 import "../store/server/leaving_test.ts";
+import "../store/server/nearby_join_test.ts";
 import "../store/server/proposals_test.ts";
 import "../store/server/replicas_test.ts";
 import "../store/server/replication_rounds_test.ts";
@@ -489,6 +491,7 @@ for (
     "cluster/http/api_test.ts",
     "cluster/http/forward_test.ts",
     "cluster/monitoring/inventory/inventory_test.ts",
+    "cluster/monitoring/inventory/traffic_test.ts",
     "cluster/monitoring/metrics/cluster_metrics_test.ts",
     "cluster/monitoring/metrics/data_metrics_test.ts",
     "cluster/monitoring/status/status_test.ts",

@@ -13,6 +13,7 @@ import { levelOf } from "../../coordination/protocol.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
 import type { Operation, Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
+import { WriteDelay } from "../core/write_delay.ts";
 import { ALL_DATA, MemoryBudget } from "../memory/budget.ts";
 import { Evictor } from "../memory/evictor.ts";
 import type { PartitionData } from "../partition_data.ts";
@@ -66,6 +67,7 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly transfers: Set<Transfer> = new Set();
   readonly transferLinks: TransferLinks;
   readonly transferShare: TransferShare;
+  readonly writeDelay: WriteDelay = new WriteDelay();
   readonly database: Database | undefined;
   readonly epochOf: LeaderHost["epochOf"];
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */

@@ -16,6 +16,7 @@ import {
 } from "../core/messages.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
+import type { WriteDelay } from "../core/write_delay.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { PartitionLimits } from "../memory/partition_limits.ts";
 import type { PartitionData, Refusal } from "../partition_data.ts";
@@ -47,6 +48,7 @@ export interface LeaderHost {
   readonly transfers: Set<Transfer>;
   readonly transferLinks: TransferLinks;
   readonly transferShare: TransferShare;
+  readonly writeDelay: WriteDelay;
   readonly peers: Peers;
   readonly revocations: Revocations;
   readonly rounds: ReplicationRounds;
@@ -73,6 +75,9 @@ export class PartitionLeader implements PartitionData {
   #addresses: ReadonlyMap<ReplicaId, string | undefined> = new Map();
   #isFlushDue = false;
   #isHeld = false;
+  /** The change whose commit is being timed, or 0. */
+  #timedIndex = 0;
+  #timedSinceMs = 0;
 
   constructor(host: LeaderHost, partition: number, local: LocalReplica) {
     const { context, assignments, budget } = host;
@@ -203,12 +208,25 @@ export class PartitionLeader implements PartitionData {
       this.trimLog();
       this.#host.dataChanged();
     }
+    this.#timeCommits(now.monotonicMs);
     for (const effect of effects) this.#perform(effect);
     if (core.deadline < Infinity) this.#host.scheduleTick();
     if (core.hasBatch && !core.isClosed) this.#host.batches.add(this);
     if (this.#isFlushDue || !core.needsFlush) return;
     this.#isFlushDue = true;
     this.#host.rounds.add(this);
+  }
+
+  /** Times one change at a time, which costs the others nothing. */
+  #timeCommits(nowMs: number): void {
+    const { commitIndex, lastIndex } = this.replica.log;
+    if (commitIndex < this.#timedIndex) return;
+    if (this.#timedIndex > 0) {
+      const { writeDelay, transfers } = this.#host;
+      writeDelay.committed(nowMs - this.#timedSinceMs, transfers.size > 0, nowMs);
+    }
+    this.#timedIndex = lastIndex > commitIndex && this.core.isReady ? lastIndex : 0;
+    this.#timedSinceMs = nowMs;
   }
 
   /** Replication needs neither the lease nor the wall clock, which are costly to read. */
@@ -285,7 +303,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   async #transfer(start: SnapshotStart): Promise<void> {
-    const { context: { clock, logger }, transfers, transferLinks } = this.#host;
+    const { context: { clock, logger }, transfers, transferLinks, writeDelay } = this.#host;
     const [partition, to] = [this.#partition, nameOf(start.to)];
     const transfer = {
       partition,
@@ -311,7 +329,7 @@ export class PartitionLeader implements PartitionData {
       transfer.entries += request.entries.length;
       for (const [key, text] of request.entries) transfer.bytes += key.length + text.length;
     };
-    const shouldThrottle = () => {
+    const mayThrottle = () => {
       const { inSync, down, minInSync } = this.core.replicator.assignment;
       const { isBusy, transferShare, assignments } = this.#host;
       const { minReplicas = 1 } = assignments.leaderOf(partition) ?? {};
@@ -324,7 +342,8 @@ export class PartitionLeader implements PartitionData {
       if (addr === undefined) throw new Error("the assignment has changed");
       await transferLinks.use(
         addr,
-        (link) => transferSnapshot(this.replica, start, { clock, link, shouldThrottle, send }),
+        (link) =>
+          transferSnapshot(this.replica, start, { clock, link, writeDelay, mayThrottle, send }),
       );
     } catch (error) {
       this.step({ type: "transferred", start, outcome: "failed" });

@@ -3,14 +3,16 @@ import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { SnapshotChunk, SnapshotStart } from "../core/messages.ts";
 import type { Replica } from "../core/replica.ts";
 import { chunksOf } from "../core/snapshot.ts";
+import type { WriteDelay } from "../core/write_delay.ts";
 import type { TransferLink } from "./transfer_links.ts";
 
 /** Options of {@link transferSnapshot}. */
 export interface SnapshotTransferOptions {
   readonly clock: Clock;
   readonly link: TransferLink;
+  readonly writeDelay: WriteDelay;
   /** Whether clients are writing while nothing waits for this replica. */
-  readonly shouldThrottle: () => boolean;
+  readonly mayThrottle: () => boolean;
   readonly send: (request: SnapshotStart | SnapshotChunk) => Promise<void>;
 }
 
@@ -30,10 +32,13 @@ const OVERHEAD_BYTES = 16;
 export async function transferSnapshot(
   replica: Replica,
   start: SnapshotStart,
-  { clock, link, shouldThrottle, send }: SnapshotTransferOptions,
+  { clock, link, writeDelay, mayThrottle, send }: SnapshotTransferOptions,
 ): Promise<void> {
   const { to, snapshot } = start;
   const { window } = link;
+  // A distant link's queue also delays the writes of other members, which this one cannot time.
+  const shouldThrottle = () =>
+    mayThrottle() && (!link.isNearby || writeDelay.isExcessive(clock.now()));
   const startMs = clock.now();
   link.ping(shouldThrottle());
   await send(start);

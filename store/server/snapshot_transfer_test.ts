@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 import { newReplica } from "../core/_harness.ts";
+import { WriteDelay } from "../core/write_delay.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
 import { TransferLinks } from "./transfer_links.ts";
 
@@ -17,7 +18,8 @@ async function transfer({
   bytes = 24e6,
   entryBytes = 16_000,
   peers = "b",
-  isThrottled = true,
+  mayThrottle = true,
+  commitMs = 1,
   isFair = false,
   hasPing = true,
   pingWaitsMs = [0],
@@ -40,6 +42,7 @@ async function transfer({
   };
   let [busyUntilMs, inFlightBytes, inFlight, idleMs] = [0, 0, 0, Infinity];
   const queueMs = () => Math.max(0, busyUntilMs - clock.now());
+  const writeDelay = new WriteDelay();
   let pings = 0;
   const waitMs = () => pingWaitsMs[pings++ % pingWaitsMs.length];
   const links = new TransferLinks(
@@ -47,6 +50,7 @@ async function transfer({
     () => hasPing ? pause(clock, roundTripMs + waitMs() + (isFair ? 0 : queueMs())) : undefined,
   );
   const send = async ({ type, index, entries }) => {
+    writeDelay.committed(commitMs, true, clock.now());
     if (type === "snapshot") return await pause(clock, roundTripMs + diskMs);
     const size = entries.length * entryBytes;
     if (inFlight === 0 && clock.now() > idleMs) seen.pauses++;
@@ -65,7 +69,13 @@ async function transfer({
     links.use(
       to,
       (link) =>
-        transferSnapshot(replica, start, { clock, link, send, shouldThrottle: () => isThrottled }),
+        transferSnapshot(replica, start, {
+          clock,
+          link,
+          send,
+          writeDelay,
+          mayThrottle: () => mayThrottle,
+        }),
     )
       .catch(({ message }) => seen.errors.push([message, inFlight]))
       .then(() => seen.endsMs.push(clock.now()));
@@ -79,22 +89,29 @@ async function transfer({
 }
 
 describe("a snapshot transfer", () => {
-  for (const isThrottled of [true, false]) {
-    it(
-      isThrottled
-        ? "pauses between small chunks while it is throttled"
-        : "sends large chunks without a pause",
-      async () => {
-        const { chunks, pauses } = await transfer({
-          roundTripMs: 1,
-          bytes: 4e5,
-          entryBytes: 4_000,
-          isThrottled,
-        });
-        assertEquals([chunks > 2, pauses], [isThrottled, isThrottled ? chunks - 1 : 0]);
-      },
-    );
+  const nearby = [
+    ["pauses between small chunks while it delays writes", { commitMs: 40 }, true],
+    ["sends large chunks without a pause while writes are fast", {}, false],
+    ["ignores slow writes that wait for it", { commitMs: 40, mayThrottle: false }, false],
+    ["yields to fast writes too if the distance is unknown", { hasPing: false }, true],
+  ];
+  for (const [name, options, yields] of nearby) {
+    it(name, async () => {
+      const { chunks, pauses } = await transfer({
+        roundTripMs: 1,
+        bytes: 4e5,
+        entryBytes: 4_000,
+        ...options,
+      });
+      assertEquals([chunks > 2, pauses], [yields, yields ? chunks - 1 : 0]);
+    });
   }
+
+  it("yields to fast and slow writes alike on a distant link", async () => {
+    const fast = await transfer({});
+    assertEquals(fast, await transfer({ commitMs: 200 }));
+    assert(fast.maxQueueMs < (await transfer({ mayThrottle: false })).maxQueueMs);
+  });
 
   const cases = [
     ["sends one chunk at a time to a nearby peer with a slow disk", {
@@ -119,7 +136,7 @@ describe("a snapshot transfer", () => {
     ],
     [
       "fills a distant link while nothing writes",
-      { isThrottled: false },
+      { mayThrottle: false },
       (seen) => seen.used > 0.7,
     ],
     [

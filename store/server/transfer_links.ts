@@ -34,6 +34,11 @@ export class TransferLink {
     return Math.min(this.window.pingMs ?? 0, this.window.requestMs) >= DISTANT_MS;
   }
 
+  /** Until a ping has returned, a link is neither nearby nor distant. */
+  get isNearby(): boolean {
+    return this.window.pingMs !== undefined && !this.isDistant;
+  }
+
   /** Measures a round trip for the window, unless a ping is in flight. */
   ping(isThrottled: boolean): void {
     const response = this.#isPinging ? undefined : this.#ping();
