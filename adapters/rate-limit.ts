@@ -154,6 +154,7 @@ export function rateLimitStore(
       local();
     },
     async get(key) {
+      local()?.flush(keyOf(key));
       // Only the leader knows the counts that it has not replicated yet.
       const exact = confirm === "leader" && { from: confirm, [AWAIT_PENDING_WRITES]: true };
       const entry = await counters().run((store, signal) =>

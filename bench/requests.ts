@@ -1,7 +1,10 @@
 /**
- * `deno task bench:requests [deno|bun|node] [--tolerance FRACTION] [--warmup SECONDS]`: a Hono route that reads a session, counts a rate
- * limit and reads a cached value, on three copies of the built package with 1,000 users. It compares a limiter with a tolerance
- * (0.1 unless given), the exact limiter, and the same route on one `redis-server` without replicas or persistence.
+ * `deno task bench:requests [deno|bun|node] [--tolerance FRACTION]… [--warmup SECONDS] [--release NAME]…`: a Hono route that reads a session, counts a rate
+ * limit and reads a cached value, on three copies of the built package with 1,000 users. It compares the exact limiter, limiters
+ * with a tolerance, and the same route on one `redis-server` without replicas or persistence. Each `--release` runs with the first tolerance.
+ *
+ * The limit is 60,000, so that no request is refused. The default tolerances are 0.001 and 0.1. The first gives each member a share of 20
+ * requests, as a tolerance of 0.1 does with a limit of 600. The second gives a share of 2,000, so that hardly any count is sent.
  *
  * It prints the requests a second of 60 connections, and the median latency of 12 slow ones while each copy renders half of the
  * time, in blocks of 20 ms. The sides warm up for 5 s each and take turns in slices of 500 ms. Each figure is the median of three
@@ -17,13 +20,15 @@ import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { Connection } from "../tests/support/app/connection.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
-import { installedProjects } from "./installed.ts";
+import { installedProjects, releasesNamed } from "./installed.ts";
 import { closedLoop, timingOf } from "./objects/load.ts";
 import { startRedis } from "./objects/redis.ts";
 import { head, row, timed } from "./objects/table.ts";
 import { alternate } from "./slices.ts";
 
 const ACTION = "measure requests";
+const LIMIT = 60_000;
+const COPIES = 3;
 const USERS = 1_000;
 const CALLERS = 60;
 const SLOW_CALLERS = 12;
@@ -36,7 +41,8 @@ const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
-      tolerance: { type: "string", default: "0.1" },
+      tolerance: { type: "string", multiple: true, default: ["0.001", "0.1"] },
+      release: { type: "string", multiple: true, default: [] },
       warmup: { type: "string", default: "5" },
     },
   }));
@@ -46,15 +52,15 @@ if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
     `Cannot ${ACTION} as the runtime must be deno, bun or node: current value is ${positionals}`,
   );
 }
-const { tolerance } = values;
-if (!(Number(tolerance) > 0 && Number(tolerance) <= 1)) {
+for (const tolerance of values.tolerance) {
+  if (Number(tolerance) > 0 && Number(tolerance) <= 1) continue;
   usage(
     `Cannot ${ACTION} as 'tolerance' must be above 0 and at most 1: current value is ${tolerance}`,
   );
 }
 const warmupMs = integerFlag(ACTION, "warmup", values.warmup, 1) * 1_000;
 const runtime = await pathOf(name as RuntimeName);
-const { current: project } = await installedProjects([]);
+const { current, releases } = await installedProjects(releasesNamed(ACTION, values.release));
 endProgramsAtExit();
 await using cleanup = new AsyncDisposableStack();
 
@@ -63,9 +69,15 @@ interface Side {
   render(isOn: boolean): Promise<unknown>;
 }
 
-async function start(env: Record<string, string>): Promise<Side> {
+async function start(env: Record<string, string>, project: URL = current): Promise<Side> {
   const { programs, ports } = cleanup.use(
-    await startCopies(runtime, env, 3, project, "bench/requests/copy.ts"),
+    await startCopies(
+      runtime,
+      { ...env, LIMIT: `${LIMIT}` },
+      COPIES,
+      project,
+      "bench/requests/copy.ts",
+    ),
   );
   await programs[0]!.call("fill", USERS);
   const connections = Array.from(
@@ -99,12 +111,15 @@ async function latency({ request, render }: Side, samplesMs: number[]): Promise<
 }
 
 const redis = cleanup.use(await startRedis(false));
-const [tolerant, exact, onRedis] = await Promise.all([
-  start({ TOLERANCE: tolerance }),
-  start({ TOLERANCE: "0" }),
-  start({ REDIS_URL: `redis://127.0.0.1:${redis.port}` }),
-]);
-const sides = { [`tolerance ${tolerance}`]: tolerant, exact, Redis: onRedis };
+const titleOf = (tolerance: string) =>
+  `a share of ${Math.floor(LIMIT * Number(tolerance) / COPIES)}`;
+const sides: Record<string, Side> = { exact: await start({ TOLERANCE: "0" }) };
+for (const TOLERANCE of values.tolerance) sides[titleOf(TOLERANCE)] = await start({ TOLERANCE });
+for (const [release, project] of releases) {
+  const TOLERANCE = values.tolerance[0]!;
+  sides[`${release} with ${titleOf(TOLERANCE)}`] = await start({ TOLERANCE }, project);
+}
+sides["Redis"] = await start({ REDIS_URL: `redis://127.0.0.1:${redis.port}` });
 const titles = Object.keys(sides);
 
 /** Each side's figure, in the order of `titles`. */

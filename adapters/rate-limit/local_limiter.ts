@@ -12,11 +12,14 @@ import { AWAIT_PENDING_WRITES } from "../../store/client/arguments.ts";
 import type { CountedWindow } from "../../store/core/window_count.ts";
 import { StoreCalls } from "../_store_calls.ts";
 import { type Batch, LocalCounts, type LocalHit } from "./core/local_counts.ts";
+import { FirstBatches } from "./first_batches.ts";
 import { GRANTS_STORE, ShareHolder } from "./share_holder.ts";
 
 const LOCAL_LIMITERS: ServiceKey<Map<string, LocalLimiter>> = { name: "local limiters" };
 
 const SWEEP_INTERVAL_MS = 1_000;
+/** If another member opens the window while a first batch waits, its hit keeps using the share. */
+const MIN_SHARE_TO_WAIT = 8;
 /** An upper bound on a window, in windows of a member whose clock drifts. */
 const DRIFTED_WINDOWS = 1.2;
 /** A shutdown waits this long for the next response. The grant then stays reserved, as after a crash. */
@@ -43,6 +46,7 @@ export class LocalLimiter {
   readonly #calls: StoreCalls<number>;
   readonly #options: LocalLimiterOptions;
   readonly #counts: LocalCounts;
+  readonly #firstBatches: FirstBatches;
   readonly #holder: ShareHolder;
   readonly #time = new LeaseTime();
   /** The session that the share was granted to. */
@@ -74,7 +78,12 @@ export class LocalLimiter {
     this.#engine = engine;
     this.#calls = calls;
     this.#options = options;
-    this.#counts = new LocalCounts({ ...options, send: (batch) => this.#send(batch) });
+    this.#counts = new LocalCounts({ ...options, send: (batch) => this.#sendSoon(batch) });
+    this.#firstBatches = new FirstBatches(
+      engine.clock,
+      options.windowMs,
+      (batch) => this.#send(batch),
+    );
     const holder = this.#holder = new ShareHolder({
       engine,
       calls: new StoreCalls(calls.member!, "limit requests", () => GRANTS_STORE, {
@@ -97,6 +106,7 @@ export class LocalLimiter {
     });
     engine.calls.onStop(() => {
       holder.close();
+      this.#firstBatches.close();
       this.#cancelSweep?.();
       this.#counts.clear();
       this.#share = 0;
@@ -117,8 +127,14 @@ export class LocalLimiter {
     return this.#countAfterRead(key);
   }
 
+  /** Call before reading the leader's count. */
+  flush(key: string): void {
+    this.#firstBatches.flush(key);
+  }
+
   /** See {@link LocalCounts.takeBack}. */
   takeBack(key: string): boolean {
+    this.flush(key);
     return this.#counts.takeBack(key, this.#nowMs());
   }
 
@@ -128,10 +144,12 @@ export class LocalLimiter {
   }
 
   delete(key: string): void {
+    this.flush(key);
     this.#counts.delete(key);
   }
 
   clear(): void {
+    this.#firstBatches.flushAll();
     this.#counts.clear();
   }
 
@@ -155,6 +173,7 @@ export class LocalLimiter {
 
   #count(key: string, nowMs: number, wallMs: number, isAtLimit: boolean): LocalHit | undefined {
     this.#cancelSweep ??= this.#scheduleSweep();
+    this.flush(key);
     return this.#counts.hit(key, nowMs, wallMs - this.#engine.data.clockSkewMs, isAtLimit);
   }
 
@@ -169,6 +188,7 @@ export class LocalLimiter {
 
   #setGranted(granted: number, session: number): void {
     const nowMs = this.#nowMs();
+    if (granted < this.#granted || session !== this.#session) this.#firstBatches.flushAll();
     if (session !== this.#session) {
       // The grant of the earlier session still covers these hits.
       this.#counts.setShare(this.#share = this.#granted = 0, nowMs);
@@ -199,6 +219,13 @@ export class LocalLimiter {
         this.#cancelSweep = this.#counts.size > 0 ? this.#scheduleSweep() : undefined;
       })
     );
+  }
+
+  #sendSoon(batch: Batch): void {
+    const [, isProposed] = batch.name;
+    if (isProposed && batch.hits > 0 && this.#share >= MIN_SHARE_TO_WAIT) {
+      this.#firstBatches.add(batch);
+    } else this.#send(batch);
   }
 
   #send(batch: Batch): void {

@@ -58,7 +58,7 @@ async function whileCountsFail(member, world, stores) {
   await member.store("api").update("ada", () => "no counter");
   for (const _ of range(2)) {
     await burst(stores.length * SHARE / 2, stores);
-    await world.advance(250);
+    await world.advance(1_100); // until the next sweep
   }
   await member.store("api").update("ada", () => value);
   assertEquals((await member.store("api").entry("ada")).expiresAt, expiresAt);
@@ -69,6 +69,25 @@ function assertWithinBounds(count) {
 }
 
 describe("rateLimitStore with a tolerance", () => {
+  it("sends the first requests of many clients together, and lets no call overtake them", async () => {
+    const { world, members: [a, b], stores: [store] } = await limiters({ partitions: 1 });
+    const counts = async () => Object.fromEntries(await Array.fromAsync(b.store("api").list()));
+    const before = writesOf(a);
+    for (const key of "abcdef") await store.increment(key);
+    assertEquals(writesOf(a) - before, 1);
+    await store.increment("b");
+    assertEquals(writesOf(a) - before, 2);
+    const [read] = await Promise.all([store.get("c"), store.decrement("d"), store.resetKey("e")]);
+    assertEquals(read.totalHits, 1);
+    await world.advance(150);
+    assertEquals(await counts(), { data: 0, a: 1, b: 1, c: 1, d: 0, f: 1 });
+    for (const key of "gh") await store.increment(key);
+    await store.resetAll();
+    for (const key of "ij") await store.increment(key);
+    await a.close();
+    assertEquals(await counts(), { i: 1, j: 1 });
+  });
+
   it("passes between the limit and its tolerance in each window", async () => {
     const { world, stores, warnings } = await limiters();
     const loads = [

@@ -1,6 +1,6 @@
 /**
  * One copy of the route that `bench:requests` loads. `REDIS_URL` selects Redis; otherwise it joins a
- * cluster, and its limiter has the tolerance `TOLERANCE`.
+ * cluster, and its limiter has the limit `LIMIT` and the tolerance `TOLERANCE`.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import process from "node:process";
 import { Hono } from "hono";
 import { serveCalls } from "../../tests/support/remote.ts";
 
-const LIMIT = 60_000;
+const LIMIT = Number(process.env.LIMIT);
 const WINDOW_MS = 600_000;
 const RENDER_MS = 20;
 const SESSION = { user: "ada", roles: ["reader"], cookie: { maxAge: 1_800_000 } };

@@ -12,6 +12,9 @@
  * Neither rule needs hits to be sent after some time. A timer would cost most clients, whose requests
  * are seconds apart on each member, a replicated write for each request.
  *
+ * Batches that leave together share their messages. So the clients that have used half of the share
+ * wait until one of them is due.
+ *
  * @module
  */
 import { assert } from "../../../kit/pure/assert.ts";
@@ -25,6 +28,12 @@ const ROUNDING_MS = 1;
 const REFRESH_MS = 1_000;
 /** An older count refuses no request, since another member may have lowered it. */
 const MAX_COUNT_AGE_MS = 2 * REFRESH_MS;
+/** The rest of the share serves requests during the round trip. */
+const DUE_FRACTION = 0.75;
+/** A client that uses half of the share this quickly may need all of the other half for that. */
+const FAST_CLIENT_MS = 100;
+/** Bounds the work of the request that sends them. */
+const MAX_HALF_USED = 256;
 const MAX_TABLE_BYTES = 16 * 1024 * 1024;
 /** An estimate, without the key. */
 const CLIENT_BYTES = 256;
@@ -94,6 +103,8 @@ class Client {
 export class LocalCounts {
   readonly #options: LocalCountsOptions;
   readonly #clients = new Map<string, Client>();
+  /** The clients whose hits leave when the next one is due. */
+  readonly #halfUsed = new Set<string>();
   #bytes = 0;
   #share = 0;
 
@@ -111,7 +122,9 @@ export class LocalCounts {
     const isSmaller = share < this.#share;
     this.#share = share;
     if (!isSmaller) return;
-    for (const [key, client] of this.#clients) this.#sendIfHalfUsed(key, client, nowMs);
+    for (const [key, client] of this.#clients) {
+      if (this.#isHalfUsed(client)) this.#send(key, client, nowMs);
+    }
   }
 
   has(key: string): boolean {
@@ -157,7 +170,7 @@ export class LocalCounts {
     }
     const needsRefresh = (isRefused || !isLocal) && nowMs - client.sentMs >= REFRESH_MS;
     if (client.isProposed || needsRefresh) this.#send(key, client, nowMs);
-    else this.#sendIfHalfUsed(key, client, nowMs);
+    else this.#sendIfDue(key, client, nowMs);
     return isLocal ? { totalHits, endMs: client.endMs } : undefined;
   }
 
@@ -209,7 +222,7 @@ export class LocalCounts {
     client.endMs = response.endMs;
     client.count = Math.max(0, response.count - batch.laterDecrements);
     client.countedMs = sentMs;
-    this.#sendIfHalfUsed(key, client, nowMs);
+    this.#sendIfDue(key, client, nowMs);
   }
 
   /** Forgets a client whose window the caller ends. */
@@ -223,8 +236,9 @@ export class LocalCounts {
     this.#bytes = 0;
   }
 
-  /** Drops the clients whose window has ended. */
+  /** Sends the hits that wait for a client to be due, and drops the clients whose window has ended. */
   sweep(nowMs: number): void {
+    this.#sendHalfUsed(nowMs);
     for (const [key, client] of this.#clients) {
       if (nowMs >= client.latestEndMs && nowMs >= client.lostUntilMs) this.delete(key);
     }
@@ -266,12 +280,25 @@ export class LocalCounts {
     return client;
   }
 
-  /** The other half of the share serves requests during the round trip. */
-  #sendIfHalfUsed(key: string, client: Client, nowMs: number): void {
-    const isDue = client.count < this.#options.limit
-      ? 2 * client.unsent >= this.#share - client.lost
-      : this.#share === 0;
-    if (isDue && client.unsent > 0) this.#send(key, client, nowMs);
+  #isHalfUsed({ count, unsent, lost }: Client): boolean {
+    if (unsent === 0) return false;
+    return count < this.#options.limit ? 2 * unsent >= this.#share - lost : this.#share === 0;
+  }
+
+  #sendIfDue(key: string, client: Client, nowMs: number): void {
+    if (client.batch !== undefined || !this.#isHalfUsed(client)) return;
+    const isDue = client.unsent >= Math.floor(DUE_FRACTION * (this.#share - client.lost)) ||
+      nowMs - client.sentMs < FAST_CLIENT_MS;
+    this.#halfUsed.add(key);
+    if (isDue || this.#halfUsed.size >= MAX_HALF_USED) this.#sendHalfUsed(nowMs);
+  }
+
+  #sendHalfUsed(nowMs: number): void {
+    for (const key of this.#halfUsed) {
+      const client = this.#clients.get(key);
+      if (client !== undefined && this.#isHalfUsed(client)) this.#send(key, client, nowMs);
+    }
+    this.#halfUsed.clear();
   }
 
   #send(key: string, client: Client, nowMs: number): void {

@@ -26,7 +26,46 @@ function open(window = {}) {
   return made;
 }
 
+/** Clients 0, 1, … with a share of 20, whose windows the leader has confirmed at time 0. */
+function crowd(size) {
+  const { counts, sent } = table();
+  counts.setShare(20, 0);
+  const hits = (client, count, nowMs) => {
+    for (let i = 0; i < count; i++) counts.hit(`${client}`, nowMs, nowMs, false);
+  };
+  for (let i = 0; i < size; i++) hits(i, 1, 0);
+  for (const batch of sent.splice(0)) counts.settle(batch, opened, 0);
+  return { counts, hits, taken: () => sent.splice(0).map(({ key, hits }) => `${key}:${hits}`) };
+}
+
 describe("LocalCounts", () => {
+  it("sends all clients that have used half of the share when one has used three quarters", () => {
+    const { counts, hits, taken } = crowd(5);
+    [9, 10, 10, 10, 14].forEach((count, client) => hits(client, count, 100));
+    counts.takeBack("2", 100);
+    counts.delete("3");
+    assertEquals(taken(), []);
+    hits(4, 1, 100);
+    assertEquals(taken(), ["1:10", "4:15"]);
+    hits(0, 1, 100);
+    hits(4, 5, 100);
+    assertEquals(taken(), []);
+    counts.sweep(1_000);
+    assertEquals(taken(), ["0:10"]);
+  });
+
+  it("leaves a fast client half of the share for the round trip", () => {
+    const { hits, taken } = crowd(1);
+    hits(0, 10, 99);
+    assertEquals(taken(), ["0:10"]);
+  });
+
+  it("lets at most 256 clients wait", () => {
+    const { hits, taken } = crowd(300);
+    for (let client = 0; client < 300; client++) hits(client, 10, 100);
+    assertEquals(taken().length, 256);
+  });
+
   it("stays bounded under a million clients, and evicts none whose window is open", () => {
     const { counts, sent, hits } = table();
     hits(4, 0);
@@ -130,6 +169,7 @@ describe("LocalCounts", () => {
   it("keeps a client until its window and its lost hits have ended", () => {
     const { counts, sent, hits } = open();
     hits(2, 5_000);
+    counts.sweep(5_000);
     counts.settle(sent.pop(), undefined, 5_000);
     hits(1, 5_000);
     const states = [6_000, 12_000, 16_200].map((
