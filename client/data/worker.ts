@@ -144,6 +144,7 @@ export class ClientWorker {
       canClaim: true,
       sessionLeaseMs: Infinity,
       lateClaimMs: LATE_CLAIM_MS,
+      canReportInClaim: () => false, // a client does not learn the protocol level
       get leaders() {
         return leaders();
       },

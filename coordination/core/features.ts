@@ -104,6 +104,8 @@ const LEVELS = {
   /** The operation `count`, with which rate limiters send the requests that they counted locally. */
   windowCounts: 5,
 
+  /** A claim of tasks can carry its worker's reports. */
+  claimsWithReports: 6,
   /** One request lists or clears a prefix in all partitions that a member leads. */
   memberPrefixRequests: 6,
   /** A write's first attempt is marked, and need not be logged if it changes nothing. */

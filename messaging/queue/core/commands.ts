@@ -87,6 +87,8 @@ export type Command =
       readonly limit: number;
       readonly lease?: LeaseTerms | undefined;
       readonly scope?: ClaimScope | undefined;
+      /** Applied first. Needs protocol level 6. */
+      readonly reports?: readonly Report[] | undefined;
     }
     | { readonly type: "report"; readonly reports: readonly Report[] }
     /** Releases the tasks of a claim whose response was lost. */
@@ -128,6 +130,11 @@ export type Backlog = readonly [
   kinds?: number,
   suspects?: "also" | "only",
 ];
+
+/** Whether a backlog has suspects, and whether it has nothing else. */
+export function suspectsOf(backlog: Backlog): Backlog[4] {
+  return backlog.length > 4 ? backlog[4] : undefined;
+}
 
 /** The result of `claim`. In the response, a line with each task's data follows; it is empty if the task is gone. */
 export type Claimed = readonly [
@@ -213,6 +220,7 @@ function hasFields(command: Command | Query | Renewal): boolean {
     case "claim":
       return isCount(command.session) && isCount(command.id) && isCount(command.limit) &&
         (command.lease === undefined || isLease(command.lease)) &&
+        (command.reports === undefined || command.reports.every(isReport)) &&
         [undefined, "ordinary", "suspect", "alone"].includes(command.scope);
     case "renew":
       return command.claims.every((claim) =>

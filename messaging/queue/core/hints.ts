@@ -7,8 +7,8 @@ import { type Backlog, KEYED, KEYLESS } from "./commands.ts";
 export class Hints {
   /** A claim deletes its partition's hint, so the order of insertion is that of the rotation. */
   readonly #hints = new Map<number, Backlog>();
-  /** The hint that led to the last claim in each partition. */
-  readonly #claimed = new Map<number, Backlog>();
+  /** The hint that led to the last claim in each partition, if any did. */
+  readonly #claimed = new Map<number, Backlog | undefined>();
   #isTurnOfKeys = false;
 
   get size(): number {
@@ -27,14 +27,14 @@ export class Hints {
 
   /** Call before each claim. */
   delete(partition: number): void {
-    this.#claimed.set(partition, this.#hints.get(partition)!);
+    this.#claimed.set(partition, this.#hints.get(partition));
     this.#hints.delete(partition);
     this.#isTurnOfKeys = !this.#isTurnOfKeys;
   }
 
   /** Call after a claim has failed. The partition goes behind the others of its priority. */
   restore(partition: number, wallMs: number): void {
-    const backlog = this.#claimed.get(partition)!;
+    const backlog = this.#claimed.get(partition) ?? [1, wallMs];
     this.add(partition, [1, wallMs, priorityOf(backlog), kindsOf(backlog)]);
   }
 

@@ -19,7 +19,10 @@ export function abortedResultOf(command: Command): unknown {
 }
 
 /** The reports to send one by one instead. Each is smaller than the command, so the repetition ends. */
-export function smallerReports(reports: readonly Report[]): readonly Report[] {
+export function smallerReports(command: Command): readonly Report[] {
+  if (command.type === "claim") return command.reports ?? [];
+  if (command.type !== "report") return [];
+  const { reports } = command;
   if (reports.length > 1) return reports;
   return reports.flatMap((report): Report[] => {
     const [name, token] = report;

@@ -3,6 +3,8 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { abortedResultOf, smallerReports } from "./oversized.ts";
 
+const smaller = (reports) => smallerReports({ type: "report", reports });
+
 describe("a queue's command that is too large", () => {
   it("has a result that says that it changed nothing", () => {
     const commands = [{ type: "claim" }, { type: "expire" }, { type: "addBatch", names: ["a"] }];
@@ -11,9 +13,9 @@ describe("a queue's command that is too large", () => {
 
   it("repeats a report once with a shorter text, and a release never", () => {
     for (const outcome of ["done", "failed"]) {
-      const shorter = smallerReports([["task", 1, outcome, "long"]]);
-      assertEquals([shorter.map((one) => one[2]), smallerReports(shorter)], [[outcome], []]);
+      const shorter = smaller([["task", 1, outcome, "long"]]);
+      assertEquals([shorter.map((one) => one[2]), smaller(shorter)], [[outcome], []]);
     }
-    assertEquals(smallerReports([["task", 1, "released"]]), []);
+    assertEquals(smaller([["task", 1, "released"]]), []);
   });
 });

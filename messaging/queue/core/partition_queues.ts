@@ -121,7 +121,8 @@ export class PartitionQueues {
     index.pace = isPaced ? index.pace ?? new Pace() : undefined;
     const result = this.#execute(index, command, step);
     if (index.tasks.size === 0) this.indexes.delete(command.queue);
-    return { writes, result: result === undefined ? null : JSON.stringify(result) };
+    const text = result === undefined ? null : JSON.stringify(result);
+    return { writes, result: text, mayGoUnlogged: command.type === "claim" };
   }
 
   #execute(index: TaskIndex, command: Command, step: Step): unknown {
@@ -131,6 +132,7 @@ export class PartitionQueues {
       case "addBatch":
         return this.#addBatch(index, command, step);
       case "claim":
+        for (const report of command.reports ?? []) this.#report(index, report, step);
         return this.#claim(index, command, step);
       case "report":
         for (const report of command.reports) this.#report(index, report, step);

@@ -1,4 +1,4 @@
-import type { Backlog } from "../core/commands.ts";
+import { type Backlog, suspectsOf } from "../core/commands.ts";
 import { Hints } from "../core/hints.ts";
 import type { WorkerHost } from "./worker_host.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
@@ -40,7 +40,7 @@ export class Backlogs {
   }
 
   add(partition: number, backlog: Backlog): void {
-    const suspects = backlog.at(4);
+    const suspects = suspectsOf(backlog);
     if (suspects !== undefined) this.suspects.add(partition);
     if (suspects !== "only") this.#hints.add(partition, backlog);
   }

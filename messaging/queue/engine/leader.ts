@@ -234,7 +234,7 @@ class Leader implements QueueLeader {
     const { type, queue } = command;
     const isDivisible = type === "claim" || type === "expire" || type === "recover";
     this.#reload(partition, leader, isDivisible ? 1 : maxTasks);
-    for (const report of type === "report" ? smallerReports(command.reports) : []) {
+    for (const report of smallerReports(command)) {
       detached(() => this.#repeat(partition, queue, report)).catch((error) =>
         this.#context.tolerate("reporting a task", error)
       );

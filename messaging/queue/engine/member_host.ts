@@ -1,6 +1,7 @@
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { memberOf, type State } from "../../../coordination/core/state.ts";
 import { Isolation } from "../core/isolation.ts";
+import { policiesOf } from "./policies.ts";
 import { sendCommand } from "./send.ts";
 import { HAS_CLAIMED } from "./silent_members.ts";
 import { WatchBatches } from "./watch_batches.ts";
@@ -49,6 +50,8 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
         : "nothing";
       return { session, id: ++lastClaimId, survives, addr };
     },
+    canReportInClaim: (queue) =>
+      hasFeature(context.state, "claimsWithReports") && !policiesOf(context).holdsCalls(queue),
     coverOf(session) {
       if (local.session === session && local.holdsLease) {
         return Math.max(0, local.leaseExpiresMs - clock.now());

@@ -120,6 +120,11 @@ export class Policies {
     return send();
   }
 
+  /** Whether {@link whenInForce} may wait. */
+  holdsCalls(queue: string): boolean {
+    return this.#held.has(queue);
+  }
+
   async #hold<T>(held: Set<Held>, settings: CallSettings, send: Send<T>): Promise<T> {
     const { signal, stats, count } = settings;
     let sent: Promise<T> | undefined;

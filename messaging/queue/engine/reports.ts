@@ -56,6 +56,32 @@ export class Reports {
     return this.#sendBatch(partition, reports);
   }
 
+  /**
+   * A partition in which a claim costs nothing, since reports go there anyway. It may have the next
+   * task of the same key or producer. A task that was not completed is left to the next idle worker.
+   */
+  next(
+    except: { has(partition: number): boolean },
+  ): [partition: number, count: number] | undefined {
+    for (const [partition, reports] of this.#batches) {
+      if (except.has(partition)) continue;
+      if (reports.every(([, , outcome]) => outcome === "done")) return [partition, reports.length];
+    }
+  }
+
+  /** Sends a claim together with its partition's unsent reports. If it fails, they are repeated alone. */
+  sendWithClaim(
+    partition: number,
+    claim: Extract<WorkerCommand, { readonly type: "claim" }>,
+  ): Promise<string | null> {
+    const reports = this.#batches.get(partition);
+    if (reports === undefined) return this.#host.send(partition, claim);
+    this.#batches.delete(partition);
+    const response = this.#host.send(partition, { ...claim, reports });
+    this.#sendBatch(partition, reports, response).catch(this.#host.fail);
+    return response;
+  }
+
   flush(): void {
     for (const [partition, reports] of this.#batches) {
       this.#sendBatch(partition, reports).catch(this.#host.fail);
@@ -81,15 +107,27 @@ export class Reports {
     }
   }
 
-  #sendBatch(partition: number, reports: readonly Report[]): Promise<unknown> {
-    return this.#send(partition, { type: "report", queue: this.#queue, reports }, reports.length)
+  #sendBatch(
+    partition: number,
+    reports: readonly Report[],
+    first?: Promise<unknown>,
+  ): Promise<unknown> {
+    const command = { type: "report", queue: this.#queue, reports } as const;
+    return this.#send(partition, command, reports.length, first)
       .then(() => this.#unconfirmed.delete(reports));
   }
 
-  async #send(partition: number, command: WorkerCommand, count: number): Promise<void> {
+  /** @param first The first attempt, if it is on its way already. */
+  async #send(
+    partition: number,
+    command: WorkerCommand,
+    count: number,
+    first?: Promise<unknown>,
+  ): Promise<void> {
     const host = this.#host;
     for (let isFirst = true; !host.stopped.aborted; isFirst = false) {
-      const isSent = await host.send(partition, command).then(() => true, () => false);
+      const response = isFirst && first ? first : host.send(partition, command);
+      const isSent = await response.then(() => true, () => false);
       if (isFirst) {
         this.size -= count;
         this.#sent();

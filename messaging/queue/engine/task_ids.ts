@@ -1,15 +1,17 @@
 import type { Engine } from "../../../coordination/engine.ts";
 
 const MAX_BATCH = 64;
+const MAX_BATCH_MS = 250;
 
 /**
- * Generates the ids of a member's tasks, as `member-batch.number`. Those of one turn of the event
- * loop are a batch, and `placementOf` gives it one partition: they share an append, a claim and a report.
+ * Generates the ids of a member's tasks, as `member-batch.number`. Those that follow each other closely
+ * are a batch, and `placementOf` gives it one partition: they share appends, claims and reports.
  */
 export class TaskIds {
   readonly #context: Engine;
   readonly #prefix: string;
-  #batch = 1;
+  #batch = 0;
+  #endMs = -Infinity;
   #size = 0;
 
   constructor(context: Engine) {
@@ -18,13 +20,12 @@ export class TaskIds {
   }
 
   next(): string {
-    if (this.#size === MAX_BATCH) this.#endBatch();
-    if (++this.#size === 1) this.#context.defer(this.#endBatch);
-    return `${this.#prefix}-${this.#batch}.${this.#size}`;
+    const nowMs = this.#context.clock.now();
+    if (this.#size === MAX_BATCH || nowMs >= this.#endMs) {
+      this.#batch++;
+      this.#size = 0;
+      this.#endMs = nowMs + MAX_BATCH_MS;
+    }
+    return `${this.#prefix}-${this.#batch}.${++this.#size}`;
   }
-
-  readonly #endBatch = (): void => {
-    if (this.#size > 0) this.#batch++;
-    this.#size = 0;
-  };
 }

@@ -84,3 +84,14 @@ export function leaseExpired(): ClusterError {
     "The worker's lease has expired: it could not reach the cluster, or was blocked for 'stalledAfterMs'",
   );
 }
+
+/** An attempt has outlasted its worker's `timeoutMs`. */
+export class TaskTimeout extends Error {
+  override readonly name = "TimeoutError";
+
+  constructor(queue: string, timeoutMs: number) {
+    super(
+      `A task of "${queue}" timed out after ${timeoutMs} ms: find what hangs, or raise 'timeoutMs'`,
+    );
+  }
+}

@@ -2,7 +2,7 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { TaskIndex } from "../core/task_index.ts";
 import type { Ready, Watch } from "./method.ts";
 
-/** If the worker that was woken has not claimed everything by then, all others are woken. */
+/** If the workers that were told have not claimed everything after one such interval, all are told. */
 const WAKE_ALL_MS = 10;
 const MAX_WATCHES = 65_536;
 /** Below the timeouts of a client's stream and of its relay, whatever the members' lease. */
@@ -17,8 +17,13 @@ interface Pending {
 
 interface Announced {
   /** Raised when the partition gets tasks, a higher priority, or another kind of task. */
-  readonly version: number;
+  version: number;
   readonly index: TaskIndex;
+  /** While it is `new` or `due`, no more workers hear of the partition than it has tasks. */
+  stage: "new" | "due" | "open";
+  toldWorkers: number;
+  /** Whether a response has left it out, so that its worker needs a new version to hear of it. */
+  isWithheld: boolean;
   priority: number;
   kinds: number;
   hasSuspects: boolean;
@@ -80,11 +85,11 @@ export class Watches {
       watches.pending.delete(pending);
       // After a timeout, the same queues are about to be watched again.
       if (!isTimeout) this.#prune(queue, watches);
-      if (i > 0 && hasNewerThan(watches, version)) {
-        others.push([i - 1, newerThan(watches, version)]);
-      }
+      if (i === 0 || watches.ready.size === 0) return;
+      const partitions = offerNewerThan(watches, version);
+      if (partitions.length > 0) others.push([i - 1, partitions]);
     });
-    const partitions = newerThan(all[0]!.watches, all[0]!.version);
+    const partitions = offerNewerThan(all[0]!.watches, all[0]!.version);
     return { version: this.#version, partitions, ...hasOthers && { others } };
   }
 
@@ -117,11 +122,32 @@ export class Watches {
       known.hasSuspects = hasSuspects;
       return;
     }
-    watches.ready.set(partition, { version: ++this.#version, index, priority, kinds, hasSuspects });
+    watches.ready.set(partition, {
+      version: ++this.#version,
+      index,
+      stage: known?.stage ?? (watches.cancelWakeAll === undefined ? "due" : "new"),
+      toldWorkers: 0,
+      isWithheld: false,
+      priority,
+      kinds,
+      hasSuspects,
+    });
     watches.pending.values().next().value?.respond();
-    if (watches.pending.size === 0) return;
+    this.#wakeAllSoon(watches);
+  }
+
+  #wakeAllSoon(watches: QueueWatches): void {
     watches.cancelWakeAll ??= this.#clock.setTimer(WAKE_ALL_MS, () => {
       watches.cancelWakeAll = undefined;
+      for (const announced of watches.ready.values()) {
+        if (announced.stage === "new") {
+          announced.stage = "due";
+          this.#wakeAllSoon(watches);
+        } else if (announced.stage === "due") {
+          announced.stage = "open";
+          if (announced.isWithheld) announced.version = ++this.#version;
+        }
+      }
       for (const { version, respond } of watches.pending) {
         if (hasNewerThan(watches, version)) respond();
       }
@@ -152,14 +178,24 @@ export class Watches {
 
 function hasNewerThan({ ready }: QueueWatches, known: number): boolean {
   if (ready.size === 0) return false;
-  for (const { version } of ready.values()) if (version > known) return true;
+  for (const one of ready.values()) if (one.version > known && needsWorker(one)) return true;
   return false;
 }
 
-function newerThan({ ready }: QueueWatches, known: number): Ready["partitions"] {
+function needsWorker({ stage, toldWorkers, index }: Announced): boolean {
+  if (stage === "open" || toldWorkers === 0) return true;
+  const [count] = index.backlog;
+  return toldWorkers < count;
+}
+
+function offerNewerThan({ ready }: QueueWatches, known: number): Ready["partitions"] {
   const partitions: Ready["partitions"][number][] = [];
-  for (const [partition, { version, index }] of ready) {
-    if (version > known) partitions.push([partition, index.backlog]);
+  for (const [partition, announced] of ready) {
+    if (announced.version <= known) continue;
+    if (needsWorker(announced)) {
+      announced.toldWorkers++;
+      partitions.push([partition, announced.index.backlog]);
+    } else announced.isWithheld = true;
   }
   return partitions;
 }

@@ -7,7 +7,7 @@
 import { setMaxListeners } from "node:events";
 import type { ClusterError } from "../../../coordination/errors.ts";
 import type { ClaimLease } from "../core/claim_leases.ts";
-import { type Claimed, MAX_CLAIM, type Report } from "../core/commands.ts";
+import { type Claimed, MAX_CLAIM, type Report, suspectsOf } from "../core/commands.ts";
 import type { Turn } from "../core/isolation.ts";
 import { type LeaseTerms, parseTaskName } from "../core/records.ts";
 import type { QueueCounters } from "./counters.ts";
@@ -22,7 +22,7 @@ import { LeaseKeeper } from "./lease_keeper.ts";
 import { Reports } from "./reports.ts";
 import type { TaskHandler } from "./task_handler.ts";
 import { usableMs } from "../../../coordination/core/timing.ts";
-import { leaseExpired, paceSlot, type TaskRunner } from "./task_runner.ts";
+import { leaseExpired, paceSlot, type TaskRunner, TaskTimeout } from "./task_runner.ts";
 
 /** A claim that takes longer gives up its slots, so that a stalled partition blocks no other. */
 const SLOW_CLAIM_MS = 1_000;
@@ -119,24 +119,10 @@ export class TaskWorker {
   /** Sends reports, and claims for the free slots. */
   readonly update = (): void => {
     this.#isUpdateDue = false;
+    if (!this.#host.canReportInClaim(this.#settings.queue)) this.#reports.flush();
+    if (!this.#closing.signal.aborted) this.#claimForFreeSlots();
     this.#reports.flush();
-    if (this.#closing.signal.aborted) return this.#finishClosing();
-    if (!this.#host.canClaim) return this.#leases.scheduleCheck();
-    if (this.#freeSlots > 0) this.#backlogs.watch();
-    if (this.#freeSlots > 0 && this.#backlogs.suspects.size > 0) this.#claimSuspect();
-    while (this.#freeSlots > 0) {
-      const freeSlots = Math.min(this.#freeSlots, MAX_CLAIM);
-      const [partition, count = 0] = this.#backlogs.next(this.#claims) ?? [];
-      // Behind a backlog, slots wait for the claim in flight, or claims would get ever smaller.
-      const isTooSmall = count > freeSlots && freeSlots < this.#claimedSlots;
-      if (partition === undefined || isTooSmall) return;
-      if (this.#host.isolation.holdsClaim(this.#host.clock.now())) {
-        return this.#leases.scheduleCheck();
-      }
-      const share = Math.floor(freeSlots / this.#backlogs.size);
-      this.#backlogs.delete(partition);
-      this.#claim(partition, Math.min(freeSlots, Math.max(count, share))).catch(this.#host.fail);
-    }
+    this.#finishClosing();
   };
 
   /** Changes the number of slots that the pacer keeps from claiming. */
@@ -184,6 +170,28 @@ export class TaskWorker {
     return this.#settings.concurrency - this.#running.size - this.#claimedSlots - this.#heldSlots;
   }
 
+  #claimForFreeSlots(): void {
+    if (!this.#host.canClaim) return this.#leases.scheduleCheck();
+    if (this.#freeSlots > 0) this.#backlogs.watch();
+    if (this.#freeSlots > 0 && this.#backlogs.suspects.size > 0) this.#claimSuspect();
+    while (this.#freeSlots > 0) {
+      const freeSlots = Math.min(this.#freeSlots, MAX_CLAIM);
+      const hasHints = this.#backlogs.size > 0;
+      const [partition, count = 0] =
+        (hasHints ? this.#backlogs : this.#reports).next(this.#claims) ?? [];
+      // Behind a backlog, slots wait for the claim in flight, or claims would get ever smaller.
+      const isTooSmall = count > freeSlots && freeSlots < this.#claimedSlots;
+      if (partition === undefined || isTooSmall) return;
+      if (this.#host.isolation.holdsClaim(this.#host.clock.now())) {
+        return this.#leases.scheduleCheck();
+      }
+      // A claim without a hint leaves half of the slots for the hints that arrive meanwhile.
+      const share = Math.floor(freeSlots / (hasHints ? this.#backlogs.size : 2));
+      this.#backlogs.delete(partition);
+      this.#claim(partition, Math.min(freeSlots, Math.max(count, share))).catch(this.#host.fail);
+    }
+  }
+
   #claimSuspect(): void {
     const { isolation, clock } = this.#host;
     const { suspects } = this.#backlogs;
@@ -216,7 +224,7 @@ export class TaskWorker {
       scope: turn?.scope ?? "ordinary",
     } as const;
     try {
-      const response = await host.send(partition, command);
+      const response = await this.#reports.sendWithClaim(partition, command);
       // With no `await` between, or another claim could take the slots.
       this.#freeSlotsOf(claim);
       this.#claimed(partition, lease, response!.split("\n"), turn);
@@ -247,14 +255,14 @@ export class TaskWorker {
     this.#backlogs.add(partition, remaining);
     if (turn) {
       if (tasks.length > 0) isolation.started(turn);
-      else if (remaining[4] === undefined) isolation.end(turn, clock.now());
+      else if (suspectsOf(remaining) === undefined) isolation.end(turn, clock.now());
       else isolation.drain(turn, clock.now());
     }
     const attempts: Attempt[] = [];
     tasks.forEach((claimed, index) => {
-      const data = lines[index + 1]!;
+      const [name, , token] = claimed, data = lines[index + 1]!;
       if (data === "" || this.#freeSlots + this.#heldSlots <= 0) {
-        return this.#report(partition, [claimed[0], claimed[2], "released"], turn);
+        return this.#report(partition, [name, token, "released"], turn);
       }
       const attempt = new Attempt(partition, claimed, data, logger);
       attempt.turn = turn;
@@ -326,7 +334,8 @@ export class TaskWorker {
     if (!this.#running.delete(attempt)) return;
     attempt.cancelTimeout?.();
     if (this.#counters && attempt.startedMs !== undefined) {
-      this.#counters.attempts[report[2]]++;
+      const [, , outcome] = report;
+      this.#counters.attempts[outcome]++;
       this.#counters.durations.add(this.#host.clock.now() - attempt.startedMs);
     }
     this.#report(attempt.partition, report, attempt.turn);
@@ -382,15 +391,5 @@ export class TaskWorker {
     this.#leases.close();
     this.#timeouts.close();
     this.#closed.resolve();
-  }
-}
-
-class TaskTimeout extends Error {
-  override readonly name = "TimeoutError";
-
-  constructor(queue: string, timeoutMs: number) {
-    super(
-      `A task of "${queue}" timed out after ${timeoutMs} ms: find what hangs, or raise 'timeoutMs'`,
-    );
   }
 }

@@ -42,6 +42,8 @@ export interface WorkerHost extends
   /** The sessions of the members that lead partitions. A change makes a new array. */
   readonly leaders: readonly number[];
   nextClaim(): Claimant;
+  /** Whether leaders accept reports in a claim, and the claim would leave at once. */
+  canReportInClaim(queue: string): boolean;
   coverOf(session: number): SessionCover;
   /** See `WatchBatches.watch`. */
   watch(request: Watch, signal: AbortSignal): Promise<Ready | null>;

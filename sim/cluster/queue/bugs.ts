@@ -11,6 +11,11 @@ export const controlBugs: readonly ClusterBug[] = [
     "line.candidate(concurrency)",
     "line.candidate(concurrency > 1 ? concurrency + 1 : 1)",
   ]),
+  bug("carried-reports-ignored", "A leader ignores the reports that a claim carries.", [
+    CORE,
+    "command.reports ?? []",
+    "[]",
+  ]),
   bug("key-keeps-its-turn", "The key with the oldest task always goes first.", [
     "messaging/queue/core/ready_tasks.ts",
     "++this.#lastTurn",
