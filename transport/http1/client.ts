@@ -16,6 +16,7 @@ import {
   HOLD_HEADER,
   ID_HEADER,
   OPEN_PATH,
+  OVERLAP_HEADER,
   PACKETS_PATH,
   SEQUENCE_HEADER,
   SHORT_HOLD_MS,
@@ -122,6 +123,7 @@ export class Http1Client {
           conn = this.#conn(to, () => (stop(), release()), {
             id,
             maxHoldMs: Math.max(0, Number(headers.get(HOLD_HEADER))) || 0,
+            acceptsOverlap: headers.has(OVERLAP_HEADER),
             expectAck: () => downloader!.expectAck(),
           });
           resolve(conn);
@@ -159,7 +161,7 @@ export class Http1Client {
   #conn(
     to: string,
     onRelease: () => void,
-    options: Pick<UploaderOptions, "id" | "maxHoldMs" | "expectAck">,
+    options: Pick<UploaderOptions, "id" | "maxHoldMs" | "acceptsOverlap" | "expectAck">,
   ): RecordConn {
     const uploader = new Uploader({
       ...options,
