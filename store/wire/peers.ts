@@ -36,7 +36,10 @@ export function peersOf(rpc: MemberRpc, handlers: PeerHandlers, onRequest: () =>
     execute: (addr, request, callback) =>
       rpc.connect(addr, EXECUTE.lane).call(EXECUTE, request, callback),
     replicate(addr, request, callback) {
-      const lane = request.body.type === "chunk" ? "bulk" : REPLICATE.lane;
+      const { body } = request;
+      // A lagging follower may need a snapshot next, and a dial takes up to seven round trips.
+      if (body.type === "append" && !body.inSync) rpc.connect(addr, "bulk");
+      const lane = body.type === "chunk" ? "bulk" : REPLICATE.lane;
       rpc.connect(addr, lane).call(REPLICATE, request, callback);
     },
   };
