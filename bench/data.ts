@@ -7,10 +7,11 @@
  * `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
  * `encryption`, writes with and without it;
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
- * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause. With `persist`, on a PostgreSQL
+ * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause;
+ * `restart`, a killed member takes back 300,000 BullMQ jobs, with and without adds. With `persist`, on a PostgreSQL
  * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues` and `postgres-recovery`.
  *
- * `memory` and `disk` run the built package, and take each `--release`, such as 0.3.0, as a further side. In these parts and in
+ * `memory`, `disk` and `restart` run the built package, and take each `--release`, such as 0.3.0, as a further side. In the first two and in
  * `reads`, `mounted` and `encryption`, the sides take turns in slices of 400 ms until each has run for `--seconds`.
  *
  * @module
@@ -30,6 +31,7 @@ import { observed } from "./data/observed.ts";
 import { besideBullmq, clientWorkers, limitsPerKey } from "./data/queue.ts";
 import { readMostly } from "./data/read_mostly.ts";
 import { reads } from "./data/reads.ts";
+import { restart } from "./data/restart.ts";
 import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
 import { contention, lru, partitions, scale } from "./data/workloads.ts";
@@ -62,6 +64,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["http", plainRoute],
   ["sync", syncExample],
   ["move", move],
+  ["restart", restart],
   ["kill", kill],
   ["postgres-writes", postgresWrites],
   ["postgres-reads", postgresReads],

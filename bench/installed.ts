@@ -14,6 +14,7 @@ import { type Release, RELEASES } from "../tests/released/releases.ts";
 /** The programs that run in a project, with their imports. */
 const PROGRAMS = [
   "bench/data/load.ts",
+  "bench/data/restart_member.ts",
   "bench/data/writer.ts",
   "bench/requests/copy.ts",
   "tests/support/app/copy.ts",
