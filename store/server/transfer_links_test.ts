@@ -24,6 +24,15 @@ describe("TransferLinks", () => {
     }
   });
 
+  it("counts a link as distant from a round trip of 4 ms, and as nearby below that", async () => {
+    const link = await linkTo(new TransferLinks(new VirtualClock(), () => undefined), "a");
+    assertEquals([link.isDistant, link.isNearby], [false, false]);
+    link.window.pinged(4, 2);
+    assertEquals([link.isDistant, link.isNearby], [true, false]);
+    link.window.pinged(3.9, 2);
+    assertEquals([link.isDistant, link.isNearby], [false, true]);
+  });
+
   it("gives the share of a finished link to the others", async () => {
     const links = new TransferLinks(new VirtualClock(), () => undefined);
     const other = Promise.withResolvers();
