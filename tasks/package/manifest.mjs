@@ -6,8 +6,11 @@
 import { readFile } from "node:fs/promises";
 import { root } from "./imports.mjs";
 
-/** Small dependencies that every program loads. They use less memory when bundled. */
-export const bundled = ["@hono/node-server", "@noble/hashes", "byte-encodings"];
+/**
+ * Small dependencies that every program loads. They use less memory when bundled. An application
+ * then has a second copy, so none of their symbols, classes or state may cross this package's API.
+ */
+export const bundled = ["@noble/hashes", "byte-encodings"];
 
 const manifest = JSON.parse(await readFile(`${root}package.json`, "utf8"));
 

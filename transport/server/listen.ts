@@ -10,6 +10,7 @@ import { guarded } from "./guard.ts";
 import { assertLimits, limitingBodies, MAX_LIMITS, timeoutsOf } from "./limits.ts";
 import type { Listener, ListenOptions, MemberPort } from "./listen_types.ts";
 import { deferringUpgrades, websocket } from "../websocket/bun.ts";
+import { DenoSockets } from "../websocket/deno_sockets.ts";
 import { verifiedRequests } from "../secure/route_guard.ts";
 import { defaultLogger, notify } from "../../kit/logger.ts";
 
@@ -175,15 +176,20 @@ function listenDeno(
   keepAlive: KeepAlive | undefined,
 ): Listener {
   const abort = new AbortController();
+  const sockets = new DenoSockets();
   const server = runtime.serve({
     hostname: options.hostname,
     port: options.port ?? 0,
     signal: abort.signal,
     onListen: () => {},
-  }, (request, info) => options.fetch(request, info));
+  }, (request, info) => {
+    const response = options.fetch(request, info);
+    return "then" in response ? response.then(sockets.track) : sockets.track(response);
+  });
   keepAlive?.add(server);
   const { hostname, port } = server.addr;
   return listener(hostname, port, options.signal, () => {
+    sockets.close();
     abort.abort();
     return server.finished;
   });

@@ -55,6 +55,8 @@ function withHttpsUrl(request: Request): Request {
 interface Client {
   readonly remoteAddr: object;
   readonly cancelHeadersTimeout: () => void;
+  readonly sockets: readonly Socket[];
+  isWebSocket?: boolean;
 }
 
 /** @param listenInner Starts the runtime's own server on a free loopback port. */
@@ -85,7 +87,11 @@ export async function listenRelayed(
     for (const socket of [outside, inside]) socket.setNoDelay(true).on("error", () => {});
     let local = "";
     inside.once("connect", () => {
-      remotes.set(local = `127.0.0.1:${inside.localPort}`, { remoteAddr, cancelHeadersTimeout });
+      remotes.set(local = `127.0.0.1:${inside.localPort}`, {
+        remoteAddr,
+        cancelHeadersTimeout,
+        sockets: [outside, inside],
+      });
       if (outside.allowHalfOpen) pipeDelayingFin(outside, inside);
       else outside.pipe(inside);
       inside.pipe(outside);
@@ -110,6 +116,7 @@ export async function listenRelayed(
     const client = remotes.get(remoteAddrOf(request, env));
     if (client === undefined) return new Response(null, { status: 403 });
     client.cancelHeadersTimeout();
+    client.isWebSocket = member === undefined && request.headers.has("sec-websocket-key");
     const { remoteAddr } = client;
     return options.fetch(options.tls === undefined ? request : withHttpsUrl(request), {
       remoteAddr,
@@ -126,8 +133,17 @@ export async function listenRelayed(
     closing ??= (async () => {
       options.signal?.removeEventListener("abort", close);
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      for (const socket of sockets) socket.destroy();
-      await Promise.all([within(systemClock(), CLOSE_TIMEOUT_MS, closed), inner.close()]);
+      // The inner server's close frames must still pass.
+      const spared = new Set(
+        [...remotes.values()].flatMap((one) => one.isWebSocket ? one.sockets : []),
+      );
+      for (const socket of sockets) if (!spared.has(socket)) socket.destroy();
+      await Promise.all([
+        within(systemClock(), CLOSE_TIMEOUT_MS, closed).then(() =>
+          spared.forEach((socket) => socket.destroy())
+        ),
+        inner.close(),
+      ]);
     })();
     return closing;
   };

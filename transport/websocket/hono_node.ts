@@ -11,6 +11,19 @@ import { setImmediate } from "node:timers/promises";
 import { createAdaptorServer } from "@hono/node-server";
 import type { ForeignUpgrade, WsSocket } from "./node.ts";
 
+/**
+ * The prototype of an `env`. The helper and the listener exchange values under private symbols, and
+ * the application may have another copy of the package, as it does if it uses `require()`. A missing
+ * symbol therefore finds the one with the same description.
+ */
+const ANY_COPY: object = /* @__PURE__ */ new Proxy({}, {
+  get(target, key, env) {
+    const twin = typeof key === "symbol" && key.description !== undefined &&
+      Object.getOwnPropertySymbols(env).find((one) => one.description === key.description);
+    return twin ? env[twin] : Reflect.get(target, key, env);
+  },
+});
+
 /** Begins Hono's side of one upgrade request. It writes nothing to the socket. */
 export function honoUpgrade(incoming: IncomingMessage, socket: Socket): ForeignUpgrade {
   let env: object = {};
@@ -31,7 +44,7 @@ export function honoUpgrade(incoming: IncomingMessage, socket: Socket): ForeignU
   });
   server.emit("upgrade", incoming, socket);
   return {
-    env,
+    env: Object.setPrototypeOf(env, ANY_COPY),
     async accepted() {
       responded.resolve(undefined);
       await setImmediate();

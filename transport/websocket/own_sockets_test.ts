@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Hono } from "hono";
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { connect as dial } from "node:net";
 import { describe, it } from "node:test";
 import { connect } from "node:tls";
@@ -74,6 +75,33 @@ describe(
       for await (const chunk of socket) if (/welcome|^HTTP\/1.1 [2-5]/.test(text += chunk)) break;
       assertMatch(text, /^HTTP\/1.1 101[^]*welcome$/);
     });
+
+    it("work with another copy of the helper's package", { skip: IS_BUN || IS_DENO }, async () => {
+      const { upgradeWebSocket } = createRequire(import.meta.url)("@hono/node-server");
+      const onMessage = ({ data }, socket) => socket.send(data);
+      const { fetch } = new Hono().get("/", upgradeWebSocket(() => ({ onMessage })));
+      await using server = await listen({ fetch });
+      assertEquals(await echo(server, "/"), "hello");
+    });
+
+    for (const [name, options] of [["", {}], [", through the relay", { idleTimeoutMs: 60_000 }]]) {
+      it(`get a legal code when the server closes${name}`, async () => {
+        const { fetch, websocket } = await application();
+        await using server = await listen({ fetch, websocket, ...options });
+        const sockets = ["yours", "ours"].map((path) =>
+          new WebSocket(`ws://${server.addr}/${path}`)
+        );
+        const all = (event) =>
+          Promise.all(sockets.map((socket) => new Promise((resolve) => socket[event] = resolve)));
+        for (const socket of sockets) socket.onopen = () => socket.send("hello");
+        await all("onmessage");
+        const [events] = await Promise.all([all("onclose"), server.close()]);
+        assertEquals(
+          events.map(({ code }) => code),
+          IS_DENO || IS_BUN ? [1001, 1001] : [1006, 1006],
+        );
+      });
+    }
 
     it("leave other upgrade offers to the handler", async () => {
       await using server = await listen({ fetch: (request) => new Response(request.method) });
