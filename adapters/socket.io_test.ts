@@ -294,3 +294,19 @@ describe("createAdapter", () => {
     assertThrows(() => createAdapter(cluster, { prefix: "a" }), TypeError, "no option 'prefix'");
   });
 });
+
+it("Socket.IO warns once of a class whose content is private", async () => {
+  const warnings = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (text) => warnings.push(text) };
+  await using cluster = await Cluster.join({ coordination: memory(), partitions: 2, logger });
+  class Id {
+    #text = "a";
+    toString() {
+      return this.#text;
+    }
+  }
+  const io = new Server({ adapter: createAdapter(cluster) });
+  io.emit("ids", [new Id(), new Id()], new Date(), {}, Uint8Array.of());
+  await io.sockets.adapter.serverCount();
+  assertEquals(warnings.join().match(/(?<=instance of )\w+/g), ["Id"]);
+});

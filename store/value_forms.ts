@@ -3,6 +3,8 @@
  *
  * @module
  */
+import type { Logger } from "../kit/logger.ts";
+import { hidesContent, warnIfContentIsHidden } from "./hidden_content.ts";
 
 /** The deepest nesting of a value. */
 export const MAX_DEPTH = 500;
@@ -15,23 +17,27 @@ export type Fields = Readonly<Record<string, unknown>>;
 export type Convert = (part: unknown, isItem?: boolean) => unknown;
 
 /** For queues: converts a part that cannot be encoded as `JSON.stringify` does, and leaves all others alone. */
-export function jsonFormOf(part: unknown, isItem: boolean = false): unknown {
+export function jsonFormOf(part: unknown, isItem: boolean = false, logger?: Logger): unknown {
   const form = declaredFormOf(part);
   if (typeof form === "number") return Number.isFinite(form) ? form : null;
   if (form === undefined || isCode(form)) return isItem ? null : undefined;
-  return isInstance(form) ? { ...form } : form;
+  if (!isInstance(form)) return form;
+  if (logger !== undefined) warnIfContentIsHidden(form, "a task", logger);
+  return { ...form };
 }
 
 /**
  * For stores and channels: like {@link jsonFormOf}, but a part whose content JSON would lose is left
- * for the encoder to refuse. Such are `NaN`, a function, a promise and a `Response`.
+ * for the encoder to refuse. Such are `NaN`, a function, a promise, a `Response` and an instance
+ * with only private fields.
  */
 export function storedFormOf(part: unknown): unknown {
   if (typeof part !== "object" || part === null || isThenable(part)) return part;
   const form = declaredFormOf(part);
   if (!isInstance(form) || typeOf(form) !== "Object" || isThenable(form)) return form;
   // Bound methods and arrow functions are fields.
-  return Object.fromEntries(Object.entries(form).filter(([, field]) => !isCode(field)));
+  const fields = Object.entries(form).filter(([, field]) => !isCode(field));
+  return fields.length === 0 && hidesContent(form) ? form : Object.fromEntries(fields);
 }
 
 /** Applies {@link storedFormOf} throughout a value. Parts that need no conversion are not copied. */

@@ -4,7 +4,8 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { encodeData } from "../messaging/queue/engine/data.ts";
-import { channel } from "../messaging/mod.ts";
+import { channel, queue } from "../messaging/mod.ts";
+import { Cluster, memory } from "../mod.ts";
 import { clusterOf, MIB } from "./_harness.ts";
 import { deepStoredFormOf } from "./value_forms.ts";
 import { decodeValue, encodeStored, encodeValue } from "./values.ts";
@@ -26,6 +27,21 @@ class Row {
   save = () => {};
   constructor(fields) {
     Object.assign(this, fields);
+  }
+}
+
+class Price {
+  #cents = 450;
+  format = () => "4.50";
+  get cents() {
+    return this.#cents;
+  }
+}
+
+class Id {
+  #text = "a";
+  toString() {
+    return this.#text;
   }
 }
 
@@ -65,6 +81,9 @@ describe("class instances in values", () => {
       [Promise.resolve(), "a Promise"],
       [query, "a Decimal"],
       [new Decimal(new Row({ then() {} })), "a Row"],
+      [new Price(), "a Price. Give its class a toJSON()"],
+      [new class Discount extends Price {}(), "a Discount"],
+      [new Decimal(new Id()), "a Id"],
       [NaN, "NaN"],
       [new Decimal(Infinity), "Infinity"],
       [new Error("x"), "a Error"],
@@ -79,6 +98,28 @@ describe("class instances in values", () => {
     for (const value of [() => {}, { save() {} }, [undefined], new Decimal(undefined)]) {
       assertThrows(() => encode(value), TypeError, "must be JSON data");
     }
+  });
+
+  it("are accepted without a sign that all their content is private", () => {
+    const values = [
+      new Row({}),
+      runInNewContext("new class { method() {} }"),
+      Object.assign(new Price(), { currency: "EUR" }),
+      Object.assign(new Price(), { toJSON: () => 450 }),
+    ];
+    assertEquals(decodeValue(encode(values)), [{}, {}, { currency: "EUR" }, 450]);
+  });
+
+  it("with only private content are refused by channels, and cause one warning in queues", async () => {
+    const warnings = [];
+    const logger = { debug() {}, info() {}, error() {}, warn: (text) => warnings.push(text) };
+    await using cluster = await Cluster.join({ coordination: memory(), partitions: 2, logger });
+    await assertRejects(() => channel(cluster, "c").publish(new Price()), TypeError, "toJSON()");
+    const tasks = queue(cluster, "q", { keepResultMs: 60_000 });
+    tasks.work(({ data }) => [...data, new Id()]);
+    const task = await tasks.add([new Price(), new Price(), row()]);
+    assertEquals(await tasks.result(task), [{}, {}, STORED, {}]);
+    assertEquals(warnings.join().match(/(?<=instance of )\w+/g), ["Price", "Id"]);
   });
 
   it("may repeat, but a cycle is named before it reaches the size limit", () => {

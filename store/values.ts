@@ -10,6 +10,7 @@ import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { upgradePending } from "../coordination/protocol.ts";
+import { hidesContent } from "./hidden_content.ts";
 import {
   type Convert,
   type Fields,
@@ -213,6 +214,11 @@ class ValueWriter {
       const what = typeof value === "object"
         ? `a ${value!.constructor?.name ?? type}`
         : String(value);
+      if (this.#convert !== undefined && type === "Object" && hidesContent(value)) {
+        throw new TypeError(
+          `Cannot encode a value as its private fields would be lost: ${path} is ${what}. Give its class a toJSON(), or pass plain data`,
+        );
+      }
       throw new TypeError(
         `Cannot encode a value as it must be JSON data, Uint8Array, Buffer, Date, Map, Set or bigint: ${path} is ${what}`,
       );

@@ -102,7 +102,7 @@ export class ChannelAdapter extends ClusterAdapter {
           this.#host.report("Socket.IO left a property out of fetchSockets()", error);
         for (const socket of response.data.sockets as Record<string, unknown>[]) {
           for (const part of ["data", "handshake"]) {
-            socket[part] = encodablePart(socket[part], `socket.${part}`, report);
+            socket[part] = encodablePart(socket[part], `socket.${part}`, report, this.#host.logger);
           }
         }
       }

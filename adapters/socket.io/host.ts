@@ -7,7 +7,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { systemClock } from "../../kit/clock.ts";
-import { LogThrottle } from "../../kit/logger.ts";
+import { type Logger, LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { channel, enqueue } from "../../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../../messaging/channel/engine/limits.ts";
@@ -67,6 +67,11 @@ export class Host {
       },
       isWaiting: () => this.#openNamespaces > 0,
     });
+  }
+
+  /** `undefined` until the member has started or the client has connected. */
+  get logger(): Logger | undefined {
+    return this.#context?.logger;
   }
 
   /** Asks for the member or client, until a namespace's signal aborts. */

@@ -66,7 +66,12 @@ export class NamespaceChannels {
   /** @param target A namespace, or a server's uid. @throws {Error} When the packet cannot be sent. */
   send(target: string, packet: Packet): void {
     const host = this.#host;
-    const { copy, length } = plain(packet, "message", packet.type === MessageType.BROADCAST);
+    const { copy, length } = plain(
+      packet,
+      "message",
+      packet.type === MessageType.BROADCAST,
+      host.logger,
+    );
     if (!this.#isSubscribing || host.state === "local" || host.state === "failed") {
       return host.send(target, copy);
     }

@@ -6,12 +6,15 @@
 import { Buffer } from "node:buffer";
 import { types } from "node:util";
 import { ClusterError } from "../../coordination/errors.ts";
+import type { Logger } from "../../kit/logger.ts";
+import { warnIfContentIsHidden } from "../../store/hidden_content.ts";
 import { MAX_MESSAGE_LENGTH } from "../../messaging/channel/engine/limits.ts";
 
 /**
  * Copies a value as JSON would, except that binary data becomes a `Buffer`.
  *
  * @param name Starts the path in an error.
+ * @param logger Is warned of an instance whose content is lost.
  * @returns The copy, and a lower bound of its length as JSON.
  * @throws {TypeError} When the value is circular.
  * @throws {ClusterError} `tooLarge`, before more than a message's limit is copied.
@@ -20,6 +23,7 @@ export function plain<T>(
   root: T,
   name: string,
   keepsDates: boolean,
+  logger?: Logger,
 ): { readonly copy: T; readonly length: number } {
   const ancestors: unknown[] = [];
   const path: (string | number)[] = [];
@@ -50,6 +54,7 @@ export function plain<T>(
       return Buffer.from(bytesOf(value));
     }
     if (Array.isArray(value)) count(value.length);
+    else if (logger !== undefined) warnIfContentIsHidden(value, "a Socket.IO packet", logger);
     path.push(key);
     if (ancestors.includes(input)) {
       const where = path.join(".").slice(0, 200);
@@ -75,9 +80,10 @@ export function encodablePart(
   value: unknown,
   name: string,
   report: (error: unknown) => void,
+  logger?: Logger,
 ): unknown {
   try {
-    return plain(value, name, false).copy;
+    return plain(value, name, false, logger).copy;
   } catch (error) {
     report(error);
   }

@@ -66,7 +66,8 @@ export async function openData(context: ClientContext): Promise<ClientData> {
   return {
     store: (name, options) => clientStore(session, name, options),
     objects: (kind) => clientObjects(session, kind),
-    queue: (name, options) => clientQueue({ session, workers, policies }, name, options),
+    queue: (name, options) =>
+      clientQueue({ session, workers, policies, logger: environment.logger }, name, options),
     channel: (name) => clientChannel({ session, publisher, subscriptions }, name),
     exclusive: (name, work, options) => locks.exclusive(name, work, options),
     drain() {

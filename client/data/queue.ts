@@ -1,3 +1,4 @@
+import type { Logger } from "../../kit/logger.ts";
 import { assertName, policyOf } from "../../messaging/queue/engine/arguments.ts";
 import type { QueueOptions } from "../../messaging/queue/engine/types.ts";
 import { settingsOf } from "../../messaging/queue/api/handle.ts";
@@ -12,11 +13,12 @@ export interface QueuesContext {
   readonly session: Session;
   readonly workers: ClientWorkers;
   readonly policies: DeclaredPolicies;
+  readonly logger: Logger;
 }
 
 /** See `client.queue()`. */
 export function clientQueue<T, R>(
-  { session, workers, policies }: QueuesContext,
+  { session, workers, policies, logger }: QueuesContext,
   queue: string,
   options: QueueOptions | undefined,
 ): ClientQueue<T, R> {
@@ -24,7 +26,7 @@ export function clientQueue<T, R>(
   const policy = policyOf(options);
   if (policy !== undefined) policies.declare(queue, policy);
   return Object.freeze<ClientQueue<T, R>>({
-    ...queueCalls<T, R>(session, policies, queue),
+    ...queueCalls<T, R>(session, policies, queue, logger),
     work: (handler, options = {}) =>
       workers.start(settingsOf(queue, handler as TaskHandler<unknown>, options)),
   });

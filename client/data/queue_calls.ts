@@ -18,6 +18,7 @@ import type {
 } from "../../messaging/queue/engine/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { systemClock } from "../../kit/clock.ts";
+import type { Logger } from "../../kit/logger.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
 import type { RequestOptions, Session } from "./session.ts";
@@ -82,6 +83,7 @@ export function queueCalls<T, R>(
   session: Session,
   policies: DeclaredPolicies,
   queue: string,
+  logger: Logger,
 ): QueueClient<T> & QueueControls<R> {
   async function send<Value>(
     call: QueueCall,
@@ -128,7 +130,7 @@ export function queueCalls<T, R>(
       const settings = taskSettingsOf(options);
       const onDuplicate = options.id === undefined ? undefined : settings.onDuplicate;
       const args = [
-        data === undefined ? "" : encodeData(data),
+        data === undefined ? "" : encodeData(data, logger),
         pack({ ...settings, id, key, onDuplicate }),
       ];
       // A repetition would take its own task for a duplicate.

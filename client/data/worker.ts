@@ -83,7 +83,7 @@ export class ClientWorker {
     this.#worker = new TaskWorker(
       this.#hostOf(stopped),
       settings,
-      runnerOf(settings.handler, environment.wallMs),
+      runnerOf(settings.handler, environment),
     );
     sharedRequestsOf(environment).heartbeats.keepAlive({
       identity: this.#identity,

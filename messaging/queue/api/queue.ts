@@ -104,7 +104,7 @@ function startWorker(
       workers.run(
         id,
         limits,
-        runnerOf(handler, context.wallMs, {
+        runnerOf(handler, context, {
           running: relayed,
           pacer: context.pacer,
           holdSlots: (change) => workers.holdSlots(id, change),

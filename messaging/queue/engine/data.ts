@@ -5,6 +5,7 @@
  */
 import { levelFor } from "../../../coordination/core/features.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
+import type { Logger } from "../../../kit/logger.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import { jsonFormOf } from "../../../store/value_forms.ts";
 import { encodeValue, MAX_VALUE_LENGTH, NO_VALUE, type Readers } from "../../../store/values.ts";
@@ -17,16 +18,23 @@ const MAX_CAUSE_LENGTH = 200;
 /**
  * The types that a store accepts are kept, and other values take their JSON form.
  *
+ * @param logger Is warned of an instance whose content is lost.
  * @throws {TypeError | ClusterError} For a value that has no JSON form; `tooLarge`.
  */
-export function encodeData(value: unknown): string {
-  return value === undefined ? NO_VALUE : encodeValue(value, READERS, MAX_VALUE_LENGTH, jsonFormOf);
+export function encodeData(value: unknown, logger?: Logger): string {
+  if (value === undefined) return NO_VALUE;
+  return encodeValue(
+    value,
+    READERS,
+    MAX_VALUE_LENGTH,
+    (part, isItem) => jsonFormOf(part, isItem, logger),
+  );
 }
 
 /** Never throws, since the task has succeeded: a value that cannot be encoded is replaced by the cause. */
-export function encodeResult(value: unknown): string {
+export function encodeResult(value: unknown, logger: Logger): string {
   try {
-    return encodeData(value);
+    return encodeData(value, logger);
   } catch (error) {
     return NOT_STORED + wordOf(error).slice(0, MAX_CAUSE_LENGTH).toWellFormed();
   }

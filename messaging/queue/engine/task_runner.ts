@@ -5,6 +5,7 @@ import { decodeMutable } from "../../../store/values.ts";
 import type { TaskHandler } from "./task_handler.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { callGuarded } from "../../../kit/guard.ts";
+import type { Logger } from "../../../kit/logger.ts";
 import type { Pacer } from "../../../kit/scheduling/pacer.ts";
 
 /** The result of a task whose claim ended while it waited for its turn. */
@@ -38,7 +39,7 @@ export interface RelayedTasks {
 /** Wraps a user's handler. */
 export function runnerOf(
   handler: TaskHandler<unknown>,
-  wallMs: () => number,
+  { wallMs, logger }: { readonly wallMs: () => number; readonly logger: Logger },
   relayed?: RelayedTasks,
 ): TaskRunner {
   return async (name, attempt, token, data, keepsResult, startByMs, abort, onStart) => {
@@ -63,7 +64,7 @@ export function runnerOf(
           },
         }),
       );
-      return keepsResult ? encodeResult(returned) : undefined;
+      return keepsResult ? encodeResult(returned, logger) : undefined;
     } finally {
       if (relayed?.running.delete(abort)) paceSlot(relayed.pacer, relayed.holdSlots);
     }
