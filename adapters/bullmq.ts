@@ -4,6 +4,7 @@
  * @module
  */
 import type { BackendFactory as LibraryFactory } from "bullmq";
+import { redeclareInProcess } from "../cluster/start/redeclarations.ts";
 import type { AdapterHost } from "./_host.ts";
 import { Backend } from "./bullmq/api/backend.ts";
 import { Channels } from "./bullmq/api/connection.ts";
@@ -56,5 +57,14 @@ type BackendFactory = LibraryFactory;
 export function bullmqBackend(host: BullmqHost): BackendFactory {
   assertSupportedVersion();
   const channels = new Channels(linkTo(host), typeof host === "function");
-  return (name, opts, role) => new Backend(channels, { name, opts, role });
+  // BullMQ calls the factory as a method of the object under construction.
+  return function (this: { close?(): Promise<void> } | undefined, name, opts, role) {
+    const backend = new Backend(channels, { name, opts, role });
+    const kind = role?.withBlockingConnection ? "worker" : role?.blocking && "listener";
+    if (kind) {
+      const onReload = redeclareInProcess(`BullMQ ${kind} ${backend.qualifiedName}`);
+      onReload(() => this?.close?.().catch(() => {})); // its member may have closed
+    }
+    return backend;
+  };
 }

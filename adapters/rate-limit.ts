@@ -7,20 +7,15 @@ import type { StoreEntry } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { AWAIT_PENDING_WRITES, checkedTtlMs } from "../store/client/arguments.ts";
 import { storeKey } from "./_entries.ts";
-import type { AdapterHost, ReadyHost } from "./_host.ts";
+import type { AdapterHost } from "./_host.ts";
 import { type AdapterOptions, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
+import { defaultName } from "./rate-limit/default_name.ts";
 import { LocalLimiter, type LocalLimiterOptions } from "./rate-limit/local_limiter.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 
 export type { AdapterHost };
 export type { AdapterOptions } from "./_options.ts";
-
-/** More unnamed limiters with equal settings mean that each request creates one, which would limit nothing. */
-const MAX_EQUAL_LIMITERS = 32;
-
-/** How many unnamed limiters each member or client has, by their settings. */
-const unnamedLimiters = new WeakMap<ReadyHost, Map<string, number>>();
 
 /** Options of {@link rateLimitStore}. */
 export interface RateLimitStoreOptions extends AdapterOptions {
@@ -123,7 +118,7 @@ export function rateLimitStore(
   let localOptions: LocalLimiterOptions | undefined;
   let limiter: LocalLimiter | undefined;
   const open = () =>
-    new StoreCalls<number>(cluster, action, (host) => defaultName(host, settings), {
+    new StoreCalls<number>(cluster, action, defaultName(settings), {
       ...options,
       persist: options.persist ?? false,
     });
@@ -233,16 +228,4 @@ function infoOf(
   minHits: number,
 ): RateLimitInfo {
   return { totalHits: Math.max(minHits, value), resetTime: calls.onSystemClock(expiresAt!) };
-}
-
-function defaultName(cluster: ReadyHost, settings: string): string {
-  const counts = unnamedLimiters.get(cluster) ?? new Map<string, number>();
-  const count = (counts.get(settings) ?? 0) + 1;
-  if (count > MAX_EQUAL_LIMITERS) {
-    throw new Error(
-      `Cannot create a rate limit store as ${MAX_EQUAL_LIMITERS} unnamed limiters have the same window and limit: create each limiter once at startup, or pass { name }`,
-    );
-  }
-  unnamedLimiters.set(cluster, counts.set(settings, count));
-  return `rate-limit:${settings}:${count}`;
 }

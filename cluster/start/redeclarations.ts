@@ -20,6 +20,8 @@ interface Load {
   readonly disposers: (() => void)[];
 }
 
+const processLoads = new Map<string, Load>();
+
 /**
  * Ends what an earlier evaluation of the calling module declared under a key. Without Vite's
  * development server it does nothing, nor for a call from a request or a timer.
@@ -27,9 +29,24 @@ interface Load {
  * @returns Registers the function that ends the new declaration.
  */
 export function redeclare(internals: Internals, key: string): (dispose: () => void) => void {
+  return redeclareIn(() => internals.part("module loads", () => new Map<string, Load>()), key);
+}
+
+/** {@link redeclare} for an adapter, whose member or client may be a promise that each load creates. */
+export function redeclareInProcess(key: string): (dispose: () => void) => void {
+  return redeclareIn(() => processLoads, key);
+}
+
+/** Whether the process runs under a development server. */
+export function isDevelopment(): boolean {
+  return isGranted({ name: "env", variable: "NODE_ENV" }) &&
+    readVariable("NODE_ENV") === "development";
+}
+
+function redeclareIn(loadsOf: () => Map<string, Load>, key: string): (dispose: () => void) => void {
   const file = loadingFile();
   if (file === undefined) return () => {};
-  const loads = internals.part("module loads", () => new Map<string, Load>());
+  const loads = loadsOf();
   const id = `${file} ${key}`;
   const load = loads.get(id) ?? { lastMs: -Infinity, disposers: [] };
   loads.set(id, load);
@@ -43,9 +60,7 @@ export function redeclare(internals: Internals, key: string): (dispose: () => vo
 }
 
 function loadingFile(): string | undefined {
-  const isDevelopment = isGranted({ name: "env", variable: "NODE_ENV" }) &&
-    readVariable("NODE_ENV") === "development";
-  if (!isDevelopment) return undefined;
+  if (!isDevelopment()) return undefined;
   const errors = Error as { stackTraceLimit?: number | undefined };
   const limit = errors.stackTraceLimit;
   Reflect.set(errors, "stackTraceLimit", MAX_FRAMES);

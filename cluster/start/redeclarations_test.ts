@@ -2,6 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
+import { rateLimitStore } from "../../adapters/rate-limit.ts";
 import { channel, queue } from "../../messaging/mod.ts";
 import { Cluster, memory } from "../../mod.ts";
 import { elect, objects } from "../../objects/mod.ts";
@@ -11,6 +12,12 @@ import { needs } from "../../tests/_needs.ts";
 function runInlinedModule(body) {
   const [result] = [body()];
   return result;
+}
+
+function limiter(host) {
+  const store = rateLimitStore(host);
+  store.init({ windowMs: 3_600_000, limit: 100 });
+  return store;
 }
 
 async function setUp(mode) {
@@ -66,6 +73,26 @@ describe("a module that Vite loads again", needs("env"), () => {
       assertEquals([heard.splice(0), [...leading]], [["request", version, version], [version]]);
       dev.save();
     }
+  });
+
+  it("gives its unnamed rate limiters the counters of their predecessors", async () => {
+    await using dev = await setUp("development");
+    const other = limiter(dev.cluster);
+    for (let version = 1; version <= 40; version++, dev.save()) {
+      const stores = runInlinedModule(
+        () => [limiter(dev.cluster), limiter(Promise.resolve(dev.cluster))],
+      );
+      for (const store of [other, ...stores]) {
+        assertEquals((await store.increment("ada")).totalHits, version);
+      }
+    }
+  });
+
+  it("still limits if its reloads are not recognized", async () => {
+    await using dev = await setUp("development");
+    const hits = [];
+    while (hits.length < 34) hits.push((await limiter(dev.cluster).increment("ada")).totalHits);
+    assertEquals(hits.slice(30), [1, 1, 2, 3]);
   });
 
   it("ends an object that was busy once it is idle", async () => {
