@@ -96,11 +96,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
         return joinWithThread(Cluster, options);
       });
     }
-    return listenAndJoin(options, (own, { onClosed, direct, keepAlive }) => {
+    return listenAndJoin(options, (own, { onClosed, direct, keepAlive, route }) => {
       const cluster = new Cluster(own);
       const lifecycle = cluster.#lifecycle as Lifecycle;
       lifecycle.onClosed = onClosed;
       lifecycle.direct = direct;
+      lifecycle.route = route;
       if (keepAlive !== undefined) lifecycle.keepAlive.add(keepAlive);
       return cluster;
     });

@@ -4,8 +4,7 @@
  * @module
  */
 import { Hono } from "hono";
-import type { Discovery } from "../discovery/discovery.ts";
-import { memberVariable } from "../kit/environment.ts";
+import { isGranted, memberVariable } from "../kit/environment.ts";
 import { splitHostPort } from "../kit/pure/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { KeepAlive } from "../kit/keep_alive.ts";
@@ -20,6 +19,7 @@ import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
 import { LocalCopies } from "./start/local_copies.ts";
 import type { Port } from "./start/port.ts";
+import type { Route } from "./start/rerouted.ts";
 import { isSandbox, SANDBOX_REMEDY } from "./start/sandbox.ts";
 import { closeOnSignals } from "./start/signals.ts";
 import { AddressClaim, DEFAULT_LISTEN } from "./start/hot_reload.ts";
@@ -101,6 +101,7 @@ export interface JoinResources {
   /** For the member to call once it is closed. */
   readonly onClosed: () => Promise<void>;
   readonly direct?: DirectStreams;
+  readonly route?: Route | undefined;
   /** The port's server and sockets. */
   readonly keepAlive?: KeepAlive;
 }
@@ -185,9 +186,10 @@ export async function listenAndJoin(
       ...(copies &&
         {
           minClusterSize: member.minClusterSize ?? 1,
-          discovery: await meet(copies, port, signal),
+          advertiseAddr: await register(copies, port, signal),
+          discovery: copies.discovery(),
         }),
-    }, { onClosed, direct: port.direct, keepAlive });
+    }, { onClosed, direct: port.direct, keepAlive, route: copies && routeOf(copies, member) });
     const app = new Hono();
     app.route("/", cluster.routes());
     app.route("/cluster", cluster.api());
@@ -213,12 +215,19 @@ function findsPeers({ coordination, discovery }: ResolvedOptions): boolean {
   return discovery !== undefined || backendOf(coordination)!.servers !== undefined;
 }
 
-/** Registers the member among the copies of its program. @returns The source of their addresses. */
-async function meet(
+/** Registers the member among the copies of its program. @returns Its advertised address. */
+async function register(
   copies: LocalCopies,
   { server, advertiseAddr }: Port,
   signal: AbortSignal | undefined,
-): Promise<Discovery> {
-  await copies.register(server.port);
-  return copies.discovery(splitHostPort(await reachableAt(advertiseAddr, [], signal))!.host);
+): Promise<string> {
+  const addr = await reachableAt(advertiseAddr, [], signal);
+  await copies.register(splitHostPort(addr)!.host, server.port);
+  return addr;
+}
+
+/** Copies without a secret advertise loopback, and a certificate must match the address that is dialled. */
+function routeOf(copies: LocalCopies, { secret, tls }: ResolvedOptions): Route | undefined {
+  if (secret === undefined || tls !== undefined) return undefined;
+  return isGranted({ name: "net", host: "127.0.0.1" }) ? (addr) => copies.route(addr) : undefined;
 }

@@ -20,9 +20,11 @@ import { assertConsensus, backendOf, type SimulatedHost } from "../coordination/
 import type { MemberRuntime } from "./member_runtime.ts";
 import { defineInternals } from "./internals.ts";
 import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
+import type { Transport } from "../transport/transport.ts";
 import { EarlyCalls } from "./start/early_calls.ts";
 import { AddressClaim } from "./start/hot_reload.ts";
 import { memberAddress } from "./start/member_address.ts";
+import { rerouted, type Route } from "./start/rerouted.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { monitorOf } from "./monitoring/status/monitor.ts";
@@ -54,6 +56,8 @@ export class Lifecycle implements MemberLifecycle {
   readonly transport: Http2Transport | undefined;
   /** Set when the member has a port of its own. */
   direct: DirectStreams | undefined;
+  /** Set when the member dials the copies of its program over loopback. */
+  route: Route | undefined;
   /** The member's timers and sockets. */
   readonly keepAlive: KeepAlive = new KeepAlive();
   readonly early: EarlyCalls;
@@ -179,8 +183,17 @@ export class Lifecycle implements MemberLifecycle {
     if (this.hasConsensus) return true;
     if (this.runtime === undefined) return false;
     const { state, isShutdownPending } = this.runtime;
+    // A route changes only the host.
+    const isDialled = (addr: string): boolean =>
+      this.route === undefined ? addr === to : addr.endsWith(to.slice(to.lastIndexOf(":")));
     return hasFeature(state, "binaryRpc") &&
-      (isShutdownPending || state.members.some(({ addr, leaving }) => leaving && addr === to));
+      (isShutdownPending || state.members.some(({ addr, leaving }) => leaving && isDialled(addr)));
+  }
+
+  #streamsOver(base: Http2Transport): Transport {
+    if (this.direct === undefined) return withLongLivedStreams(base);
+    const streams = this.direct.over(base, (to) => this.#prefersDirect(to));
+    return this.route === undefined ? streams : rerouted(streams, this.route);
   }
 
   running(action: string): MemberRuntime {
@@ -223,8 +236,7 @@ export class Lifecycle implements MemberLifecycle {
       options: () => this.options,
       addr: this.addr,
       simulatedHost,
-      transport: this.direct?.over(this.transport!, (to) => this.#prefersDirect(to)) ??
-        (this.transport && withLongLivedStreams(this.transport)),
+      transport: this.transport && this.#streamsOver(this.transport),
       keepAlive: this.keepAlive,
       seeds,
       create,

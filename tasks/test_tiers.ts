@@ -18,7 +18,7 @@ const SLOW: readonly RegExp[] = [
   /^client\/(call|client|data\/(data|channel|locks))_test/,
   /^(jobs\/api\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
-  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes)|handoff\/(durable|provide)|shutdown\/successors|monitoring\/status\/status)_test/,
+  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces)|handoff\/(durable|provide)|shutdown\/successors|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,

@@ -44,6 +44,7 @@ import "../cluster/shutdown/standby_test.ts";
 import "../cluster/shutdown/write_back_test.ts";
 import "../cluster/start/early_calls_test.ts";
 import "../cluster/start/listen_host_test.ts";
+import "../cluster/start/local_copies_test.ts";
 import "../cluster/start/mount_errors_test.ts";
 import "../cluster/start/port_test.ts";
 import "../cluster/start/redeclarations_test.ts";
@@ -502,6 +503,7 @@ for (
     "cluster/start/environment_test.ts",
     "cluster/start/hot_reload_test.ts",
     "cluster/start/mistakes_test.ts",
+    "cluster/start/namespaces_test.ts",
     "cluster/start/processes_test.ts",
     "cluster/strategies_test.ts",
     "cluster/thread/blocked_test.ts",

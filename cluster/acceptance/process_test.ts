@@ -36,6 +36,10 @@ describe("a member on a real machine", needs("net", "run", "read", "write", "env
     );
   });
 
+  it("a signal that the program emits without its name closes it", async () => {
+    assertEquals(await signalled("emits", []), "ready ending saved SIGINT");
+  });
+
   it("a signal that the program sends again closes it, and ends the process", async () => {
     assertEquals(
       await Promise.all([

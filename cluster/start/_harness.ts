@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 /**
  * Copies of a web server as real processes, with a temporary directory of their own.
  *

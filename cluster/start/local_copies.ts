@@ -5,6 +5,7 @@
  * a life sign, which the system ends with the process. `PROGRAM-PORT.port` outlasts the member:
  * survivors keep dialling the port of a copy that has gone, so other programs avoid it while any of
  * them runs. Only the process that has bound a port changes that port's files, so no lock is needed.
+ * The second line of that file is the advertised address, which the machine may since have lost.
  *
  * Without Unix sockets and file locks, `PROGRAM-PORT.pid` replaces the life sign and names the process.
  *
@@ -12,10 +13,12 @@
  */
 import { chmod, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import type { SupplementaryDiscovery } from "../../coordination/seeds/seed_list.ts";
 import { errorCode } from "../../kit/files/file_system.ts";
-import { hostPort } from "../../kit/pure/ip.ts";
+import { hostPort, splitHostPort } from "../../kit/pure/ip.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { isAlive, type LifeSignKind, showLife } from "../../kit/lock/life_sign.ts";
 import { machineProcesses } from "../../kit/lock/process_table.ts";
 import { ensurePrivate, identifyProgram, type Program } from "./program.ts";
@@ -33,6 +36,7 @@ interface Entry {
 }
 
 const KINDS: readonly Entry["kind"][] = ["socket", "file", "pid", "port"];
+const MAX_HOSTS = 16;
 const PROBE_TIMEOUT_MS = 3_000;
 /** The gap spares the ports that web servers commonly use. */
 const PORT_RANGES = [[7946, 7999], [18_000, 18_999]] as const;
@@ -41,6 +45,9 @@ const PORT_RANGES = [[7946, 7999], [18_000, 18_999]] as const;
 export class LocalCopies {
   readonly #program: Program;
   #own: { readonly port: number; readonly sign: Sign } | undefined;
+  #host = "";
+  /** The hosts that running copies have advertised. */
+  readonly #hosts = new Set<string>();
   /** Serializes changes of the registration. */
   #changing: Promise<unknown> = Promise.resolve();
 
@@ -68,29 +75,66 @@ export class LocalCopies {
   }
 
   /** Announces this member. It must hold the port until {@link close} has resolved. */
-  async register(port: number): Promise<void> {
+  async register(host: string, port: number): Promise<void> {
+    this.#host = host;
     const { directory, id } = this.#program;
     const pathOf = (kind: string) => join(directory, `${id}-${port}.${kind}`);
     for (const { path } of (await this.#entries()).filter((one) => one.port === port)) {
       await rm(path, { force: true });
     }
-    await writeFile(pathOf("port"), `${globalThis.process.pid}\n`, { mode: 0o600 });
+    await writeFile(pathOf("port"), `${globalThis.process.pid}\n${hostPort(host, port)}\n`, {
+      mode: 0o600,
+    });
     const sign = await showLife(pathOf) ?? await writePidFile(pathOf("pid"));
     this.#own = { port, sign };
     await chmod(pathOf(sign.kind), 0o600);
   }
 
-  /** Lists the running copies, which all advertise the given host. */
-  discovery(host: string): SupplementaryDiscovery {
+  /** Lists the advertised addresses of the running copies. */
+  discovery(): SupplementaryDiscovery {
     return Object.freeze({
       source: "copies of this program",
       isSupplementary: true,
       discover: async () => {
         await this.#change(() => this.#restore());
         const own = (await this.#entries()).filter(({ program }) => program === this.#program.id);
-        return (await livePorts(own)).map((port) => hostPort(host, port));
+        return await Promise.all(
+          (await livePorts(own)).map(async (port) =>
+            await this.#addressOf(port) ?? hostPort(this.#host, port)
+          ),
+        );
       },
     });
+  }
+
+  /**
+   * The address to dial for a member: loopback for a copy, as the machine's address may change.
+   * `undefined`: it was a copy, and one with another address now has its port.
+   */
+  async route(addr: string): Promise<string | undefined> {
+    const { host = "", port = 0 } = splitHostPort(addr) ?? {};
+    const entries = (await this.#entries().catch(() => []))
+      .filter((one) => one.program === this.#program.id && one.port === port);
+    if (entries.length === 0) return addr;
+    const loopback = hostPort(host.includes(":") ? "::1" : "127.0.0.1", port);
+    if ((await livePorts(entries)).length === 0) {
+      // Only a refused connection proves that a copy has ended, and a lost address refuses none.
+      return this.#hosts.has(host) && !isOwnHost(host) ? loopback : addr;
+    }
+    const registered = await this.#addressOf(port);
+    if (registered === addr) return loopback;
+    return registered !== undefined && this.#hosts.has(host) ? undefined : addr;
+  }
+
+  /** The address of a running copy. Those of release 0.5.0 or earlier record none. */
+  async #addressOf(port: number): Promise<string | undefined> {
+    const { directory, id } = this.#program;
+    const text = await readFile(join(directory, `${id}-${port}.port`), "utf8").catch(() => "");
+    const [, addr = ""] = text.split("\n");
+    const host = splitHostPort(addr)?.host;
+    if (!host) return undefined;
+    trimOldest(this.#hosts.add(host), MAX_HOSTS);
+    return addr;
   }
 
   /** Withdraws the member. Idempotent. */
@@ -116,7 +160,7 @@ export class LocalCopies {
     const files = (await this.#entries()).filter((one) => one.port === port);
     if ([sign.kind, "port"].every((kind) => files.some((one) => one.kind === kind))) return;
     await sign.end().catch(() => {}); // it has ended if the last attempt failed
-    await this.register(port);
+    await this.register(this.#host, port);
   }
 
   async #entries(): Promise<readonly Entry[]> {
@@ -128,6 +172,10 @@ export class LocalCopies {
       return { path: join(directory, name), program: program!, port: Number(port), kind };
     });
   }
+}
+
+function isOwnHost(host: string): boolean {
+  return Object.values(networkInterfaces()).flat().some((one) => one?.address === host);
 }
 
 /** In doubt a member counts as live: waiting for it is safe, and ignoring it is not. */

@@ -104,15 +104,19 @@ export async function openPort(options: PortOptions): Promise<Port> {
   };
 }
 
+/** Hyper-V and WSL reserve blocks of ports, for which Windows reports `EACCES`. */
 async function bindFirstFree(bind: Bind, ports: AsyncIterable<number>): Promise<Listener> {
+  let denied: Error | undefined;
   for await (const port of ports) {
     try {
       return await bind(port);
     } catch (error) {
-      if (!isInUse(error)) throw error;
+      if (codeOf(error) === "EACCES") denied ??= error as Error;
+      else if (codeOf(error) !== "EADDRINUSE") throw error;
     }
   }
-  throw new Error("Cannot join as all default ports are in use: give 'listen' and 'seeds'");
+  const state = denied === undefined ? "in use" : `in use or reserved (${denied.message})`;
+  throw new Error(`Cannot join as all default ports are ${state}: give 'listen' and 'seeds'`);
 }
 
 /** A worker of `node:cluster` waits for its port, since a reload starts it before its predecessor stops. */
@@ -124,7 +128,7 @@ async function bindFixed(bind: Bind, port: number, options: PortOptions): Promis
     try {
       return await bind(port);
     } catch (error) {
-      if (!isInUse(error)) throw error;
+      if (codeOf(error) !== "EADDRINUSE") throw error;
       const { message, cause } = error as Error;
       if (!isClusterWorker() || performance.now() >= untilMs) {
         throw new Error(`${message.replace(/\.$/, "")}. ${remedy}`, { cause });
@@ -142,8 +146,8 @@ async function bindFixed(bind: Bind, port: number, options: PortOptions): Promis
   }
 }
 
-function isInUse(error: unknown): boolean {
-  return (error as { readonly cause?: { readonly code?: unknown } }).cause?.code === "EADDRINUSE";
+function codeOf(error: unknown): unknown {
+  return (error as { readonly cause?: { readonly code?: unknown } }).cause?.code;
 }
 
 /** Mutual TLS: the server presents the member's certificate and requires one from each client. */

@@ -7,6 +7,7 @@
  * @module
  */
 import { readFileSync } from "node:fs";
+import { constants } from "node:os";
 import { systemClock } from "../../kit/clock.ts";
 import { isGranted } from "../../kit/environment.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
@@ -20,6 +21,10 @@ export async function raise(signal: NodeJS.Signals, elapsedMs: number): Promise<
   if (signal === "SIGTERM" && mayBeWatched()) {
     await pause(systemClock(), Math.max(0, WATCHER_GRACE_MS - elapsedMs));
     await pause(systemClock(), 100); // after a stall, the watcher's overdue timer fires first
+  }
+  // Linux ignores an unhandled signal to process 1, and Windows has no exit by a signal.
+  if (process.pid === 1 || process.platform === "win32") {
+    process.exit(128 + constants.signals[signal]);
   }
   process.kill(process.pid, signal);
 }

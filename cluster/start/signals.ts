@@ -36,7 +36,7 @@ export function closeOnSignals(cluster: Closable): () => void {
   let endStandby = () => {};
   const stop = () => {
     program.close();
-    for (const signal of SIGNALS) process.removeListener(signal, onSignal);
+    for (const { signal, listener } of listeners) process.removeListener(signal, listener);
     endStandby();
   };
   const end = () => {
@@ -54,7 +54,7 @@ export function closeOnSignals(cluster: Closable): () => void {
         : cluster.close({ signal: force.signal }),
     ).then(end, end);
   };
-  const onSignal = Object.assign((signal: NodeJS.Signals) => {
+  const onSignal = (signal: typeof SIGNALS[number]) => {
     const kind = program.receive(signal, first === undefined);
     if (first === undefined) {
       const runtime = runtimeOf(cluster);
@@ -62,7 +62,7 @@ export function closeOnSignals(cluster: Closable): () => void {
       // Decided now: members that get the signal together are not restarting.
       const awaitsPeer = !isCtrlC && runtime !== undefined && expectsRestartingPeer(runtime);
       first = { atMs: performance.now(), awaitsPeer };
-      internalsOf(cluster, "close").signalled(signal as typeof SIGNALS[number]);
+      internalsOf(cluster, "close").signalled(signal);
       if (kind !== "handled") fatal = signal;
       if (kind === "handled" && runtime?.local.session) {
         endStandby = standBy(cluster, runtime, close);
@@ -76,9 +76,13 @@ export function closeOnSignals(cluster: Closable): () => void {
       close();
       end();
     }
-  }, { [MEMBER_LISTENER]: true });
+  };
+  // Neither Deno 2.6 nor a program's own `process.emit()` passes the signal's name.
+  const listeners = SIGNALS.map((signal) => (
+    { signal, listener: Object.assign(() => onSignal(signal), { [MEMBER_LISTENER]: true }) }
+  ));
   // First, as Bun does not tell which were added with `once`; Deno does, but ignores the order.
-  for (const signal of SIGNALS) process.prependListener(signal, onSignal);
+  for (const { signal, listener } of listeners) process.prependListener(signal, listener);
   const program = new ProgramListeners(SIGNALS);
   return stop;
 }

@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
- * A member whose work ends slowly: `plain`, `listens` (to SIGTERM), `hangs`, or one whose program
- * sends its signal again, as `vite` and `nest` do.
+ * A member whose work ends slowly: `plain`, `listens` (to SIGTERM), `hangs`, `emits` (SIGINT),
+ * or one whose program sends its signal again, as `vite` and `nest` do.
  *
  * @module
  */
@@ -32,3 +32,4 @@ for (const signal of mode === "nest" ? ["SIGINT", "SIGTERM"] as const : []) {
   });
 }
 console.log("ready");
+if (mode === "emits") process.emit("SIGINT");
