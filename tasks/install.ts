@@ -3,7 +3,8 @@
  * from the `npm pack` tarball and from a git URL. In each it runs the README's cron job, an import
  * of every export, the CLI and a strict type check. It also checks the JSR package, as `deno pack`
  * emulates it; `--jsr` checks only that. `--hosts` checks only a linked copy, the oldest
- * runtimes, Elysia and `@hono/node-server` 1.x; `--linked` only the first of those.
+ * runtimes, Elysia and `@hono/node-server` 1.x; `--linked` only the first of those. `--runtimes`
+ * only compares the runtimes' packages for each system and processor with the registry.
  *
  * @module
  */
@@ -11,6 +12,7 @@ import { dirname } from "node:path";
 import { startCommand } from "../cli/_harness.ts";
 import { withOtherHosts } from "./install_hosts.ts";
 import { withLinkedCopy } from "./install_linked.ts";
+import { withRuntimePackages } from "./install_runtimes.ts";
 import { manifest } from "./package_copy.ts";
 import { packAsJsr } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
@@ -324,6 +326,7 @@ function recordError(error: unknown): void {
 
 async function check(): Promise<void> {
   if (Deno.args.includes("--linked")) return await withLinkedCopy({ step, project }, rootFolder);
+  if (Deno.args.includes("--runtimes")) return await withRuntimePackages({ step });
   const tools = `${tempDir}/tools`;
   await Deno.mkdir(tools);
   await run("npm", ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7"], tools);
@@ -333,7 +336,7 @@ async function check(): Promise<void> {
   const packages = { file: `../${file}`, ...await repository() };
   const installers = Deno.args.includes("--hosts")
     ? []
-    : [withNpm, withPnpm, withBun, withDeno, withJsr];
+    : [withNpm, withPnpm, withBun, withDeno, withJsr, () => withRuntimePackages({ step })];
   const installs = [
     ...installers.map((install) => install(packages)),
     withLinkedCopy({ step, project }, `${tempDir}/repository`),

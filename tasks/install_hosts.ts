@@ -3,8 +3,10 @@
  *
  * @module
  */
+import process from "node:process";
 import { OLDEST_RUNTIMES } from "../kit/runtime_version.ts";
-import { rootFolder, runtime } from "./runtimes.ts";
+import { runtimePackages } from "./runtime_packages.ts";
+import { rootFolder, runtime, type RuntimeName } from "./runtimes.ts";
 
 /** The functions of `install.ts`. */
 export interface Steps {
@@ -12,13 +14,7 @@ export interface Steps {
   project(name: string, files: Readonly<Record<string, string>>): Promise<string>;
 }
 
-const cpu = Deno.build.arch === "x86_64" ? "x64" : "arm64";
-/** The npm package of each runtime for Linux, its binary and flags, and a version that is too old. */
-const BINARIES = {
-  Deno: [`@deno/linux-${cpu}-glibc`, "deno run -A", "2.5.6"],
-  Bun: [`@oven/bun-linux-${cpu.replace("arm", "aarch")}`, "bin/bun", "1.2.0"],
-  Node: [`node-linux-${cpu}`, "bin/node", "22.2.0"],
-} as const;
+const TOO_OLD = { Deno: "2.5.6", Bun: "1.2.0", Node: "22.2.0" } as const;
 
 /** Runs the tarball on the oldest runtimes, and in servers that need special care. */
 export async function withOtherHosts({ step, project }: Steps, tarball: string): Promise<void> {
@@ -32,20 +28,23 @@ export async function withOtherHosts({ step, project }: Steps, tarball: string):
   if (!await step("other servers", [...install, ...servers], folder)) return;
   await step("Elysia", [await runtime("bun"), "mounted.mjs", "Elysia"], folder, /it works/);
   for (const name of ["Deno", "Bun", "Node"] as const) {
-    const [packageName, command, tooOld] = BINARIES[name];
+    const { name: packageName, executable } = runtimePackages(
+      name.toLowerCase() as RuntimeName,
+      process,
+    )[0]!;
     const oldest = OLDEST_RUNTIMES[name];
     for (
       const [version, program, expected] of [
         [`${oldest}.0`, "mounted.mjs", "it works"],
-        [tooOld, "refused.mjs", `needs ${name} ${oldest} or later`],
+        [TOO_OLD[name], "refused.mjs", `needs ${name} ${oldest} or later`],
       ] as const
     ) {
       const home = await project(`${name} ${version}`, {});
       if (!await step(`${name} ${version}`, [...install, `${packageName}@${version}`], home)) {
         continue;
       }
-      const [binary, ...flags] = command.split(" ");
-      const runs = [`${home}/node_modules/${packageName}/${binary}`, ...flags, program, name];
+      const flags = name === "Deno" ? ["run", "-A"] : [];
+      const runs = [`${home}/node_modules/${packageName}/${executable}`, ...flags, program, name];
       await step(`${name} ${version}: ${expected}`, runs, folder, new RegExp(expected));
     }
   }

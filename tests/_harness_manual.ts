@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { Program } from "./support/program.ts";
 
 export const root = fileURLToPath(new URL("..", import.meta.url));
@@ -16,8 +16,14 @@ export const runtime = "Deno" in globalThis ? "Deno" : "Bun" in globalThis ? "Bu
 const FLAGS = {
   Deno: ["run", "-A", "--quiet", "-"],
   Bun: ["run", "-"],
-  Node: ["--conditions=source", "--input-type=module-typescript", "-"],
+  Node: ["--input-type=module-typescript", "-"],
 };
+
+/** Where programs run: on the sources, or in the project where `tools:check` has installed the package. */
+export function place(): { cwd: string; conditions: readonly string[] } {
+  const cwd = process.env.MANUAL_PROJECT ?? root;
+  return { cwd, conditions: cwd === root && runtime === "Node" ? ["--conditions=source"] : [] };
+}
 
 /** The paths of the README and of the pages under `docs/`. */
 export function manualPages(): string[] {
@@ -49,17 +55,18 @@ export function skippedBlocks(): { page: string; code: string }[] {
 export async function saved(name: string, blocks: readonly string[]): Promise<string> {
   // Where runtimes were installed, that folder is a package of its own: import by path.
   const folder = `.runtimes/manual/${runtime}/${name}/`;
-  const base = new URL("..", import.meta.url).href;
+  const { cwd } = place();
+  const base = pathToFileURL(cwd).href;
   const { exports } = JSON.parse(readFileSync(`${root}deno.json`, "utf8"));
   for (const code of blocks) {
-    const path = root + folder + /^\/\/ (\S+)/.exec(code)![1];
+    const path = cwd + folder + /^\/\/ (\S+)/.exec(code)![1];
     await mkdir(dirname(path), { recursive: true });
     await writeFile(
       path,
       code.replaceAll(/"(\.[./\w]*\/\w+)"/g, '"$1.ts"')
         .replaceAll(
           /"@ck\/cluster([^"]*)"/g,
-          (_, path) => `"${new URL(exports[`.${path}`], base)}"`,
+          (specifier, path) => cwd !== root ? specifier : `"${new URL(exports[`.${path}`], base)}"`,
         ),
     );
   }
@@ -68,8 +75,9 @@ export async function saved(name: string, blocks: readonly string[]): Promise<st
 
 /** Runs a program on this runtime until it has printed what it should. */
 export async function prints(program: string, expected: RegExp, timeoutMs?: number): Promise<void> {
-  await using child = new Program([process.execPath, ...FLAGS[runtime]], {
-    cwd: root,
+  const { cwd, conditions } = place();
+  await using child = new Program([process.execPath, ...conditions, ...FLAGS[runtime]], {
+    cwd,
     env: { NO_COLOR: "1" },
   });
   child.stdin.end(program);

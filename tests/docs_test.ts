@@ -6,7 +6,15 @@ import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { codeBlocks, prints, root, runtime, saved, skippedBlocks } from "./_harness_manual.ts";
+import {
+  codeBlocks,
+  place,
+  prints,
+  root,
+  runtime,
+  saved,
+  skippedBlocks,
+} from "./_harness_manual.ts";
 import { freePorts } from "./_free_ports.ts";
 import { needs } from "./_needs.ts";
 import { eventually, Program } from "./support/program.ts";
@@ -112,10 +120,10 @@ const PROGRAMS = [
     async test(code) {
       const ports = await freePorts(2);
       const program = code.replaceAll(PORTS, (port) => ports[port - 3000]);
-      const flags = runtime === "Deno" ? ["eval"] : ["--conditions=source", "-e"];
+      const flags = runtime === "Deno" ? ["eval"] : [...place().conditions, "-e"];
       const start = (port) =>
         new Program([process.execPath, ...flags, program], {
-          cwd: root,
+          cwd: place().cwd,
           env: { ...process.env, PORT: String(port) },
         });
       const owners = (port) =>
@@ -323,7 +331,12 @@ const PROGRAMS = [
     test: (code) =>
       run(
         `Object.assign(process.env, { POD_NAME: "a", POD_IP: "127.0.0.1", PEERS: "localhost" });
-      ${code.replaceAll(/"\/tls\/(.*?)"/g, (_, file) => `"tests/testdata/tls/${PEM[file]}.pem"`)}
+      ${
+          code.replaceAll(
+            /"\/tls\/(.*?)"/g,
+            (_, file) => JSON.stringify(`${root}tests/testdata/tls/${PEM[file]}.pem`),
+          )
+        }
       import { request } from "node:https";
       console.log("probed", ${get("8081/readyz")});
       process.on("exit", () => console.log("it left as", node.currentState));

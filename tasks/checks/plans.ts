@@ -21,6 +21,7 @@ import {
   testFiles,
   THREADED,
 } from "../test_tiers.ts";
+import { RECIPES } from "../tools/recipes.ts";
 import type { Job, Lane } from "./job.ts";
 
 /** Jobs by the name of their part. */
@@ -91,6 +92,10 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
       task("background", "released surface", ONLINE),
     ],
     static: staticJobs("background"),
+    // Packing rewrites `dist/`.
+    packed: [
+      task("realtime", "tools:check oldest websockets", { ...ONLINE, after: "deno task build" }),
+    ],
     simulation: [task("background", "sim:ci")],
     node: share("node", 0),
     bun: share("bun", 2),
@@ -106,7 +111,8 @@ export async function releasePlan(seed: number): Promise<Plan> {
     released: releasedJobs(),
     // The jobs of `install` rewrite `dist/`, so the build must not overlap them.
     static: [...staticJobs("exclusive"), task("exclusive", "ok --only go", ONLINE)],
-    install: ["install:check", "tools:check"].map((args) => task("exclusive", args, ONLINE)),
+    install: ["install:check", ...Object.keys(RECIPES).map((name) => `tools:check ${name}`)]
+      .map((args) => task("exclusive", args, ONLINE)),
     plain: [task("exclusive", "plain:check", ONLINE)],
     demos: [
       ...["demo", "demo:registry", "demo:raft", "demo:page"].map((name) => `${name} --once`),

@@ -7,6 +7,7 @@ import { temporaryDirectory } from "../../tests/released/fixtures.ts";
 import { rotatingSample, sourceDigest } from "../checkout.ts";
 import { rootFolder, RUNTIMES } from "../runtimes.ts";
 import { alternatesRuntimes, canDifferByRuntime, kindOf, testFiles } from "../test_tiers.ts";
+import { RECIPES } from "../tools/recipes.ts";
 import { ciPlan, type Plan, releasePlan } from "./plans.ts";
 
 const filesOn = ({ threaded: _, ...plan }: Plan, runtime: string) =>
@@ -43,8 +44,13 @@ describe("the plans", needs("read", "env"), () => {
 
   it("run the jobs that write dist/ one at a time", async () => {
     const writers = Object.values(await releasePlan(1)).flat()
-      .filter(({ name }) => /^deno task (build|install:check|tools:check)$/.test(name));
-    assertEquals(writers.map(({ lane }) => lane), ["exclusive", "exclusive", "exclusive"]);
+      .filter(({ name }) => /^deno task (build|install:check|tools:check \S+)$/.test(name));
+    assertEquals(
+      writers.map(({ lane }) => lane),
+      Array(2 + Object.keys(RECIPES).length).fill("exclusive"),
+    );
+    const { packed: [{ after }], static: jobs } = ciPlan(1);
+    assertEquals(after, jobs.find(({ name }) => name.endsWith(" build")).name);
   });
 });
 

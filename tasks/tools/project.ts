@@ -65,6 +65,13 @@ export class Project implements AsyncDisposable {
     for (const file of files) this.write(file, codeBlock(page, `// ${file}\n`));
   }
 
+  /** Saves programs from `tasks/testdata/`. */
+  copyTestdata(...files: readonly string[]): void {
+    for (const file of files) {
+      this.write(file, readFileSync(`${rootFolder}tasks/testdata/${file}`, "utf8"));
+    }
+  }
+
   /** Starts a command in its own process group, with the project's executables on the path. */
   start(command: readonly string[], env: Env = {}): Program {
     const { folder, node } = this;

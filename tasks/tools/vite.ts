@@ -1,5 +1,5 @@
 /**
- * Checks that run the manual's recipes for SvelteKit and Nuxt.
+ * Checks that run the manual's recipes for SvelteKit and Nuxt, and the adapters under Vite.
  *
  * @module
  */
@@ -10,6 +10,7 @@ import { type AddressInfo, createServer } from "node:net";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../tests/_free_ports.ts";
+import { manifest } from "../package_copy.ts";
 import { type Project, until } from "./project.ts";
 import { get } from "./servers.ts";
 
@@ -165,4 +166,19 @@ export async function nuxt(project: Project): Promise<void> {
   assertMatch(await buildBesideProduction(project, ["nuxt", "build"]), /^0 [^]*Prerendered/);
   rmSync(`${project.folder}/node_modules`, { recursive: true }); // the output must be complete
   await assertHandsOff(project, ".output/server/index.mjs", "/api/visits");
+}
+
+/** Through 40 saves, every adapter keeps its data, runs only the new code and logs nothing. */
+export async function saves(project: Project): Promise<void> {
+  project.copyTestdata("saves.mjs", "saved_app.mjs");
+  const app = readFileSync(`${project.folder}/saved_app.mjs`, "utf8");
+  const adapters = Object.keys((await manifest()).exports).filter((path) => /adapters/.test(path));
+  assertEquals(adapters.filter((path) => !app.includes(`"@ck/cluster${path.slice(1)}"`)), []);
+  project.write(
+    "cluster.mjs",
+    `import { Cluster } from "@ck/cluster";
+    const logger = { debug() {}, info() {}, warn() {}, error: console.error };
+    export const cluster = await Cluster.join({ listen: "127.0.0.1:0", logger });`,
+  );
+  assertEquals(await project.run(["node", "saves.mjs"]), "it works\n");
 }

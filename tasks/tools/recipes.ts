@@ -1,0 +1,121 @@
+/**
+ * The recipes of `tools:check`, each with the packages that it installs.
+ *
+ * @module
+ */
+import process from "node:process";
+import { runtimePackages } from "../runtime_packages.ts";
+import { adapters, fastify, keyvSuite } from "./adapters.ts";
+import { bullBoard, nestBullmq, nextBullmq, oldBullmq, sandboxes } from "./bullmq.ts";
+import { bullmqCopy, bullmqParity } from "./bullmq_redis.ts";
+import { bundles, logs, oldNode, packageShape, signals, tests, typescript } from "./libraries.ts";
+import { betterAuth, flexible, nestThrottler } from "./limiters.ts";
+import { manualExamples, manualPrograms } from "./manual.ts";
+import { oldest, OLDEST_PACKAGES, websockets } from "./platforms.ts";
+import type { Project } from "./project.ts";
+import { next, nitro, pm2, tutorial } from "./servers.ts";
+import { threadBundles, threadPrograms, threadSources } from "./thread.ts";
+import { nuxt, saves, sveltekit } from "./vite.ts";
+
+const NEXT = [
+  "next@16",
+  "react@19",
+  "react-dom@19",
+  "typescript@5",
+  "@types/node@24",
+  "@types/react@19",
+];
+
+const TYPES = ["typescript@5", "@types/node@24"];
+const NEST = [
+  "@nestjs/common@12",
+  "@nestjs/core@12",
+  "@nestjs/platform-express@12",
+  "reflect-metadata@0.2",
+  "rxjs@7",
+  ...TYPES,
+];
+
+/** Each check has a project of its own, so that no tool's dependency hides a missing one. */
+export const RECIPES: Readonly<
+  Record<string, readonly [(project: Project) => Promise<void>, ...string[]]>
+> = {
+  package: [packageShape, "publint@0.3", "@arethetypeswrong/cli@0.18"],
+  typescript: [typescript, "typescript@5.7", "@types/node@22"],
+  tests: [tests, "jest@30", "vitest@5"],
+  bundles: [bundles, "esbuild@0.28"],
+  logs: [logs, "pino@10", "typescript@5", "@types/node@24"],
+  "old-node": [
+    oldNode,
+    `node20@npm:${runtimePackages("node", process)[0]?.name}@20`,
+  ],
+  signals: [signals, "signal-exit@4", "signal-exit-3@npm:signal-exit@3"],
+  tutorial: [tutorial],
+  pm2: [pm2, "pm2@7"],
+  next: [next, ...NEXT],
+  "thread-next": [(project) => next(project, true), ...NEXT],
+  "thread-programs": [threadPrograms],
+  "thread-bundles": [threadBundles, "esbuild@0.28"],
+  "thread-sources": [threadSources],
+  sandboxes: [sandboxes, "bullmq@6"],
+  "next-bullmq": [nextBullmq, ...NEXT, "bullmq@6"],
+  "old-bullmq": [oldBullmq, "bullmq@5"],
+  nitro: [nitro, "nitropack@2"],
+  sveltekit: [
+    sveltekit,
+    "@sveltejs/kit@3",
+    "@sveltejs/adapter-node@6",
+    "@sveltejs/vite-plugin-svelte",
+    "svelte@5",
+    "vite@8",
+  ],
+  nuxt: [nuxt, "nuxt@4"],
+  adapters: [
+    adapters,
+    "typescript@5",
+    "@types/node@24",
+    "keyv@6",
+    "keyv5@npm:keyv@5",
+    "unstorage@1",
+    "express@5",
+    "@types/express@5",
+    "express-session@1",
+    "@types/express-session@1",
+    "express-rate-limit@8",
+    "hono-rate-limiter@0.5",
+  ],
+  keyv: [keyvSuite, "--ignore-scripts", "@keyv/test-suite@2", "keyv@5", "vitest@4"],
+  fastify: [
+    fastify,
+    "typescript@5",
+    "@types/node@24",
+    "fastify@5",
+    "@fastify/cookie@11",
+    "@fastify/session@11",
+    "express-session@1",
+  ],
+  "nest-bullmq": [nestBullmq, ...NEST, "@nestjs/bullmq@12", "bullmq@6"],
+  "bull-board": [bullBoard, "@bull-board/api@9", "@bull-board/express@9", "bullmq@6", "express@5"],
+  "bullmq-parity": [bullmqParity, "bullmq@6", "ioredis"],
+  "bullmq-copy": [bullmqCopy, "bullmq@6", "ioredis"],
+  "nest-throttler": [nestThrottler, ...NEST, "@nestjs/throttler@6"],
+  "better-auth": [betterAuth, ...TYPES, "better-auth@1"],
+  flexible: [flexible, ...TYPES],
+  saves: [
+    saves,
+    "vite@8",
+    "bullmq@6",
+    "express-rate-limit@8",
+    "express-session@1",
+    "keyv@6",
+    "rate-limiter-flexible@11",
+    "socket.io@4",
+    "unstorage@1",
+  ],
+  oldest: [oldest, ...OLDEST_PACKAGES.map(({ specifier }) => specifier)],
+  websockets: [websockets, "@hono/node-server@2", "ws@8"],
+  "manual-examples": [manualExamples],
+  "manual-deno": [(project) => manualPrograms(project, "deno")],
+  "manual-bun": [(project) => manualPrograms(project, "bun")],
+  "manual-node": [(project) => manualPrograms(project, "node")],
+};
