@@ -17,6 +17,7 @@ const PROGRAMS = [
   "bench/data/restart_member.ts",
   "bench/data/writer.ts",
   "bench/requests/copy.ts",
+  "bench/sets/copy.ts",
   "tests/support/app/copy.ts",
   "tests/support/program.ts",
   "tests/support/remote.ts",

@@ -100,8 +100,18 @@ export class Leaderships {
 
   /** The epoch under which this member may write, also while tasks drain during a handoff. */
   epochOf(partition: number): number | undefined {
+    return this.#state && this.#epochIn(this.#options.session(), partition);
+  }
+
+  /** {@link epochOf} for many partitions at one instant. It checks the lease only once, which reads two clocks. */
+  currentEpochs(): (partition: number) => number | undefined {
+    const session = this.#options.session();
+    return (partition) => this.#epochIn(session, partition);
+  }
+
+  #epochIn(session: number | undefined, partition: number): number | undefined {
     const leader = this.#state?.partitions[partition]?.leader;
-    if (leader === undefined || leader.session !== this.#options.session()) return undefined;
+    if (leader === undefined || leader.session !== session) return undefined;
     const isOwn = this.#led.has(partition) || this.#givenUp.get(partition)?.requested === false;
     return isOwn ? leader.epoch : undefined;
   }

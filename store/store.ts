@@ -9,6 +9,7 @@
  */
 import { checkPolicy, IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
 import type { StoreHost } from "./client/member.ts";
+import type { Listing } from "./client/prefix_calls.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./client/store_calls.ts";
 import type { Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
 import { STORES } from "./client/endpoint.ts";
@@ -85,12 +86,19 @@ export function storeOf<V>(
     getOrSet: (key, compute, options = NO_OPTIONS) => calls.getOrSet(key, compute, options),
     async *list(options = NO_OPTIONS) {
       const prefix = calls.prefixOf(options, "list");
-      const pages = calls.stores.list(prefix, { signal: options.signal });
-      for await (const entries of calls.scan(pages, options.signal)) {
-        for (const [key, text] of entries) {
-          options.signal?.throwIfAborted();
+      const { signal } = options;
+      for (
+        let remaining: Listing["remaining"] | undefined;
+        remaining?.length !== 0;
+        host.running("read")
+      ) {
+        const step = calls.stores.list(prefix, remaining, signal && { signal });
+        const listing: Listing = await calls.deliver(step, signal);
+        for (const [key, text] of listing.entries) {
+          signal?.throwIfAborted();
           yield [key.slice(namespace.length), decode<V>(text)!];
         }
+        remaining = listing.remaining;
       }
     },
     async clear(options = NO_OPTIONS) {

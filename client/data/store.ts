@@ -16,6 +16,7 @@ import {
   invalid,
   type StorePolicyOptions,
 } from "../../store/client/arguments.ts";
+import type { ScanPosition } from "../../store/core/operation.ts";
 import type { PrefixOptions, ReadOptions, WriteOptions } from "../../store/types.ts";
 import type { RequestOptions, Session } from "./session.ts";
 import type { ClientStore, ClientStoreOptions } from "./types.ts";
@@ -121,14 +122,24 @@ export function clientStore<V>(
       ...(signal && { signal }),
       repeat: type === "scan" ? "read" : repeat,
     };
-    const remaining = session.context.cache.view.partitions
-      .map(({ id }) => ({ partition: id as number, cursor: 0 }));
-    const fetch = async (at: typeof remaining[number]) => {
+    const remaining: ScanPosition[] = [];
+    const fetch = async (at: ScanPosition & { readonly wantsSurvey?: boolean }) => {
       const { value } = await session.request({ type, store, prefix, ...at }, own);
       const page = JSON.parse(value) as ClientPage;
-      if (page.cursor !== undefined) remaining.push({ ...at, cursor: page.cursor });
+      if (page.cursor !== undefined) {
+        remaining.push({ partition: at.partition, cursor: page.cursor });
+      }
       return page;
     };
+    const first = await fetch({ partition: 0, cursor: 0, wantsSurvey: true });
+    // A member without surveys has served partition 0.
+    const others = first.remaining ??
+      session.context.cache.view.partitions.slice(1).map(({ id }) => ({
+        partition: id,
+        cursor: 0,
+      }));
+    remaining.push(...others);
+    yield first;
     while (remaining.length > 0) {
       yield* await Promise.all(remaining.splice(0, CONCURRENT_PARTITIONS).map(fetch));
     }

@@ -12,6 +12,7 @@ import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
 import type { FailedPage } from "../../messaging/queue/core/commands.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
 import type { StorePolicyOptions } from "../../store/client/arguments.ts";
+import type { ScanPosition } from "../../store/core/operation.ts";
 import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 
@@ -93,6 +94,8 @@ export type ClientRequest =
     readonly prefix: string;
     readonly partition: number;
     readonly cursor: number;
+    /** Asks for a survey of all partitions instead. Release 0.5.0 ignores it. */
+    readonly wantsSurvey?: boolean;
   }
   /** `args` are those of a queue's `add`. */
   | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] }
@@ -111,6 +114,8 @@ export interface ClientPage {
   readonly deleted: number;
   /** Absent after the last page. */
   readonly cursor?: number;
+  /** After a survey: the only partitions that need further requests. */
+  readonly remaining?: readonly ScanPosition[];
 }
 
 export type ClientResponse =

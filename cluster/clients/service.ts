@@ -16,6 +16,7 @@ import {
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { forgetPolicy } from "../../store/client/policy.ts";
+import { startClearing, startListing } from "../../store/client/prefix_calls.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
 import { storeOf } from "../../store/store.ts";
@@ -206,6 +207,13 @@ export class ClientService {
       throw upgradePending(state, "list or clear a store", "storeOperations");
     }
     const namespace = storeNamespace(store);
+    const named = (entries: ClientPage["entries"]) =>
+      entries.map(([key, text]) => [key.slice(namespace.length), text] as const);
+    if (request.wantsSurvey) {
+      const start = type === "scan" ? startListing : startClearing;
+      return start(this.#context, namespace + prefix, undefined)
+        .then(({ entries, remaining }) => ({ entries: named(entries), deleted: 0, remaining }));
+    }
     const next = (cursor: number) => cursor < END_CURSOR && { cursor };
     const first = operation(type, namespace + prefix, null, cursor);
     return requests.run(partition, first, {}, (result): ClientPage => {
@@ -213,10 +221,7 @@ export class ClientService {
         const [deleted, cursor] = JSON.parse((result as Done).result!) as [number, number];
         return { entries: [], deleted, ...next(cursor) };
       }
-      const entries = result.entries.map(([key, text]) =>
-        [key.slice(namespace.length), text] as const
-      );
-      return { entries, deleted: 0, ...next(result.cursor) };
+      return { entries: named(result.entries), deleted: 0, ...next(result.cursor) };
     });
   }
 }

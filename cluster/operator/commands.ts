@@ -14,7 +14,7 @@ import { LEADER_TIMEOUT_MS, leaderTimeoutError } from "../../jobs/engine/message
 import { assertInteger } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { checkKey, checkName } from "../../store/client/arguments.ts";
-import { listEntries } from "../../store/client/scans.ts";
+import { listEntries } from "../../store/client/prefix_calls.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
 import { operation, type Value } from "../../store/core/operation.ts";
 import type { ClusterAdmin } from "../facade.ts";

@@ -163,7 +163,7 @@ export function decodeRequest(encoded: RequestV1): Operation | ReplicaRequest {
 }
 
 export function encodeResult(result: Result): ResultV1 {
-  assert(result.type !== "page", "an old member asks for no page");
+  assert(result.type !== "page" && result.type !== "survey", "an old member asks for no page");
   if (result.type === "value") {
     return { type: "value", text: result.text, position: result.position };
   }

@@ -65,6 +65,8 @@ export class StoreClient {
   });
   /** The generation of each partition's stamps, where it is above 0. */
   readonly #generations = new Map<number, number>();
+  /** The partitions whose leader may not have seen their generation. */
+  readonly #unfenced = new Set<number>();
   /** When to retry each refused call. */
   readonly #retries = new Map<Call, number>();
   /** The sequence number of each partition's last large result. */
@@ -141,6 +143,11 @@ export class StoreClient {
   /** Whether a read of the key must wait for a write of this member. */
   hasPendingWrites(partition: number, key: string): boolean {
     return this.order.hasWrites(partition, key) || this.unreplicated.has(partition, key);
+  }
+
+  /** Whether a write that has failed may still take effect. The next ordered write prevents that. */
+  hasStrayWrites(partition: number): boolean {
+    return this.#unfenced.has(partition);
   }
 
   /** Commits an empty change, and so all that the partition's leader has accepted before. */
@@ -265,6 +272,11 @@ export class StoreClient {
       else if (hasFeature(this.#data, "readLeases")) {
         this.unreplicated.add(partition, operation.key, call.startedMs);
       }
+      // After a retry, the stamp may be later than that of the attempt that was served.
+      if (
+        this.#unfenced.size > 0 && call.attempts === 1 &&
+        operation.stamp?.generation === this.#generations.get(partition)
+      ) this.#unfenced.delete(partition);
       if (this.#timeout?.partition === partition) this.#timeout = undefined;
       const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
       // A call's response is mostly data that its stored result lacks.
@@ -326,6 +338,7 @@ export class StoreClient {
     // An attempt may still be on its way, and must not take effect after later writes.
     if (call.openWrites > 0) {
       this.#generations.set(partition, (this.#generations.get(partition) ?? 0) + 1);
+      this.#unfenced.add(partition);
     }
     this.#settle(call, call.outcome.reject, error);
     this.#finish(call, false);

@@ -21,7 +21,8 @@ import type { ResultHandler, Served } from "./call.ts";
 import { restoring } from "./failures.ts";
 import type { StoreContext } from "./member.ts";
 import { declarePolicy } from "./policy.ts";
-import { clearEntries, listEntries, localEntries } from "./scans.ts";
+import { clearEntries, continueListing, type Listing, startListing } from "./prefix_calls.ts";
+import { localEntries } from "./scans.ts";
 
 /** How long an update's turn lasts. It doubles whenever that was too short. */
 const RESERVATION_MS = 200;
@@ -79,7 +80,7 @@ export const STORES: Endpoint<Stores> = {
     update: "request",
     send: "request",
     clear: "request",
-    list: "stream",
+    list: "request",
     entries: "stream",
     configure: "notification",
   },
@@ -193,8 +194,15 @@ export class StoreEndpoint {
     return clearEntries(this.#context, prefix, signal);
   }
 
-  list(prefix: string, { signal }: ReadSettings): ReturnType<typeof listEntries> {
-    return listEntries(this.#context, prefix, signal);
+  /** One step of a listing. Unlike a stream, a short one crosses threads only once. */
+  list(
+    prefix: string,
+    remaining: Listing["remaining"] | undefined,
+    { signal }: ReadSettings = NO_SETTINGS,
+  ): Promise<Listing> {
+    return remaining === undefined
+      ? startListing(this.#context, prefix, signal)
+      : continueListing(this.#context, prefix, remaining, signal);
   }
 
   entries(

@@ -32,8 +32,12 @@ export class KeyIndex<Entry extends { readonly key: string }> {
     list.pop();
   }
 
-  *values(): Generator<Entry> {
-    for (const list of this.#lists) yield* list ?? [];
-    yield* this.#overflow.values();
+  values(): Entry[] {
+    const entries = [];
+    for (const list of this.#lists) {
+      if (list !== undefined && list.length > 0) entries.push(...list);
+    }
+    for (const entry of this.#overflow.values()) entries.push(entry);
+    return entries;
   }
 }

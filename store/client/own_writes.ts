@@ -26,6 +26,11 @@ export class OwnWrites {
     }
   }
 
+  /** Notes a `clear` that found nothing. The local replica may not have applied the deletions that came before it. */
+  addEmptyClear(partition: number, prefix: string): void {
+    if (this.#data.replica(partition)?.hasDirtyKeys(prefix) !== false) this.#addUnknown(partition);
+  }
+
   /** The local replica, if it is in sync and reflects this member's writes. */
   readable(partition: number): Replica | undefined {
     const replica = this.#data.replica(partition);

@@ -1,11 +1,9 @@
 /**
- * The methods of a store that visit every partition.
+ * Scans that visit every partition in turn.
  *
  * @module
  */
-import { abortable } from "@std/async";
 import { ClusterError } from "../../coordination/errors.ts";
-import { type Done, operation, type Page } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { TIMEOUT_MS } from "./client.ts";
@@ -13,7 +11,8 @@ import type { StoreContext, StoreHost } from "./member.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 
-const CONCURRENT_PARTITIONS = 16;
+/** The pages that one call has in flight. */
+export const CONCURRENT_PARTITIONS = 16;
 const LOCAL_PAGE_BYTES = 128 * 1024;
 const POLL_MS = 10;
 
@@ -46,72 +45,8 @@ export async function* pages<T extends { readonly cursor: number }>(
 }
 
 /** Local pages need no I/O, and a long scan must not keep the member from renewing its lease. */
-function nextTurn(context: ScanContext): Promise<void> {
+export function nextTurn(context: ScanContext): Promise<void> {
   return new Promise((resolve) => context.defer(resolve));
-}
-
-function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<unknown> {
-  return signal ? abortable(Promise.all(ends), signal) : Promise.all(ends);
-}
-
-/** Yields the entries with a prefix from the leaders, after this member's earlier writes. */
-export async function* listEntries(
-  context: StoreContext,
-  prefix: string,
-  signal: Signal,
-): AsyncGenerator<readonly Entry[]> {
-  const earlier = context.requests.order.pending(prefix, "writes");
-  const fetch = async (partition: number, cursor: number) => {
-    const { requests } = context;
-    if (cursor === 0) {
-      await allEnded(earlier.get(partition), signal);
-      if (requests.unreplicated.hasPrefix(partition, prefix)) {
-        await requests.barrier(partition, signal);
-      }
-    }
-    const scan = operation("scan", prefix, null, cursor);
-    return await requests.run(partition, scan, { signal }, (page) => page as Page);
-  };
-  for await (const { entries } of pages(context, fetch)) yield entries;
-}
-
-/**
- * Deletes the entries with a prefix, and returns how many. In each partition it follows this
- * member's earlier calls and precedes its later ones.
- */
-export async function clearEntries(
-  context: StoreContext,
-  prefix: string,
-  signal: Signal,
-): Promise<number> {
-  const { requests, state } = context;
-  const remaining = state.partitions.map((_, partition) => partition);
-  const earlier = requests.order.pending(prefix, "all");
-  const release = requests.order.hold(prefix, remaining);
-  let total = 0;
-  const clearPartition = async (partition: number) => {
-    await allEnded(earlier.get(partition), signal);
-    for (let cursor = 0; cursor < END_CURSOR;) {
-      const clear = operation("clear", prefix, null, cursor);
-      const { result } = await requests.run(partition, clear, { signal }, (done) => done as Done);
-      const [count, next] = JSON.parse(result!) as [number, number];
-      total += count;
-      cursor = next;
-    }
-  };
-  const errors: unknown[] = [];
-  const work = async () => {
-    for (let partition; (partition = remaining.shift()) !== undefined; release(partition)) {
-      if (errors.length === 0) await clearPartition(partition).catch((error) => errors.push(error));
-    }
-  };
-  await Promise.all(Array.from({ length: CONCURRENT_PARTITIONS }, work));
-  if (errors.length === 0) return total;
-  const [error] = errors;
-  // Other partitions may have been cleared.
-  throw error instanceof ClusterError
-    ? new ClusterError(error.reason, error.message, { outcome: "unknown" })
-    : error;
 }
 
 /** Yields the entries of a namespace from this member's replicas, or from those that it leads. */

@@ -11,9 +11,11 @@ import { claimOf, isRevoked, revokeAll } from "./claims.ts";
 import { CLAIMS } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import { ABSENT, type Operation, readResultOf, type Value } from "./operation.ts";
+import { Prefix } from "./prefix.ts";
 import { evaluateCount } from "./window_count.ts";
 
-const PAGE_BYTES = 128 * 1024;
+/** The size of the entries that one request of `list` or `clear` visits. */
+export const PAGE_BYTES = 128 * 1024;
 
 /** The clocks of a member. */
 export interface Now {
@@ -48,11 +50,11 @@ export function current(tail: LogTail, key: string, now: Now): Value {
 export function pageOf(
   tail: LogTail,
   { key: prefix, argument }: Operation,
-): { keys: string[]; cursor: number } {
+): { keys: readonly string[]; cursor: number } {
   const { entries } = tail.replica;
   const table = entries.tableOf(prefix);
   if (table === undefined) return { keys: [], cursor: END_CURSOR };
-  return entries.prefixIndexes.page(table, prefix, argument, PAGE_BYTES);
+  return entries.prefixIndexes.page(table, new Prefix(prefix), argument, PAGE_BYTES);
 }
 
 /** Evaluates a write whose conditions hold. */
@@ -78,7 +80,7 @@ function evaluateClear(tail: LogTail, operation: Operation, now: Now): Outcome {
     writes: isFirstPage ? [...writes, ...revokeAll(tail, operation.key)] : writes,
     result: JSON.stringify([writes.length, cursor]),
     // An uncommitted deletion may still be lost.
-    mayGoUnlogged: writes.length === 0 && tail.pendingKeys(operation.key).length === 0,
+    mayGoUnlogged: writes.length === 0 && !tail.replica.hasDirtyKeys(operation.key),
   };
 }
 

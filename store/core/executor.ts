@@ -191,11 +191,7 @@ export class Executor<Caller> {
 
   /** Whether keys that an earlier leader has acknowledged may be in the log only. */
   #mayMissKeys(prefix: string): boolean {
-    const { log } = this.#tail.replica;
-    return !this.isReady && this.#tail.hasPendingKeys &&
-      log.after(log.commitIndex, Infinity).some(({ writes }) =>
-        writes.some(([key]) => key.startsWith(prefix))
-      );
+    return !this.isReady && this.#tail.hasPendingKeys && this.#tail.replica.hasDirtyKeys(prefix);
   }
 
   #refuseUntilReady(caller: Caller): void {

@@ -44,7 +44,12 @@ export const OPERATIONS = [
   "replace",
   /** Adds `argument` to the window that `text` names, from protocol 5 on. */
   "count",
+  /** Reads the keys that begin with `key` in the partitions that `text` names, from protocol 6 on. `argument` is 0 or {@link FOR_CLEAR}. */
+  "survey",
 ] as const;
+
+/** Makes a `survey` return no entries, and leave every partition in which a `clear` may have work. */
+export const FOR_CLEAR = 1;
 
 /** Makes a `get` wait for its key's uncommitted changes. */
 export const AWAIT_COMMIT = 1;
@@ -81,7 +86,7 @@ export interface Operation {
 
 /** Whether an operation only reads. */
 export function isRead(type: Operation["type"]): boolean {
-  return type === "get" || type === "scan" || type === "query";
+  return type === "get" || type === "scan" || type === "query" || type === "survey";
 }
 
 /** Creates an operation. */
@@ -131,6 +136,20 @@ export interface Page {
   readonly cursor: number;
 }
 
+/** The start of a partition's next page. */
+export interface ScanPosition {
+  readonly partition: number;
+  readonly cursor: number;
+}
+
+/** The result of `survey`. */
+export interface Survey {
+  readonly type: "survey";
+  readonly entries: Page["entries"];
+  /** The partitions that it has not finished. */
+  readonly remaining: readonly ScanPosition[];
+}
+
 /** The index is the code on the wire. */
 export const REFUSALS = [
   "notLeader",
@@ -155,7 +174,7 @@ export interface Refused {
 }
 
 /** What a leader responds. */
-export type Result = Value | Done | Page | Refused;
+export type Result = Value | Done | Page | Survey | Refused;
 
 /** The refusal for each reason. */
 export const REFUSED = Object.fromEntries(

@@ -1,12 +1,18 @@
 import type { KeyHash } from "../table/hash.ts";
 import { SortedNumbers } from "../table/sorted_numbers.ts";
 import { END_CURSOR, type Table } from "../table/table.ts";
+import type { Prefix } from "./prefix.ts";
 
 /** The keys of a page, and the next cursor. */
 export interface KeyPage {
-  readonly keys: string[];
+  readonly keys: readonly string[];
   readonly cursor: number;
+  /** The size of the page's entries, with or without the prefix. */
+  readonly visitedBytes: number;
 }
+
+/** A last page without keys. */
+export const NO_KEYS: KeyPage = { keys: [], cursor: END_CURSOR, visitedBytes: 0 };
 
 /**
  * Finds the keys of a table that share a prefix up to their `depth`th separator, in the order of a
@@ -45,30 +51,29 @@ export class PrefixIndex {
     if (place !== undefined) this.#places.delete(place);
   }
 
-  /** A page of about `maxBytes`, which may include keys without the prefix. */
-  page(prefix: string, cursor: number, maxBytes: number): KeyPage {
+  /** The keys with a prefix in a page of about `maxBytes`. */
+  page(prefix: Prefix, cursor: number, maxBytes: number): KeyPage {
     const table = this.#table;
     if (cursor >= this.#builtCursor) {
-      const page = scanKeys(table, cursor, maxBytes);
-      if (cursor > this.#builtCursor) return page;
-      this.#builtCursor = page.cursor;
-      for (const key of page.keys) this.add(key);
-      return page;
+      const page = table.scan(cursor, maxBytes);
+      if (cursor === this.#builtCursor) {
+        this.#builtCursor = page.cursor;
+        for (const slot of page.slots) this.add(table.keyAt(slot));
+      }
+      return matchesOf(table, prefix, page);
     }
-    const first = this.#firstPlaceOf(prefix);
-    const keys: string[] = [];
-    let bytes = 0, lastHash = -1;
-    for (const place of this.#places.from(first + cursor)) {
-      const hash = place - first;
-      if (hash >= END_CURSOR) break;
-      if (hash === lastHash) continue;
-      if (bytes >= maxBytes) return { keys, cursor: hash };
-      for (const slot of table.slotsOf(lastHash = hash)) {
-        keys.push(table.keyAt(slot));
+    const first = firstPlaceOf(prefix.hashBy(this.#hash));
+    let hash = this.#places.ceiling(first + cursor) - first;
+    if (hash >= END_CURSOR && this.#builtCursor === END_CURSOR) return NO_KEYS;
+    const slots: number[] = [];
+    for (let bytes = 0; hash < END_CURSOR && bytes < maxBytes;) {
+      for (const slot of table.slotsOf(hash)) {
+        slots.push(slot);
         bytes += table.bytesAt(slot);
       }
+      hash = this.#places.ceiling(first + hash + 1) - first;
     }
-    return { keys, cursor: this.#builtCursor };
+    return matchesOf(table, prefix, { slots, cursor: Math.min(hash, this.#builtCursor) });
   }
 
   /** `undefined`: the key does not belong into the index. */
@@ -80,16 +85,27 @@ export class PrefixIndex {
       if (end === 0) return undefined;
     }
     const hash = this.#hash(key, start);
-    return hash < this.#builtCursor ? this.#firstPlaceOf(key.slice(0, end)) + hash : undefined;
-  }
-
-  /** A place has 21 bits of the prefix's hash above the 32 of the key's. */
-  #firstPlaceOf(prefix: string): number {
-    return (this.#hash(prefix, this.#table.prefix.length) >>> 11) * END_CURSOR;
+    if (hash >= this.#builtCursor) return undefined;
+    return firstPlaceOf(this.#hash(key.slice(0, end), start)) + hash;
   }
 }
 
-export function scanKeys(table: Table, from: number, maxBytes: number): KeyPage {
-  const { slots, cursor } = table.scan(from, maxBytes);
-  return { keys: slots.map((slot) => table.keyAt(slot)), cursor };
+/** A place has 21 bits of the prefix's hash above the 32 of the key's. */
+function firstPlaceOf(prefixHash: number): number {
+  return (prefixHash >>> 11) * END_CURSOR;
+}
+
+/** The keys with a prefix among the slots of a page. */
+export function matchesOf(
+  table: Table,
+  prefix: Prefix,
+  { slots, cursor }: ReturnType<Table["scan"]>,
+): KeyPage {
+  const keys: string[] = [];
+  let visitedBytes = 0;
+  for (const slot of slots) {
+    visitedBytes += table.bytesAt(slot);
+    if (table.keyStartsWith(slot, prefix.text)) keys.push(table.keyAt(slot));
+  }
+  return { keys, cursor, visitedBytes };
 }

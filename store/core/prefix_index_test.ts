@@ -5,6 +5,7 @@ import { describe, it } from "node:test";
 import { keyHash } from "../table/hash.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { Entries } from "./entries.ts";
+import { Prefix } from "./prefix.ts";
 import { Usage } from "./usage.ts";
 
 const S = "s\0";
@@ -17,7 +18,9 @@ const keyOf = (number) => S + [...number.toString(6)].map((digit) => "ab:/.é"[d
 function pages(entries, prefix, from = 0, maxBytes = 500) {
   const all = [];
   for (let cursor = from; cursor < END_CURSOR;) {
-    all.push(entries.prefixIndexes.page(entries.tableOf(S), S + prefix, cursor, maxBytes));
+    all.push(
+      entries.prefixIndexes.page(entries.tableOf(S), new Prefix(S + prefix), cursor, maxBytes),
+    );
     cursor = all.at(-1).cursor;
   }
   return all;
@@ -52,7 +55,12 @@ describe("PrefixIndexes", () => {
               );
             }
             const from = resumes ? (cursors.get(prefix) ?? 0) % END_CURSOR : 0;
-            const page = entries.prefixIndexes.page(entries.tableOf(S), S + prefix, from, 2_000);
+            const page = entries.prefixIndexes.page(
+              entries.tableOf(S),
+              new Prefix(S + prefix),
+              from,
+              2_000,
+            );
             const expected = entries.keys().filter((key) =>
               key.startsWith(S + prefix) && hash(key, 2) >= from && hash(key, 2) < page.cursor
             );

@@ -1,14 +1,13 @@
 import type { KeyHash } from "../table/hash.ts";
 import type { Table } from "../table/table.ts";
-import { type KeyPage, PrefixIndex, scanKeys } from "./prefix_index.ts";
+import type { Prefix } from "./prefix.ts";
+import { type KeyPage, matchesOf, NO_KEYS, PrefixIndex } from "./prefix_index.ts";
 import type { Usage } from "./usage.ts";
 
 /** Each makes the table's inserts and deletions slower. */
 const MAX_INDEXES_PER_TABLE = 4;
 /** A smaller table is scanned as fast. */
 const MIN_INDEXED_KEYS = 32;
-/** An ASCII character other than a letter or a digit. */
-const SEPARATOR = /[^a-zA-Z0-9\u0080-\uffff]$/;
 
 /** The indexes by which a leader serves `list` and `clear` with a prefix that ends in a separator. */
 export class PrefixIndexes {
@@ -23,12 +22,14 @@ export class PrefixIndexes {
   }
 
   /** The keys with a prefix, in one page of a table. It creates the index for such prefixes on first need. */
-  page(table: Table, prefix: string, from: number, maxBytes: number): KeyPage {
-    const index = this.#indexFor(table, prefix.slice(table.prefix.length));
-    const bytes = index?.bytes ?? 0;
-    const { keys, cursor } = index?.page(prefix, from, maxBytes) ?? scanKeys(table, from, maxBytes);
-    this.#usage.prefixIndexBytes += (index?.bytes ?? 0) - bytes;
-    return { keys: keys.filter((key) => key.startsWith(prefix)), cursor };
+  page(table: Table, prefix: Prefix, from: number, maxBytes: number): KeyPage {
+    if (table.size < MIN_INDEXED_KEYS && !hasMatch(table, prefix)) return NO_KEYS;
+    const index = this.#indexFor(table, prefix);
+    if (index === undefined) return matchesOf(table, prefix, table.scan(from, maxBytes));
+    const { bytes } = index;
+    const page = index.page(prefix, from, maxBytes);
+    this.#usage.prefixIndexBytes += index.bytes - bytes;
+    return page;
   }
 
   /** Call after a key was added to a table, or deleted from it. */
@@ -50,13 +51,12 @@ export class PrefixIndexes {
     this.#byTable.clear();
   }
 
-  #indexFor(table: Table, prefix: string): PrefixIndex | undefined {
+  #indexFor(table: Table, { separator, depth }: Prefix): PrefixIndex | undefined {
     if (table.size < MIN_INDEXED_KEYS || !this.#usage.allowsPrefixIndexes) return undefined;
-    const separator = prefix.at(-1) ?? "";
-    if (!SEPARATOR.test(separator)) return undefined;
-    const depth = prefix.split(separator).length - 1;
+    if (depth === 0) return undefined;
     const indexes = this.#byTable.get(table) ?? [];
     const at = indexes.findIndex((index) => index.separator === separator && index.depth === depth);
+    if (at >= 0 && at === indexes.length - 1) return indexes[at];
     const index = at < 0
       ? new PrefixIndex(table, this.#hash, separator, depth)
       : indexes.splice(at, 1)[0]!;
@@ -66,4 +66,9 @@ export class PrefixIndexes {
     this.#byTable.set(table, indexes);
     return index;
   }
+}
+
+function hasMatch(table: Table, { text }: Prefix): boolean {
+  for (let slot = 0; slot < table.size; slot++) if (table.keyStartsWith(slot, text)) return true;
+  return false;
 }

@@ -84,6 +84,15 @@ export class Replica {
     return (this.#dirtyKeys ??= new DirtyKeys(this.log)).has(key);
   }
 
+  /** Whether any key with a prefix {@link isDirty}. */
+  hasDirtyKeys(prefix: string): boolean {
+    const { log } = this;
+    for (let position = log.lastIndex; position > log.commitIndex; position--) {
+      for (const write of log.at(position)!.writes) if (write[0].startsWith(prefix)) return true;
+    }
+    return false;
+  }
+
   /** Handles a leader's request. The response may be sent once all records are synced. */
   step(request: ReplicaRequest): ReplicaResponse {
     if (request.type === "chunk") return this.#addChunk(request);

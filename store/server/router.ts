@@ -17,6 +17,7 @@ import {
   type Result,
   unlogged,
 } from "../core/operation.ts";
+import { survey, type Surveyed } from "../core/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { PeerHandlers } from "../wire/peers.ts";
 import type { Follower } from "./follower.ts";
@@ -31,6 +32,7 @@ export type RouterHost = Pick<
   | "dataChanged"
   | "database"
   | "epochOf"
+  | "expiryClock"
   | "hasData"
   | "onLeader"
   | "peers"
@@ -98,6 +100,7 @@ export class Router {
 
   #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
     if (this.#host.assignments.state.restore !== undefined) return reply.resolve(REFUSED.restoring);
+    if (operation.type === "survey") return reply.resolve(this.#survey(operation));
     const awaitsWrites = operation.type === "get" && operation.argument === AWAIT_COMMIT;
     const storing = awaitsWrites ? this.#host.proposals.storing(partition) : undefined;
     if (storing !== undefined) {
@@ -131,10 +134,32 @@ export class Router {
     }).catch(this.#host.context.fail);
   }
 
+  #survey(operation: Operation): Result {
+    const { expiryClock, context } = this.#host;
+    const epochOf = context.leaderships.currentEpochs();
+    // A `scan` waits for the check of the clock.
+    const expiryMs = expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE;
+    return survey(
+      operation,
+      (partition) => this.#surveyed(partition, epochOf(partition)),
+      expiryMs,
+    );
+  }
+
+  #surveyed(partition: number, epoch: number | undefined): Surveyed {
+    if (epoch === undefined) return undefined;
+    const leader = this.#leaders.get(partition);
+    if (leader === undefined) return this.#host.hasData(partition) ? undefined : "empty";
+    const { core, replica } = leader;
+    const isCurrent = leader.epoch === epoch && replica.epoch === epoch && replica.isComplete;
+    return isCurrent && core.isReady ? core.tail : undefined;
+  }
+
   /** The retry of a `clear` must be logged here too, once senders mark their first attempts. */
-  #emptyResultOf({ type, isFirstAttempt }: Operation): Result | undefined {
+  #emptyResultOf({ type, isFirstAttempt, stamp }: Operation): Result | undefined {
     if (type !== "clear") return EMPTY_RESULTS[type];
-    if (isFirstAttempt) return unlogged(NOTHING_CLEARED);
+    // Only a running leader can note a generation, and so refuse the writes that its client gave up.
+    if (isFirstAttempt && !stamp?.generation) return unlogged(NOTHING_CLEARED);
     const marksAttempts = hasFeature(this.#host.assignments.state, "unloggedAttempts");
     return marksAttempts ? undefined : done(NOTHING_CLEARED);
   }

@@ -39,13 +39,12 @@ export class SortedNumbers {
     for (const column of [this.#blocks, this.#sizes, this.#lasts]) column.splice(number, 1);
   }
 
-  /** Yields the numbers from a value on. The set must not change meanwhile. */
-  *from(value: number): Generator<number> {
-    const { length } = this.#lasts;
-    for (let number = lowerBound(this.#lasts, length, value); number < length; number++) {
-      const block = this.#blocks[number]!, size = this.#sizes[number]!;
-      for (let at = lowerBound(block, size, value); at < size; at++) yield block[at]!;
-    }
+  /** The first number from a value on, or `Infinity`. */
+  ceiling(value: number): number {
+    const number = lowerBound(this.#lasts, this.#lasts.length, value);
+    if (number === this.#lasts.length) return Infinity;
+    const block = this.#blocks[number]!;
+    return block[lowerBound(block, this.#sizes[number]!, value)]!;
   }
 
   #setSize(number: number, size: number): void {

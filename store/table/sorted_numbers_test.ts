@@ -16,7 +16,9 @@ describe("SortedNumbers", () => {
           model.splice(model.findLastIndex((one) => one < value) + 1, 0, value);
         } else set.delete(model.splice(int(model.length), 1)[0]);
         if (step % 10 > 0) continue;
-        assertEquals([...set.from(value)], model.filter((one) => one >= value));
+        const found = [];
+        for (let at = set.ceiling(value); at < Infinity; at = set.ceiling(at + 1)) found.push(at);
+        assertEquals(found, [...new Set(model.filter((one) => one >= value))]);
       }
       assertEquals(set.bytes, 0);
       assertThrows(() => set.delete(1), Error, "Assertion failed");

@@ -63,6 +63,13 @@ export class Table {
       this.#read(slot, keyBytes < 0 ? "utf16le" : "latin1", 0, Math.abs(keyBytes));
   }
 
+  /** Whether a key begins with `start`, which includes the table's prefix. */
+  keyStartsWith(slot: number, start: string): boolean {
+    const keyBytes = this.#slots.int(slot, KEY_BYTES);
+    if (keyBytes < 0) return this.keyAt(slot).startsWith(start);
+    return keyBytes >= start.length - this.prefix.length && this.#hasLatin1(slot, start);
+  }
+
   textAt(slot: number, maxBytes: number = Infinity): string {
     return this.#read(
       slot,
@@ -154,7 +161,10 @@ export class Table {
   #hasKey(slot: number, key: string): boolean {
     const keyBytes = this.#slots.int(slot, KEY_BYTES);
     if (keyBytes < 0) return this.keyAt(slot) === key;
-    if (keyBytes !== key.length - this.prefix.length) return false;
+    return keyBytes === key.length - this.prefix.length && this.#hasLatin1(slot, key);
+  }
+
+  #hasLatin1(slot: number, key: string): boolean {
     const address = this.#slots.float(slot, ADDRESS);
     const memory = this.arena.memoryOf(address);
     for (let i = this.prefix.length, at = offsetOf(address); i < key.length; i++) {

@@ -125,6 +125,10 @@ const CODECS = {
         expiresAtMs: fc.oneof(time, fc.constant(Infinity)),
       }),
       record("page", { entries: list(fc.tuple(text, text)), cursor: nat }),
+      record("survey", {
+        entries: list(fc.tuple(text, text)),
+        remaining: list(record("", { partition: nat, cursor: nat })),
+      }),
       fc.constantFrom(...Object.values(REFUSED)),
     ),
   ],

@@ -7,15 +7,17 @@ import {
   operation,
   OPERATIONS,
   type OrderStamp,
+  type Page,
   REFUSALS,
   REFUSED,
   type Result,
+  type ScanPosition,
   unlogged,
 } from "../core/operation.ts";
 
 /** The flags of a header. The six bits between them hold the code of the operation. */
 const LEADER_ONLY = 1, HAS_NUMBERS = 2, HAS_STAMP = 256, FIRST_ATTEMPT = 512;
-const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3, UNLOGGED = 127;
+const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3, SURVEY = 126, UNLOGGED = 127;
 
 export const requestIdCodec: Codec<RequestId | undefined> = {
   write(writer, request) {
@@ -87,6 +89,37 @@ export const operationCodec: Codec<Operation | undefined> = {
   },
 };
 
+const listedCodec: Codec<Page["entries"]> = {
+  write(writer, entries) {
+    writer.uint(entries.length);
+    for (const entry of entries) for (const part of entry) writer.string(part);
+  },
+  read(reader) {
+    const entries: [string, string][] = [];
+    for (let left = reader.count(); left > 0; left--) {
+      entries.push([reader.string(), reader.string()]);
+    }
+    return entries;
+  },
+};
+
+const positionsCodec: Codec<readonly ScanPosition[]> = {
+  write(writer, positions) {
+    writer.uint(positions.length);
+    for (const { partition, cursor } of positions) {
+      writer.uint(partition);
+      writer.uint(cursor);
+    }
+  },
+  read(reader) {
+    const positions: ScanPosition[] = [];
+    for (let left = reader.count(); left > 0; left--) {
+      positions.push({ partition: reader.uint(), cursor: reader.uint() });
+    }
+    return positions;
+  },
+};
+
 export const resultCodec: Codec<Result> = {
   write(writer, result) {
     switch (result.type) {
@@ -102,9 +135,12 @@ export const resultCodec: Codec<Result> = {
         return writer.float(result.expiresAtMs);
       case "page":
         writer.uint(PAGE);
-        writer.uint(result.entries.length);
-        for (const entry of result.entries) for (const part of entry) writer.string(part);
+        listedCodec.write(writer, result.entries);
         return writer.uint(result.cursor);
+      case "survey":
+        writer.uint(SURVEY);
+        listedCodec.write(writer, result.entries);
+        return positionsCodec.write(writer, result.remaining);
       case "refused":
         return writer.uint(FIRST_REFUSAL + REFUSALS.indexOf(result.reason));
     }
@@ -117,11 +153,11 @@ export const resultCodec: Codec<Result> = {
       const text = reader.optionalString() ?? null;
       return { type: "value", text, position: reader.uint(), expiresAtMs: reader.float() };
     }
+    if (tag === SURVEY) {
+      const entries = listedCodec.read(reader);
+      return { type: "survey", entries, remaining: positionsCodec.read(reader) };
+    }
     if (tag !== PAGE) return REFUSED[REFUSALS[tag - FIRST_REFUSAL] ?? "interrupted"];
-    const entries = Array.from(
-      { length: reader.count() },
-      () => [reader.string(), reader.string()] as const,
-    );
-    return { type: "page", entries, cursor: reader.uint() };
+    return { type: "page", entries: listedCodec.read(reader), cursor: reader.uint() };
   },
 };

@@ -288,8 +288,8 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "clear-ignores-prefix",
     "A page includes keys of other prefixes.",
-    "core/prefix_indexes",
-    "key.startsWith(prefix)",
+    "core/prefix_index",
+    "table.keyStartsWith(slot, prefix.text)",
     "true",
   ),
   bug(

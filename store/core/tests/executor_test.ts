@@ -35,7 +35,7 @@ describe("operations on a leader", () => {
   });
 
   it("count as reads only if they are never logged", () => {
-    assertEquals(OPERATIONS.filter(isRead), ["get", "scan", "query"]);
+    assertEquals(OPERATIONS.filter(isRead), ["get", "scan", "query", "survey"]);
   });
 });
 

@@ -1,0 +1,28 @@
+import { hasFeature } from "../../coordination/core/features.ts";
+import type { State } from "../../coordination/core/state.ts";
+
+/** The partitions that one member leads. */
+export interface LeaderGroup {
+  readonly partitions: readonly number[];
+  /** False for the partitions without a leader, and for all below protocol 6. */
+  readonly canSurvey: boolean;
+}
+
+const groupsByState = /* @__PURE__ */ new WeakMap<State, readonly LeaderGroup[]>();
+
+/** Groups all partitions by their leaders. */
+export function leaderGroupsOf(state: State): readonly LeaderGroup[] {
+  const known = groupsByState.get(state);
+  if (known !== undefined) return known;
+  const hasSurveys = hasFeature(state, "memberPrefixRequests");
+  const byLeader = Map.groupBy(
+    state.partitions.keys(),
+    (partition) => hasSurveys ? state.partitions[partition]!.leader?.member : undefined,
+  );
+  const groups = [...byLeader].map(([leader, partitions]) => ({
+    partitions,
+    canSurvey: leader !== undefined,
+  }));
+  groupsByState.set(state, groups);
+  return groups;
+}

@@ -1,0 +1,207 @@
+/**
+ * `list` and `clear`. They send one survey to each leading member, and then requests to only those
+ * partitions that the surveys have left.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import { ClusterError } from "../../coordination/errors.ts";
+import {
+  type Done,
+  FOR_CLEAR,
+  operation,
+  type Page,
+  type ScanPosition,
+  type Survey,
+} from "../core/operation.ts";
+import { encodePartitions } from "../core/survey.ts";
+import { END_CURSOR } from "../table/table.ts";
+import { type LeaderGroup, leaderGroupsOf } from "./leader_groups.ts";
+import type { StoreContext } from "./member.ts";
+import { CONCURRENT_PARTITIONS, nextTurn } from "./scans.ts";
+
+type Signal = AbortSignal | undefined;
+/** For each partition, the ends of the calls that must come first. */
+type EarlierCalls = ReadonlyMap<number, readonly Promise<void>[]>;
+
+/** Some entries with a prefix, and the positions from which the rest can be listed. */
+export type Listing = Omit<Survey, "type">;
+
+function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<unknown> {
+  return signal ? abortable(Promise.all(ends), signal) : Promise.all(ends);
+}
+
+/** A survey is routed and retried as a read of its first partition. */
+async function sendSurvey(
+  { requests }: StoreContext,
+  { partitions, canSurvey }: LeaderGroup,
+  prefix: string,
+  argument: number,
+  signal: Signal,
+): Promise<Listing> {
+  if (!canSurvey || partitions.length === 0) {
+    return { entries: [], remaining: partitions.map((partition) => ({ partition, cursor: 0 })) };
+  }
+  const survey = operation("survey", prefix, encodePartitions(partitions), argument);
+  return await requests.run(partitions[0]!, survey, { signal }, (result) => result as Survey);
+}
+
+async function joined(context: StoreContext, parts: readonly Promise<Listing>[]): Promise<Listing> {
+  const turn = nextTurn(context);
+  const entries: Listing["entries"][number][] = [], remaining: ScanPosition[] = [];
+  for (const part of await Promise.all(parts)) {
+    for (const entry of part.entries) entries.push(entry);
+    for (const position of part.remaining) remaining.push(position);
+  }
+  await turn;
+  return { entries, remaining };
+}
+
+/** Lists the first entries with a prefix from the leaders, after this member's earlier writes. */
+export async function startListing(
+  context: StoreContext,
+  prefix: string,
+  signal: Signal,
+): Promise<Listing> {
+  const { requests } = context;
+  const earlier = requests.order.pending(prefix, "writes");
+  if (earlier.size > 0) await allEnded([...earlier.values()].flat(), signal);
+  if (!requests.unreplicated.isEmpty) {
+    const partitions = [...context.state.partitions.keys()]
+      .filter((partition) => requests.unreplicated.hasPrefix(partition, prefix));
+    await Promise.all(partitions.map((partition) => requests.barrier(partition, signal)));
+  }
+  const groups = leaderGroupsOf(context.state);
+  return await joined(
+    context,
+    groups.map((group) => sendSurvey(context, group, prefix, 0, signal)),
+  );
+}
+
+/** Lists one more page of some of the partitions that a listing has left. */
+export async function continueListing(
+  context: StoreContext,
+  prefix: string,
+  positions: readonly ScanPosition[],
+  signal: Signal,
+): Promise<Listing> {
+  const pages = positions.slice(0, CONCURRENT_PARTITIONS).map(
+    async ({ partition, cursor: from }) => {
+      const scan = operation("scan", prefix, null, from);
+      const { entries, cursor } = await context.requests.run(
+        partition,
+        scan,
+        { signal },
+        (page) => page as Page,
+      );
+      return { entries, remaining: cursor < END_CURSOR ? [{ partition, cursor }] : [] };
+    },
+  );
+  const { entries, remaining } = await joined(context, pages);
+  return { entries, remaining: [...positions.slice(CONCURRENT_PARTITIONS), ...remaining] };
+}
+
+/** Yields the entries of a whole listing. No request is in flight while the consumer has some. */
+export async function* listEntries(
+  context: StoreContext,
+  prefix: string,
+  signal: Signal,
+): AsyncGenerator<Listing["entries"]> {
+  let listing = await startListing(context, prefix, signal);
+  yield listing.entries;
+  while (listing.remaining.length > 0) {
+    listing = await continueListing(context, prefix, listing.remaining, signal);
+    yield listing.entries;
+  }
+}
+
+/** The partitions of a group that need a `clear`. The others count as cleared. */
+async function partitionsToClear(
+  context: StoreContext,
+  group: LeaderGroup,
+  prefix: string,
+  earlier: EarlierCalls,
+  signal: Signal,
+): Promise<number[]> {
+  const { requests } = context;
+  let ready = group.partitions.filter((partition) => !earlier.has(partition));
+  // A stalled partition must not hold back the others. But all of them wait behind another `clear`.
+  if (ready.length === 0 && group.canSurvey) {
+    ready = [...group.partitions];
+    await allEnded(ready.flatMap((partition) => earlier.get(partition)!), signal);
+  }
+  const partitions = ready.filter((partition) => !requests.hasStrayWrites(partition));
+  const { remaining } = await sendSurvey(
+    context,
+    { ...group, partitions },
+    prefix,
+    FOR_CLEAR,
+    signal,
+  );
+  const cleared = new Set(partitions);
+  for (const { partition } of remaining) cleared.delete(partition);
+  for (const partition of cleared) requests.ownWrites.addEmptyClear(partition, prefix);
+  return group.partitions.filter((partition) => !cleared.has(partition));
+}
+
+/** Starts the `clear` of a client, which goes on from the returned positions page by page. */
+export function startClearing(context: StoreContext, prefix: string): Promise<Listing> {
+  const earlier = context.requests.order.pending(prefix, "all");
+  const parts = leaderGroupsOf(context.state).map(async (group) => {
+    const partitions = await partitionsToClear(context, group, prefix, earlier, undefined);
+    return { entries: [], remaining: partitions.map((partition) => ({ partition, cursor: 0 })) };
+  });
+  return joined(context, parts);
+}
+
+/**
+ * Deletes the entries with a prefix, and returns how many. In each partition it follows this
+ * member's earlier calls and precedes its later ones.
+ */
+export async function clearEntries(
+  context: StoreContext,
+  prefix: string,
+  signal: Signal,
+): Promise<number> {
+  const { requests, state } = context;
+  const earlier = requests.order.pending(prefix, "all");
+  const release = requests.order.hold(prefix, state.partitions.map((_, partition) => partition));
+  const errors: unknown[] = [];
+  const fail = (error: unknown) => void errors.push(error);
+  let total = 0;
+  const clearPartition = async (partition: number) => {
+    if (earlier.has(partition)) await allEnded(earlier.get(partition), signal);
+    for (let cursor = 0; cursor < END_CURSOR;) {
+      if (cursor > 0) await nextTurn(context);
+      const clear = operation("clear", prefix, null, cursor);
+      const { result } = await requests.run(partition, clear, { signal }, (done) => done as Done);
+      const [count, next] = JSON.parse(result!) as [number, number];
+      total += count;
+      cursor = next;
+    }
+  };
+  const clearGroup = async (group: LeaderGroup) => {
+    const remaining =
+      await partitionsToClear(context, group, prefix, earlier, signal).catch(fail) ?? [];
+    for (const partition of group.partitions) {
+      if (!remaining.includes(partition)) release(partition);
+    }
+    const work = async () => {
+      for (let partition; (partition = remaining.shift()) !== undefined; release(partition)) {
+        if (errors.length === 0) await clearPartition(partition).catch(fail);
+        if (remaining.length > 0) await nextTurn(context);
+      }
+    };
+    const share = Math.ceil(
+      CONCURRENT_PARTITIONS * group.partitions.length / state.partitions.length,
+    );
+    await Promise.all(remaining.slice(0, share).map(work));
+  };
+  await Promise.all([...leaderGroupsOf(state).map(clearGroup), nextTurn(context)]);
+  if (errors.length === 0) return total;
+  const [error] = errors;
+  // Other partitions may have been cleared.
+  throw error instanceof ClusterError
+    ? new ClusterError(error.reason, error.message, { outcome: "unknown" })
+    : error;
+}
