@@ -2,6 +2,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { clusterOf, MIB, range, usageOf } from "./_harness.ts";
+import { operation } from "./core/operation.ts";
+import { encodePartitions } from "./core/survey.ts";
+import { runtimeOf } from "./wal/_harness.ts";
 
 const indexBytesOf = (members) => members.map((member) => usageOf(member).prefixIndexBytes);
 const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
@@ -55,5 +58,106 @@ describe("list() and clear() with a prefix that ends in a separator", () => {
     await keysOf(cache, "user7:");
     await world.advance(2_000);
     assert(usage.prefixIndexBytes > MIB / 16 && usage.dataBytes <= MIB, `${usage.dataBytes}`);
+  });
+});
+
+/** Counts a member's requests by type. `holds` keeps one from being sent. */
+function watch(member, holds = () => false) {
+  const { data } = runtimeOf(member), route = data.route.bind(data), counts = {};
+  data.route = (partition, sent, reply) => {
+    counts[sent.type] = (counts[sent.type] ?? 0) + 1;
+    if (!holds({ ...sent }, reply)) route(partition, sent, reply);
+  };
+  return counts;
+}
+
+const changesOf = (member) =>
+  sum(
+    [...runtimeOf(member).data.replicas.all.values()].map(({ replica }) => replica.log.lastIndex),
+  );
+
+describe("list() and clear() of a few keys", () => {
+  for (
+    const [maxProtocol, requests, changes] of [[5, { scan: 12, clear: 24 }, 24], [6, {
+      survey: 9,
+      clear: 1,
+    }, 1]]
+  ) {
+    it(`send ${JSON.stringify(requests)} at level ${maxProtocol}`, async () => {
+      const { members: [member] } = await clusterOf("abc", { partitions: 12, maxProtocol });
+      const store = member.store("sessions");
+      await fill(store, 0, 400);
+      await store.set("ada:phone", 1);
+      const counts = watch(member), before = changesOf(member);
+      assertEquals(await keysOf(store, "ada:"), ["ada:phone"]);
+      assertEquals(await Promise.all(range(2).map(() => store.clear({ prefix: "ada:" }))), [1, 0]);
+      assertEquals([counts, changesOf(member) - before], [requests, changes]);
+    });
+  }
+
+  it("go on at the successors of a leader that has crashed", async () => {
+    const { world, members: [member] } = await clusterOf("abc");
+    const store = member.store("sessions");
+    await fill(store, 0, 100);
+    world.crash("b");
+    const [keys, count] = await Promise.all([
+      keysOf(store, "user1"),
+      store.clear({ prefix: "user2" }),
+    ]);
+    assertEquals([keys.length, count], [22, 22]);
+  });
+
+  it("get nothing from a leader whose lease has expired", async () => {
+    const { members: [member] } = await clusterOf("a", { partitions: 2 });
+    await member.store("s").set("k", 1);
+    const { data, strategy } = runtimeOf(member), results = [];
+    const survey = () =>
+      data.route(0, operation("survey", "s\0", encodePartitions([0, 1])), {
+        resolve: ({ entries, remaining }) => results.push([entries.length, remaining.length]),
+      });
+    survey();
+    Object.defineProperty(strategy, "holdsLease", { value: false });
+    survey();
+    assertEquals(results, [[1, 0], [0, 2]]);
+  });
+
+  it("hold back no other partition while one waits for an earlier write", async () => {
+    const { members: [member] } = await clusterOf("a");
+    const store = member.store("s"), controller = new AbortController();
+    const other = range(20).map(String).find((key) =>
+      member.partition(key) !== member.partition("stuck")
+    );
+    watch(member, ({ key }) => key.endsWith("stuck"));
+    const stuck = store.set("stuck", 1, { signal: controller.signal }).catch(({ name }) => name);
+    const cleared = store.clear();
+    await store.set(other, 1);
+    controller.abort();
+    assertEquals([await stuck, await cleared, await keysOf(store, "")], ["AbortError", 0, [other]]);
+  });
+
+  it("fence an aborted write once, also in a partition without data", async () => {
+    const { world, members: [member] } = await clusterOf("a", { partitions: 1 });
+    const store = member.store("s"), controller = new AbortController();
+    let held;
+    const counts = watch(member, (sent) => held === undefined && (held = sent));
+    const written = store.set("k", 1, { signal: controller.signal }).catch(() => {});
+    await world.advance(10);
+    controller.abort();
+    await written;
+    await store.clear();
+    runtimeOf(member).data.route(0, held, { resolve() {} });
+    await world.advance(1_000);
+    assertEquals([await store.clear(), counts.clear], [0, 1]);
+  });
+
+  it("log a retry in a partition without data", async () => {
+    const { world, members: [member] } = await clusterOf("a", { partitions: 1 });
+    const { data } = runtimeOf(member);
+    for (const isFirstAttempt of [true, false]) {
+      const clear = { ...operation("clear", "s\0"), request: ["client", 1, 1], isFirstAttempt };
+      data.route(0, clear, { resolve() {} });
+      await world.advance(1_000);
+      assertEquals(changesOf(member) > 0, !isFirstAttempt);
+    }
   });
 });

@@ -1,0 +1,74 @@
+import { bug, type ClusterBug } from "../../planted/cluster.ts";
+
+const CALLS = "store/client/prefix_calls.ts";
+const SURVEY = "store/core/survey.ts";
+
+/** The bugs of surveys and of unlogged attempts. */
+export const prefixBugs: readonly ClusterBug[] = [
+  {
+    ...bug("retry-unlogged", "The retry of a `clear` without matches leaves no record.", [
+      "store/core/executor.ts",
+      "return isFirstAttempt && ",
+      "return ",
+    ]),
+    trips: "delayed first attempt",
+  },
+  {
+    ...bug(
+      "unlogged-result-ends-retry",
+      "An unlogged result ends a call whose retry is in flight.",
+      ["store/client/client.ts", "isDone && result.isUnlogged", "false"],
+    ),
+    trips: "delayed retry",
+  },
+  bug(
+    "survey-admits-aborted-write",
+    "A `clear` skips a partition with a write that was given up.",
+    [CALLS, "!requests.hasStrayWrites(partition)", "true"],
+  ),
+  bug("clear-overtakes-write", "A `clear` surveys a partition with an earlier write in flight.", [
+    CALLS,
+    "!earlier.has(partition)",
+    "true",
+  ]),
+  bug("list-overtakes-write", "A `list` does not wait for its member's writes.", [
+    CALLS,
+    "earlier.size > 0",
+    "false",
+  ]),
+  bug("empty-clear-unseen", "A local read returns a key that a `clear` found deleted.", [
+    CALLS,
+    "requests.ownWrites.addEmptyClear(partition, prefix)",
+    "void partition",
+  ]),
+  bug("survey-ignores-tail", "Uncommitted keys are no matches for a `clear`.", [
+    SURVEY,
+    "tail.replica.hasDirtyKeys(prefix)",
+    "false",
+  ]),
+  bug("survey-ignores-claims", "Claims are no matches for a `clear`.", [
+    SURVEY,
+    "tail.mayHaveClaims",
+    "false",
+  ]),
+  bug("survey-ignores-expiry", "A survey returns expired entries.", [
+    SURVEY,
+    "expiresAtMs <= expiryMs",
+    "false",
+  ]),
+  bug("survey-drops-cursor", "A survey takes a first page for the last.", [
+    SURVEY,
+    "return page.cursor;",
+    "return END_CURSOR;",
+  ]),
+  bug("survey-skips-unled", "A partition that its member cannot serve counts as empty.", [
+    SURVEY,
+    "found === undefined ? 0",
+    "found === undefined ? END_CURSOR",
+  ]),
+  bug("survey-before-ready", "A new leader surveys without the keys in its log's tail.", [
+    "store/server/router.ts",
+    "isCurrent && core.isReady",
+    "isCurrent",
+  ]),
+];
