@@ -17,7 +17,7 @@ async function fill(store, from, count) {
 
 describe("list() and clear() with a prefix that ends in a separator", () => {
   it("index the store on its leaders only, also after a change of leaders", async () => {
-    const { world, members, join } = await clusterOf("abc");
+    const { world, members, join } = await clusterOf("abc", { replicas: 2 });
     const store = members[0].store("sessions");
     await fill(store, 0, 2_000);
     assertEquals(sum(indexBytesOf(members)), 0);
@@ -89,11 +89,29 @@ describe("list() and clear() of a few keys", () => {
       await fill(store, 0, 400);
       await store.set("ada:phone", 1);
       const counts = watch(member), before = changesOf(member);
-      assertEquals(await keysOf(store, "ada:"), ["ada:phone"]);
+      assertEquals(await keysOf(store, "ada"), ["ada:phone"]);
       assertEquals(await Promise.all(range(2).map(() => store.clear({ prefix: "ada:" }))), [1, 0]);
       assertEquals([counts, changesOf(member) - before], [requests, changes]);
     });
   }
+
+  it("list locally while a member has every replica, and index its followers only for that long", async () => {
+    const { world, members: [member, other], join } = await clusterOf("abc");
+    const store = member.store("sessions");
+    await fill(store, 0, 4_000);
+    await world.advance(1_000);
+    // Each call extends the indexes by a page.
+    for (const _ of range(3)) assertEquals(await keysOf(store, "user7:"), ["user7:0", "user7:1"]);
+    const counts = watch(member);
+    assertEquals([await keysOf(store, "user8:"), counts], [["user8:0", "user8:1"], {}]);
+    const key = range(50).map((i) => `ada:${i}`).find((key) => other.isLeader(key));
+    await other.store("sessions").set(key, 1);
+    assertEquals([await keysOf(store, "ada:"), counts], [[key], { scan: 1 }]);
+    const bytes = usageOf(member).prefixIndexBytes;
+    await join("d");
+    await world.advance(60_000);
+    assert(usageOf(member).prefixIndexBytes < 0.45 * bytes);
+  });
 
   it("go on at the successors of a leader that has crashed", async () => {
     const { world, members: [member] } = await clusterOf("abc");

@@ -35,8 +35,10 @@ export class KeyCalls {
 /** A running `clear`. */
 interface Clearing {
   readonly prefix: string;
-  /** The partitions that it has not finished, each with the callbacks that wait for that. */
-  readonly remaining: Map<number, (() => void)[]>;
+  /** By partition. */
+  readonly isFinished: boolean[];
+  /** The callbacks that wait for it to finish a partition. */
+  readonly listeners: Map<number, (() => void)[]>;
 }
 
 /** Options of {@link CallOrder}. */
@@ -123,35 +125,39 @@ export class CallOrder {
         if (which === "all" || isWrite(call)) add(call.partition, call.onFinish ??= []);
       }
     }
-    for (const { prefix: other, remaining } of this.#clearings) {
-      if (!other.startsWith(prefix) && !prefix.startsWith(other)) continue;
-      for (const [partition, listeners] of remaining) add(partition, listeners);
+    for (const clearing of this.#clearings) {
+      if (!clearing.prefix.startsWith(prefix) && !prefix.startsWith(clearing.prefix)) continue;
+      for (const [partition, isFinished] of clearing.isFinished.entries()) {
+        if (!isFinished) add(partition, listenersOf(clearing, partition));
+      }
     }
     return ends;
   }
 
-  /** Holds back later calls on keys with a prefix. Returns the function that releases a partition. */
-  hold(prefix: string, partitions: readonly number[]): (partition: number) => void {
-    const clearing: Clearing = { prefix, remaining: new Map(partitions.map((id) => [id, []])) };
+  /** Holds back later calls on keys with a prefix. Returns the function that releases each partition, once. */
+  hold(prefix: string, partitionCount: number): (partition: number) => void {
+    const isFinished = new Array<boolean>(partitionCount).fill(false);
+    const clearing: Clearing = { prefix, isFinished, listeners: new Map() };
+    let unfinished = partitionCount;
     this.#clearings.add(clearing);
     return (partition) => {
-      const listeners = clearing.remaining.get(partition) ?? [];
-      clearing.remaining.delete(partition);
-      if (clearing.remaining.size === 0) this.#clearings.delete(clearing);
-      for (const listener of listeners) listener();
+      isFinished[partition] = true;
+      if (--unfinished === 0) this.#clearings.delete(clearing);
+      if (clearing.listeners.size === 0) return;
+      for (const listener of listenersOf(clearing, partition).splice(0)) listener();
     };
   }
 
   #clearingsOf(partition: number, key: string): Clearing[] {
-    return [...this.#clearings].filter(({ prefix, remaining }) =>
-      remaining.has(partition) && key.startsWith(prefix)
+    return [...this.#clearings].filter(({ prefix, isFinished }) =>
+      isFinished[partition] === false && key.startsWith(prefix)
     );
   }
 
   #awaitClearings(call: Call, calls: KeyCalls): void {
-    for (const { remaining } of this.#clearingsOf(call.partition, call.operation.key)) {
+    for (const clearing of this.#clearingsOf(call.partition, call.operation.key)) {
       call.clearings++;
-      remaining.get(call.partition)!.push(() => {
+      listenersOf(clearing, call.partition).push(() => {
         call.clearings--;
         this.#advance(calls);
       });
@@ -180,6 +186,11 @@ export class CallOrder {
     }
     calls.isAdvancing = false;
   }
+}
+
+function listenersOf({ listeners }: Clearing, partition: number): (() => void)[] {
+  if (!listeners.has(partition)) listeners.set(partition, []);
+  return listeners.get(partition)!;
 }
 
 function setHeld(calls: KeyCalls, call: Call, isHeld: boolean): void {

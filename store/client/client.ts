@@ -147,7 +147,7 @@ export class StoreClient {
 
   /** Whether a write that has failed may still take effect. The next ordered write prevents that. */
   hasStrayWrites(partition: number): boolean {
-    return this.#unfenced.has(partition);
+    return this.#unfenced.size > 0 && this.#unfenced.has(partition);
   }
 
   /** Commits an empty change, and so all that the partition's leader has accepted before. */

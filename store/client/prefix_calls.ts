@@ -1,6 +1,6 @@
 /**
  * `list` and `clear`. They send one survey to each leading member, and then requests to only those
- * partitions that the surveys have left.
+ * partitions that the surveys have left. A `list` first tries this member's own replicas.
  *
  * @module
  */
@@ -57,7 +57,7 @@ async function joined(context: StoreContext, parts: readonly Promise<Listing>[])
   return { entries, remaining };
 }
 
-/** Lists the first entries with a prefix from the leaders, after this member's earlier writes. */
+/** Lists the first entries with a prefix, after this member's earlier writes. */
 export async function startListing(
   context: StoreContext,
   prefix: string,
@@ -72,6 +72,13 @@ export async function startListing(
     await Promise.all(partitions.map((partition) => requests.barrier(partition, signal)));
   }
   const groups = leaderGroupsOf(context.state);
+  signal?.throwIfAborted();
+  const nowMs = context.clock.now();
+  const local = context.data.localReads.list(prefix, nowMs);
+  // Each partition that it leaves costs a request.
+  if (local !== undefined && local.remaining.length <= groups.length) {
+    return requests.pacer.admit(nowMs)?.then(() => local) ?? local;
+  }
   return await joined(
     context,
     groups.map((group) => sendSurvey(context, group, prefix, 0, signal)),
@@ -124,24 +131,38 @@ async function partitionsToClear(
   signal: Signal,
 ): Promise<number[]> {
   const { requests } = context;
-  let ready = group.partitions.filter((partition) => !earlier.has(partition));
+  let ready = earlier.size === 0
+    ? group.partitions
+    : group.partitions.filter((partition) => !earlier.has(partition));
   // A stalled partition must not hold back the others. But all of them wait behind another `clear`.
   if (ready.length === 0 && group.canSurvey) {
-    ready = [...group.partitions];
+    ready = group.partitions;
     await allEnded(ready.flatMap((partition) => earlier.get(partition)!), signal);
   }
   const partitions = ready.filter((partition) => !requests.hasStrayWrites(partition));
   const { remaining } = await sendSurvey(
     context,
-    { ...group, partitions },
+    { partitions, canSurvey: group.canSurvey },
     prefix,
     FOR_CLEAR,
     signal,
   );
-  const cleared = new Set(partitions);
-  for (const { partition } of remaining) cleared.delete(partition);
-  for (const partition of cleared) requests.ownWrites.addEmptyClear(partition, prefix);
-  return group.partitions.filter((partition) => !cleared.has(partition));
+  const left = remaining.map(({ partition }) => partition);
+  for (const partition of without(partitions, left)) {
+    requests.ownWrites.addEmptyClear(partition, prefix);
+  }
+  if (partitions.length === group.partitions.length) return left;
+  return [...left, ...without(group.partitions, partitions)].sort((a, b) => a - b);
+}
+
+/** Removes some of a list's partitions, which are in the same order. */
+function without(all: readonly number[], some: readonly number[]): readonly number[] {
+  let at = 0;
+  return some.length === 0 ? all : all.filter((partition) => {
+    const isRemoved = at < some.length && partition === some[at];
+    if (isRemoved) at++;
+    return !isRemoved;
+  });
 }
 
 /** Starts the `clear` of a client, which goes on from the returned positions page by page. */
@@ -165,7 +186,7 @@ export async function clearEntries(
 ): Promise<number> {
   const { requests, state } = context;
   const earlier = requests.order.pending(prefix, "all");
-  const release = requests.order.hold(prefix, state.partitions.map((_, partition) => partition));
+  const release = requests.order.hold(prefix, state.partitions.length);
   const errors: unknown[] = [];
   const fail = (error: unknown) => void errors.push(error);
   let total = 0;
@@ -183,9 +204,8 @@ export async function clearEntries(
   const clearGroup = async (group: LeaderGroup) => {
     const remaining =
       await partitionsToClear(context, group, prefix, earlier, signal).catch(fail) ?? [];
-    for (const partition of group.partitions) {
-      if (!remaining.includes(partition)) release(partition);
-    }
+    without(group.partitions, remaining).forEach(release);
+    if (remaining.length === 0) return;
     const work = async () => {
       for (let partition; (partition = remaining.shift()) !== undefined; release(partition)) {
         if (errors.length === 0) await clearPartition(partition).catch(fail);

@@ -74,13 +74,20 @@ export function evaluate(tail: LogTail, operation: Operation, now: Now): Outcome
 function evaluateClear(tail: LogTail, operation: Operation, now: Now): Outcome {
   const { keys, cursor } = pageOf(tail, operation);
   const isFirstPage = operation.argument === 0;
-  const writes = [...new Set([...keys, ...isFirstPage ? tail.pendingKeys(operation.key) : []])]
-    .filter((key) => current(tail, key, now).text !== null).map((key): Write => [key, null]);
+  const isDirty = tail.replica.hasDirtyKeys(operation.key);
+  const all = isFirstPage && isDirty
+    ? [...new Set([...keys, ...tail.pendingKeys(operation.key)])]
+    : keys;
+  const writes = all.filter((key) => current(tail, key, now).text !== null).map((
+    key,
+  ): Write => [key, null]);
   return {
-    writes: isFirstPage ? [...writes, ...revokeAll(tail, operation.key)] : writes,
-    result: JSON.stringify([writes.length, cursor]),
+    writes: isFirstPage && tail.mayHaveClaims
+      ? [...writes, ...revokeAll(tail, operation.key)]
+      : writes,
+    result: `[${writes.length},${cursor}]`,
     // An uncommitted deletion may still be lost.
-    mayGoUnlogged: writes.length === 0 && !tail.replica.hasDirtyKeys(operation.key),
+    mayGoUnlogged: keys.length === 0 && !isDirty,
   };
 }
 

@@ -23,13 +23,13 @@ export const NO_KEYS: KeyPage = { keys: [], cursor: END_CURSOR, visitedBytes: 0 
 export class PrefixIndex {
   readonly separator: string;
   readonly depth: number;
-  readonly #table: Table;
+  readonly table: Table;
   readonly #hash: KeyHash;
   readonly #places = new SortedNumbers();
   #builtCursor = 0;
 
   constructor(table: Table, hash: KeyHash, separator: string, depth: number) {
-    this.#table = table;
+    this.table = table;
     this.#hash = hash;
     this.separator = separator;
     this.depth = depth;
@@ -53,7 +53,7 @@ export class PrefixIndex {
 
   /** The keys with a prefix in a page of about `maxBytes`. */
   page(prefix: Prefix, cursor: number, maxBytes: number): KeyPage {
-    const table = this.#table;
+    const table = this.table;
     if (cursor >= this.#builtCursor) {
       const page = table.scan(cursor, maxBytes);
       if (cursor === this.#builtCursor) {
@@ -78,7 +78,7 @@ export class PrefixIndex {
 
   /** `undefined`: the key does not belong into the index. */
   #placeOf(key: string): number | undefined {
-    const start = this.#table.prefix.length;
+    const start = this.table.prefix.length;
     let end = start;
     for (let found = 0; found < this.depth; found++) {
       end = key.indexOf(this.separator, end) + 1;

@@ -9,12 +9,13 @@ const MAX_INDEXES_PER_TABLE = 4;
 /** A smaller table is scanned as fast. */
 const MIN_INDEXED_KEYS = 32;
 
-/** The indexes by which a leader serves `list` and `clear` with a prefix that ends in a separator. */
+/** The indexes by which a replica serves `list` and `clear` with a prefix that ends in a separator. */
 export class PrefixIndexes {
   readonly #usage: Usage;
   readonly #hash: KeyHash;
   /** The last used is last. */
   readonly #byTable = new Map<Table, PrefixIndex[]>();
+  #lastUsed: PrefixIndex | undefined;
 
   constructor(usage: Usage, hash: KeyHash) {
     this.#usage = usage;
@@ -41,7 +42,7 @@ export class PrefixIndexes {
       else index.delete(key);
       this.#usage.prefixIndexBytes += index.bytes - bytes;
     }
-    if (table.size === 0) this.#byTable.delete(table);
+    if (table.size === 0 && this.#byTable.delete(table)) this.#lastUsed = undefined;
   }
 
   clear(): void {
@@ -49,14 +50,16 @@ export class PrefixIndexes {
       for (const { bytes } of indexes) this.#usage.prefixIndexBytes -= bytes;
     }
     this.#byTable.clear();
+    this.#lastUsed = undefined;
   }
 
   #indexFor(table: Table, { separator, depth }: Prefix): PrefixIndex | undefined {
     if (table.size < MIN_INDEXED_KEYS || !this.#usage.allowsPrefixIndexes) return undefined;
     if (depth === 0) return undefined;
+    const last = this.#lastUsed;
+    if (last?.table === table && last.depth === depth && last.separator === separator) return last;
     const indexes = this.#byTable.get(table) ?? [];
     const at = indexes.findIndex((index) => index.separator === separator && index.depth === depth);
-    if (at >= 0 && at === indexes.length - 1) return indexes[at];
     const index = at < 0
       ? new PrefixIndex(table, this.#hash, separator, depth)
       : indexes.splice(at, 1)[0]!;
@@ -64,7 +67,7 @@ export class PrefixIndexes {
       this.#usage.prefixIndexBytes -= indexes.shift()!.bytes;
     }
     this.#byTable.set(table, indexes);
-    return index;
+    return this.#lastUsed = index;
   }
 }
 

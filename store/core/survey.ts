@@ -1,54 +1,66 @@
 /**
- * A survey looks for a prefix in all partitions that one member leads. It only reads, so a delayed or
+ * A survey looks for a prefix in many partitions of one member. It only reads, so a delayed or
  * repeated one does no harm, and it never waits: what it cannot decide at once is left to the
  * partition's own `scan` or `clear`.
  *
  * @module
  */
 import { END_CURSOR } from "../table/table.ts";
-import { revokeAll } from "./claims.ts";
 import { PAGE_BYTES } from "./evaluate.ts";
-import type { LogTail } from "./log_tail.ts";
-import { FOR_CLEAR, type Operation, type ScanPosition, type Survey } from "./operation.ts";
-import { Prefix } from "./prefix.ts";
+import { CLAIMS } from "./keys.ts";
+import type { ScanPosition, Survey } from "./operation.ts";
+import type { Prefix } from "./prefix.ts";
+import type { Replica } from "./replica.ts";
 
 /** A page ends after the entry that fills it. A caller collects all members' surveys, so they leave out large entries. */
 const MAX_BYTES = 2 * PAGE_BYTES;
 
-/** The log of a partition's ready leader; `empty` if it has no data; `undefined` if this member cannot serve it. */
-export type Surveyed = LogTail | "empty" | undefined;
+/** A replica with the current state of a prefix; `empty` if the partition has no data; `undefined` if there is none. */
+export type Surveyed = Replica | "empty" | undefined;
 
 /** The `text` of a survey: a character for each partition. */
 export function encodePartitions(partitions: readonly number[]): string {
   return String.fromCharCode(...partitions);
 }
 
-/** Evaluates a survey. @param expiryMs Entries that expire by this wall time are left to a `scan`. */
-export function survey(
-  { key, text, argument }: Operation,
-  find: (partition: number) => Surveyed,
-  expiryMs: number,
-): Survey {
-  const prefix = new Prefix(key), partitions = text ?? "";
+/** Options of {@link survey}. */
+export interface SurveyOptions {
+  readonly prefix: Prefix;
+  /** As {@link encodePartitions} returns them. */
+  readonly partitions: string;
+  readonly isForClear: boolean;
+  readonly find: (partition: number) => Surveyed;
+  /** Entries that expire by this wall time are left to a `scan`. */
+  readonly expiryMs: number;
+}
+
+/** Evaluates a survey. It visits about one page in all. */
+export function survey({ prefix, partitions, isForClear, find, expiryMs }: SurveyOptions): Survey {
   const entries: [string, string][] = [];
   const remaining: ScanPosition[] = [];
+  const claimsPrefix = CLAIMS + prefix.text;
   let visitedBytes = 0;
 
   /** Returns the cursor from which the caller must go on. */
-  const visit = (tail: LogTail): number => {
-    if (argument === FOR_CLEAR && hasHiddenMatches(tail, key)) return 0;
-    const committed = tail.replica.entries;
+  const visit = (replica: Replica): number => {
+    if (isForClear && hasHiddenMatches(replica, prefix.text, claimsPrefix)) return 0;
+    const committed = replica.entries;
     const table = committed.tables.get(prefix.namespace);
     if (table === undefined) return END_CURSOR;
-    if (visitedBytes >= PAGE_BYTES) return 0;
-    const page = committed.prefixIndexes.page(table, prefix, 0, PAGE_BYTES - visitedBytes);
-    visitedBytes += page.visitedBytes;
-    if (page.keys.length === 0 && page.cursor === END_CURSOR) return END_CURSOR;
-    if (argument === FOR_CLEAR || visitedBytes > MAX_BYTES) return 0;
-    const values = page.keys.map((key) => committed.peek(key));
-    if (values.some(({ expiresAtMs }) => expiresAtMs <= expiryMs)) return 0;
-    values.forEach(({ text }, at) => entries.push([page.keys[at]!, text!]));
-    return page.cursor;
+    let cursor = 0;
+    // A page also ends where an unfinished index does, and the next one extends that index.
+    while (cursor < END_CURSOR && visitedBytes < PAGE_BYTES) {
+      const page = committed.prefixIndexes.page(table, prefix, cursor, PAGE_BYTES - visitedBytes);
+      visitedBytes += page.visitedBytes;
+      if (page.keys.length > 0) {
+        if (isForClear || visitedBytes > MAX_BYTES) break;
+        const values = page.keys.map((key) => committed.peek(key));
+        if (values.some(({ expiresAtMs }) => expiresAtMs <= expiryMs)) break;
+        values.forEach(({ text }, at) => entries.push([page.keys[at]!, text!]));
+      }
+      cursor = page.cursor;
+    }
+    return cursor;
   };
 
   for (let at = 0; at < partitions.length; at++) {
@@ -56,13 +68,14 @@ export function survey(
     const found = find(partition);
     if (found === "empty") continue;
     const cursor = found === undefined ? 0 : visit(found);
-    if (cursor < END_CURSOR) remaining.push({ partition, cursor });
+    if (cursor < END_CURSOR) remaining.push({ partition, cursor: isForClear ? 0 : cursor });
   }
   return { type: "survey", entries, remaining };
 }
 
 /** Whether a `clear` would meet uncommitted keys or claims of `getOrSet`, which no page shows. */
-function hasHiddenMatches(tail: LogTail, prefix: string): boolean {
-  if (tail.replica.hasDirtyKeys(prefix)) return true;
-  return tail.mayHaveClaims && revokeAll(tail, prefix).length > 0;
+function hasHiddenMatches(replica: Replica, prefix: string, claimsPrefix: string): boolean {
+  if (replica.hasDirtyKeys(prefix) || replica.hasDirtyKeys(claimsPrefix)) return true;
+  const claims = replica.entries.groups.get(CLAIMS);
+  return claims !== undefined && claims.values().some((key) => key.startsWith(claimsPrefix));
 }

@@ -40,7 +40,7 @@ export class Usage {
   /** The part of `entryBytes` in stores with an eviction policy. */
   evictableBytes: number = 0;
   deduplicationBytes: number = 0;
-  /** The leaders' indexes for `list` and `clear`. They are dropped before they could fill the budget. */
+  /** The indexes for `list` and `clear`. They are dropped before they could fill the budget. */
   prefixIndexBytes: number = 0;
   allowsPrefixIndexes: boolean = true;
   /** All changes in logs. */

@@ -5,9 +5,13 @@
  *
  * @module
  */
+import type { Instant } from "../../coordination/core/sessions/lease.ts";
 import { memberOf, NO_STATE, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import type { Value } from "../core/operation.ts";
+import type { Survey, Value } from "../core/operation.ts";
+import { Prefix } from "../core/prefix.ts";
+import type { Replica } from "../core/replica.ts";
+import { encodePartitions, survey } from "../core/survey.ts";
 import { type ExpiryClock, MAX_SKEW_MS } from "./expiry_clock.ts";
 import type { Replicas } from "./replicas.ts";
 
@@ -18,6 +22,8 @@ export class LocalReads {
   readonly #expiryClock: ExpiryClock;
   #state: State = NO_STATE;
   #session: number | undefined;
+  /** All partitions, encoded. It is set while followers may have prefix indexes. */
+  #listedPartitions: string | undefined;
 
   constructor(context: MemberContext, replicas: Replicas, expiryClock: ExpiryClock) {
     this.#context = context;
@@ -29,6 +35,13 @@ export class LocalReads {
   update(state: State): void {
     this.#state = state;
     this.#session = memberOf(state, this.#context.local.member)?.session?.number;
+    if (this.#listedPartitions === undefined) return;
+    if (this.#hasAllReplicas && this.#listedPartitions.length === state.partitions.length) return;
+    this.#listedPartitions = undefined;
+    for (const [partition, { replica }] of this.#replicas.all) {
+      const isLed = state.partitions[partition]?.leader?.member === this.#context.local.member;
+      if (!isLed) replica.entries.prefixIndexes.clear();
+    }
   }
 
   /**
@@ -37,19 +50,60 @@ export class LocalReads {
    * @param monotonicMs Read after the call began.
    */
   get(partition: number, key: string, monotonicMs: number): Value | undefined {
-    const { local, wallMs } = this.#context;
-    const { partitions, version, restore } = this.#state;
-    const held = this.#replicas.get(partition);
-    const epoch = partitions[partition]?.leader?.epoch;
-    if (held === undefined || epoch === undefined || restore !== undefined) return undefined;
-    const { replica, isInSync } = held;
-    if (!isInSync || !replica.isConfirmedIn(epoch)) return undefined;
-    if (replica.isDirty(key)) return undefined;
-    const now = { monotonicMs, wallMs: wallMs() };
-    if (local.session !== this.#session || !local.holdsReadLease?.(version, now)) return undefined;
+    const replica = this.#confirmed(partition);
+    if (replica === undefined || replica.isDirty(key)) return undefined;
+    const now = { monotonicMs, wallMs: this.#context.wallMs() };
+    if (!this.#mayRead(now)) return undefined;
     const value = replica.entries.get(key);
-    if (value.expiresAtMs === Infinity) return value;
-    const isNearExpiry = value.expiresAtMs <= now.wallMs + MAX_SKEW_MS;
-    return isNearExpiry || !this.#expiryClock.agrees(now) ? undefined : value;
+    return value.expiresAtMs < Infinity && value.expiresAtMs <= this.#nearExpiryMs(now)
+      ? undefined
+      : value;
+  }
+
+  /**
+   * Surveys all partitions under the conditions of {@link get}, and leaves the others to their leaders.
+   * `undefined`: it has no lease, the result exceeds a page, or the prefix has no finished index. A
+   * member that lacks a replica must ask its peers anyway, so it builds no indexes as a follower.
+   */
+  list(text: string, monotonicMs: number): Survey | undefined {
+    if (!this.#hasAllReplicas || !this.#replicas.usage.allowsPrefixIndexes) return undefined;
+    const prefix = new Prefix(text);
+    const now = { monotonicMs, wallMs: this.#context.wallMs() };
+    if (prefix.depth === 0 || !this.#mayRead(now)) return undefined;
+    const found = survey({
+      prefix,
+      partitions: this.#listedPartitions ??= encodePartitions([...this.#state.partitions.keys()]),
+      isForClear: false,
+      find: (partition) => {
+        const replica = this.#confirmed(partition);
+        return replica?.hasDirtyKeys(text) ? undefined : replica;
+      },
+      expiryMs: this.#nearExpiryMs(now),
+    });
+    return found.remaining.some(({ cursor }) => cursor > 0) ? undefined : found;
+  }
+
+  get #hasAllReplicas(): boolean {
+    return this.#replicas.all.size === this.#state.partitions.length;
+  }
+
+  #confirmed(partition: number): Replica | undefined {
+    const held = this.#replicas.get(partition);
+    const epoch = this.#state.partitions[partition]?.leader?.epoch;
+    if (held === undefined || epoch === undefined) return undefined;
+    const { replica, isInSync } = held;
+    return isInSync && replica.isConfirmedIn(epoch) ? replica : undefined;
+  }
+
+  #mayRead(now: Instant): boolean {
+    const { local } = this.#context;
+    const { version, restore } = this.#state;
+    if (local.session !== this.#session || !local.holdsReadLease?.(version, now)) return false;
+    return restore === undefined;
+  }
+
+  /** The leader decides on the entries that expire by this wall time. */
+  #nearExpiryMs(now: Instant): number {
+    return this.#expiryClock.agrees(now) ? now.wallMs + MAX_SKEW_MS : Number.MAX_VALUE;
   }
 }

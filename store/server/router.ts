@@ -12,11 +12,13 @@ import {
   ABSENT,
   AWAIT_COMMIT,
   done,
+  FOR_CLEAR,
   type Operation,
   REFUSED,
   type Result,
   unlogged,
 } from "../core/operation.ts";
+import { Prefix } from "../core/prefix.ts";
 import { survey, type Surveyed } from "../core/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { PeerHandlers } from "../wire/peers.ts";
@@ -134,16 +136,17 @@ export class Router {
     }).catch(this.#host.context.fail);
   }
 
-  #survey(operation: Operation): Result {
+  #survey({ key, text, argument }: Operation): Result {
     const { expiryClock, context } = this.#host;
     const epochOf = context.leaderships.currentEpochs();
-    // A `scan` waits for the check of the clock.
-    const expiryMs = expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE;
-    return survey(
-      operation,
-      (partition) => this.#surveyed(partition, epochOf(partition)),
-      expiryMs,
-    );
+    return survey({
+      prefix: new Prefix(key),
+      partitions: text ?? "",
+      isForClear: argument === FOR_CLEAR,
+      find: (partition) => this.#surveyed(partition, epochOf(partition)),
+      // A `scan` waits for the check of the clock.
+      expiryMs: expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE,
+    });
   }
 
   #surveyed(partition: number, epoch: number | undefined): Surveyed {
@@ -152,7 +155,7 @@ export class Router {
     if (leader === undefined) return this.#host.hasData(partition) ? undefined : "empty";
     const { core, replica } = leader;
     const isCurrent = leader.epoch === epoch && replica.epoch === epoch && replica.isComplete;
-    return isCurrent && core.isReady ? core.tail : undefined;
+    return isCurrent && core.isReady ? replica : undefined;
   }
 
   /** The retry of a `clear` must be logged here too, once senders mark their first attempts. */

@@ -35,6 +35,21 @@ export const scenario: Scenario = {
       "replica.isDirty(key)",
       "false",
     ]),
+    bug("dirty-prefix-listed", "A follower lists a prefix that has an uncommitted change.", [
+      READS,
+      "replica?.hasDirtyKeys(text)",
+      "false",
+    ]),
+    bug("list-without-lease", "A follower lists after its lease has expired.", [
+      READS,
+      " || !this.#mayRead(now)",
+      "",
+    ]),
+    bug("list-near-expiry", "A follower lists an entry that is about to expire.", [
+      READS,
+      "expiryMs: this.#nearExpiryMs(now)",
+      "expiryMs: now.wallMs",
+    ]),
     bug("read-without-lease", "A follower serves reads after its lease has expired.", [
       READS,
       "!local.holdsReadLease?.(version, now)",
@@ -65,8 +80,8 @@ export const scenario: Scenario = {
       "A follower trusts its clock although most members disagree with it.",
       [
         READS,
-        " || !this.#expiryClock.agrees(now)",
-        "",
+        "this.#expiryClock.agrees(now)",
+        "true",
       ],
     ),
   ],

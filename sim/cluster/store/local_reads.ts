@@ -3,16 +3,17 @@ import { nameOf, type State } from "../../../coordination/core/state.ts";
 import { announceExit } from "../../../coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
-import type { Value } from "../../../store/core/operation.ts";
+import type { Survey, Value } from "../../../store/core/operation.ts";
 import { MAX_SKEW_MS } from "../../../store/server/expiry_clock.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import type { EtcdModel } from "../etcd_model.ts";
 import { Losses } from "../losses.ts";
-import { keyIn, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
+import { keyIn, PARTITIONS, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
 const STORE = "counters";
+const PREFIX = "counter:";
 const { leaseMs } = TIMES;
 
 interface Counter {
@@ -30,7 +31,7 @@ export class LocalReadChecks implements Workload {
   readonly #world: ClusterWorld;
   readonly #losses: Losses;
   /** Indexed by partition. A lost partition gets a new counter. */
-  readonly #counters: Counter[] = [0, 1].map((id) => ({ key: keyIn(id), floor: 0 }));
+  readonly #counters: Counter[] = [0, 1].map((id) => ({ key: keyIn(id, PREFIX), floor: 0 }));
   #isOver = false;
   #faultsEnded = false;
 
@@ -48,6 +49,10 @@ export class LocalReadChecks implements Workload {
   }
 
   async run(process: Process, random: Prng): Promise<void> {
+    // A member lists locally only once every partition has data.
+    for (let partition = 0; partition < PARTITIONS; partition++) {
+      process.cluster.store(STORE).set(keyIn(partition), 0).catch(() => {});
+    }
     while (!process.closing && !this.#isOver) {
       await this.#increment(process, random() < 0.8 ? 0 : 1).catch(() => {});
       await sleep(process, random() * 800);
@@ -72,6 +77,18 @@ export class LocalReadChecks implements Workload {
         }
         counter.floor = count;
         this.#world.count("local");
+      }
+    }
+    for (const process of this.#world.living.values()) {
+      const listed = listLocally(process);
+      if (listed === undefined) continue;
+      for (const [id, { key, floor }] of this.#counters.entries()) {
+        if (listed.remaining.some(({ partition }) => partition === id)) continue;
+        const count = Number(textIn(listed, key) ?? 0);
+        if (count < floor) {
+          return `${process.name} would list the stale value ${count} after ${floor}`;
+        }
+        this.#world.count("listed");
       }
     }
     return undefined;
@@ -124,7 +141,7 @@ export class LocalReadChecks implements Workload {
   /** The follower's clock is behind, within the tolerance or far beyond, and it does not learn of the deletion. */
   readonly #expire = async (leader: Process, follower: Process): Promise<void> => {
     const world = this.#world;
-    const key = keyIn(0, "expiring");
+    const key = keyIn(0, `${PREFIX}expiring`);
     synchronizeClocks(world.living.values());
     const behindMs = MAX_SKEW_MS * (world.chance(0.5) ? 0.5 : 10);
     world.report(`sets the clock of ${follower.name} by ${-behindMs}`);
@@ -137,6 +154,9 @@ export class LocalReadChecks implements Workload {
     const { expiresAtMs = Infinity } = readLocally(follower, 0, key) ?? {};
     if (expiresAtMs <= leader.sim.wallMs()) {
       world.fail(`${follower.name} would serve an expired entry`);
+    }
+    if (textIn(listLocally(follower), key) !== undefined) {
+      world.fail(`${follower.name} would list an entry at its expiry`);
     }
     follower.sim.setWall(behindMs);
     world.heal();
@@ -166,4 +186,16 @@ function readLocally(process: Process, partition: number, key: string): Value | 
   if (process.strategy === undefined || !process.sim.awake) return undefined;
   const nowMs = process.sim.clock.now();
   return runtimeOf(process)?.data.localReads.get(partition, storeNamespace(STORE) + key, nowMs);
+}
+
+function listLocally(process: Process): Survey | undefined {
+  if (process.strategy === undefined || !process.sim.awake) return undefined;
+  return runtimeOf(process)?.data.localReads.list(
+    storeNamespace(STORE) + PREFIX,
+    process.sim.clock.now(),
+  );
+}
+
+function textIn(listed: Survey | undefined, key: string): string | undefined {
+  return listed?.entries.find(([stored]) => stored === storeNamespace(STORE) + key)?.[1];
 }

@@ -43,12 +43,12 @@ export const prefixBugs: readonly ClusterBug[] = [
   ]),
   bug("survey-ignores-tail", "Uncommitted keys are no matches for a `clear`.", [
     SURVEY,
-    "tail.replica.hasDirtyKeys(prefix)",
+    "replica.hasDirtyKeys(prefix)",
     "false",
   ]),
   bug("survey-ignores-claims", "Claims are no matches for a `clear`.", [
     SURVEY,
-    "tail.mayHaveClaims",
+    "claims !== undefined",
     "false",
   ]),
   bug("survey-ignores-expiry", "A survey returns expired entries.", [
@@ -58,8 +58,8 @@ export const prefixBugs: readonly ClusterBug[] = [
   ]),
   bug("survey-drops-cursor", "A survey takes a first page for the last.", [
     SURVEY,
-    "return page.cursor;",
-    "return END_CURSOR;",
+    "cursor = page.cursor;",
+    "cursor = END_CURSOR;",
   ]),
   bug("survey-skips-unled", "A partition that its member cannot serve counts as empty.", [
     SURVEY,

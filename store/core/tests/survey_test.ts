@@ -6,7 +6,8 @@ import { newReplica, TestLeader } from "../_harness.ts";
 import { END_CURSOR } from "../entries.ts";
 import { PAGE_BYTES } from "../evaluate.ts";
 import { CLAIMS } from "../keys.ts";
-import { FOR_CLEAR, operation } from "../operation.ts";
+import { operation } from "../operation.ts";
+import { Prefix } from "../prefix.ts";
 import { encodePartitions, survey } from "../survey.ts";
 
 const NOW_MS = 100;
@@ -19,12 +20,14 @@ function leaderWith(committed, uncommitted = []) {
   return leader;
 }
 
-const run = (leaders, prefix, argument = 0) =>
-  survey(
-    operation("survey", prefix, encodePartitions([...leaders.keys()]), argument),
-    (partition) => leaders[partition]?.core?.tail ?? leaders[partition],
-    NOW_MS,
-  );
+const run = (leaders, prefix, isForClear = false, partitions = [...leaders.keys()]) =>
+  survey({
+    prefix: new Prefix(prefix),
+    partitions: encodePartitions(partitions),
+    isForClear,
+    find: (partition) => leaders[partition]?.core?.tail.replica ?? leaders[partition],
+    expiryMs: NOW_MS,
+  });
 const fromStart = (...partitions) => partitions.map((partition) => ({ partition, cursor: 0 }));
 
 describe("a survey", () => {
@@ -74,8 +77,7 @@ describe("a survey", () => {
     const leaders = ["s\0a1", `${CLAIMS}s\0a1`, "s\0b", `${CLAIMS}s\0b`].flatMap((
       key,
     ) => [leaderWith([[key, "1"]]), leaderWith([], [[key, "1"]])]);
-    for (const { core: { tail } } of leaders) tail.lastClaimIndex = tail.replica.log.lastIndex;
-    assertEquals(run(leaders, "s\0a", FOR_CLEAR), {
+    assertEquals(run(leaders, "s\0a", true), {
       type: "survey",
       entries: [],
       remaining: fromStart(0, 1, 2, 3),
@@ -90,14 +92,13 @@ describe("a survey", () => {
       run(leaders, "s\0a").remaining.map(({ partition, cursor }) => [partition, cursor > 0]),
       [[1, true], [2, false]],
     );
-    assertEquals(run(leaders, "s\0a", FOR_CLEAR).remaining, fromStart(1, 2));
+    assertEquals(run(leaders, "s\0a", true).remaining, fromStart(1, 2));
   });
 
   it("leaves whatever unknown partitions a request names", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(0xffff)), (partitions) => {
-        const sent = operation("survey", "s\0", encodePartitions(partitions));
-        assertEquals(survey(sent, () => undefined, 0).remaining, fromStart(...partitions));
+        assertEquals(run([], "s\0", false, partitions).remaining, fromStart(...partitions));
       }),
       { seed: 1 },
     );
