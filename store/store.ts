@@ -87,11 +87,8 @@ export function storeOf<V>(
     async *list(options = NO_OPTIONS) {
       const prefix = calls.prefixOf(options, "list");
       const { signal } = options;
-      for (
-        let remaining: Listing["remaining"] | undefined;
-        remaining?.length !== 0;
-        host.running("read")
-      ) {
+      let remaining: Listing["remaining"] | undefined;
+      while (remaining?.length !== 0) {
         const step = calls.stores.list(prefix, remaining, signal && { signal });
         const listing: Listing = await calls.deliver(step, signal);
         for (const [key, text] of listing.entries) {
@@ -99,6 +96,7 @@ export function storeOf<V>(
           yield [key.slice(namespace.length), decode<V>(text)!];
         }
         remaining = listing.remaining;
+        host.running("read");
       }
     },
     async clear(options = NO_OPTIONS) {

@@ -355,6 +355,7 @@ import "../store/core/tests/replicator_test.ts";
 import "../store/core/tests/reserve_test.ts";
 import "../store/core/tests/sequence_set_test.ts";
 import "../store/core/tests/snapshot_test.ts";
+import "../store/core/tests/survey_test.ts";
 import "../store/core/tests/write_delay_test.ts";
 import "../store/core/tests/write_order_test.ts";
 import "../store/full_disk_test.ts";
