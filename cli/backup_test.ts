@@ -17,7 +17,7 @@ const join = (options) =>
 
 describe(
   "backup and restore on the command line",
-  needs("net", "read", "write", "run", "env", "sys"),
+  needs("posix", "net", "read", "write", "run", "env", "sys"),
   () => {
     let cwd;
     beforeEach(async () => void (cwd = await mkdtemp(`${tmpdir()}/cli-backup-`)));

@@ -52,7 +52,9 @@ async function served(
   };
 }
 
-describe("commands as processes", needs("net", "run", "read", "write", "env", "sys"), () => {
+const PROCESSES = needs("posix", "net", "run", "read", "write", "env", "sys");
+
+describe("commands as processes", PROCESSES, () => {
   it("status reports health by its exit code, and top follows it", async () => {
     await using place = await served();
     assertMatch(

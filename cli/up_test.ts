@@ -13,7 +13,7 @@ import { Members } from "./commands/up_processes.ts";
 /** After this long, a timer or socket counts as having kept `up` alive. */
 const HANG_MS = 15_000;
 
-describe("up", needs("net", "run", "read", "write", "env", "sys"), () => {
+describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () => {
   it("starts three processes, which the other commands find with their secret, and ends them", {
     timeout: 150_000,
   }, async () => {

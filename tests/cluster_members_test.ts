@@ -7,7 +7,9 @@ import { freePorts } from "./_free_ports.ts";
 import { MemberProcess } from "./_harness_members.ts";
 import { needs } from "./_needs.ts";
 
-describe("members as processes", needs("net", "run", "read", "write", "env", "sys"), () => {
+const PROCESSES = needs("posix", "net", "run", "read", "write", "env", "sys");
+
+describe("members as processes", PROCESSES, () => {
   it("three found a cluster, one is killed and comes back, one is asked to end", async () => {
     const ports = await freePorts(3);
     const seeds = ports.map((port) => `127.0.0.1:${port}`).join();

@@ -383,7 +383,9 @@ function instrumented({ page, code, isSkipped }, index) {
 
 const ownPort = (_, end) => `{ listen: "127.0.0.1:0",${end ? " })" : ""}`;
 
-describe("programs in the manual", needs("net", "read", "write", "run", "env", "sys"), () => {
+const PROCESSES = needs("posix", "net", "read", "write", "run", "env", "sys");
+
+describe("programs in the manual", PROCESSES, () => {
   it("all run in a test", () => {
     const all = skippedBlocks();
     const tested = [...PROGRAMS, ...ELSEWHERE].flatMap(blocksOf);

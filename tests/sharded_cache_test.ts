@@ -25,7 +25,7 @@ class Member extends Program {
   }
 }
 
-describe("examples/sharded-cache.ts", needs("net", "read", "run", "env"), () => {
+describe("examples/sharded-cache.ts", needs("posix", "net", "read", "run", "env"), () => {
   const members: Member[] = [];
   after(() => Promise.all(members.map((member) => member.end())));
 

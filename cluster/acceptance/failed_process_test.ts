@@ -44,7 +44,9 @@ async function statusOf(addr, path) {
   return [response.status, (await response.json()).message];
 }
 
-describe("an error of the engine", needs("net", "read", "write", "run", "env", "sys"), () => {
+const PROCESSES = needs("posix", "net", "read", "write", "run", "env", "sys");
+
+describe("an error of the engine", PROCESSES, () => {
   const options = { partitions: 3, drainTimeoutMs: 0 };
 
   for (const mode of ["join", "mounted", "thread"]) {

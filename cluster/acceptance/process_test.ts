@@ -24,7 +24,9 @@ async function signalled(mode: string, signals: NodeJS.Signals[]): Promise<strin
   return `${out.replaceAll("\n", " ")}${code}`;
 }
 
-describe("a member on a real machine", needs("net", "run", "read", "write", "env", "sys"), () => {
+const PROCESSES = needs("posix", "net", "run", "read", "write", "env", "sys");
+
+describe("a member on a real machine", PROCESSES, () => {
   it("a signal closes it, then ends the process unless the program listens; a second SIGINT does not wait", async () => {
     assertEquals(
       await Promise.all([

@@ -20,7 +20,7 @@ import { listen } from "../../transport/server/listen.ts";
 import { needs } from "../../tests/_needs.ts";
 import { eventually, formed, Machine, mainFile, report, serversOf } from "./_harness.ts";
 
-const ALL = needs("net", "run", "read", "write", "env", "sys");
+const ALL = needs("posix", "net", "run", "read", "write", "env", "sys");
 const SLOW = { timeout: 120_000 };
 
 const count = async ({ url }) => await (await fetch(`${url}/count`)).text();

@@ -17,7 +17,7 @@ async function resultOf(scenario, env = {}, flags = []) {
   return JSON.parse((await program.waitFor("it ends", () => /result (.*)\n/.exec(program.out)))[1]);
 }
 
-describe("a member's thread", needs("net", "read", "write", "run", "env", "sys"), () => {
+describe("a member's thread", needs("posix", "net", "read", "write", "run", "env", "sys"), () => {
   it("has the settings of a replaced process.env, and no others", SLOW, async () => {
     using dir = temporaryDirectory();
     const env = { CK_ADVERTISE: "localhost:1", CK_DIR: `${dir.path}/unused` };

@@ -27,7 +27,7 @@ function program(name: string): string {
 
 /** Options for `describe`. Without PostgreSQL and PgBouncer, tests are skipped; in CI they fail. */
 export function needsPostgres(): { readonly skip: string | false } {
-  const { skip } = needs("net", "run", "read", "write", "env", "sys");
+  const { skip } = needs("linux", "net", "run", "read", "write", "env", "sys");
   if (skip || process.env["CI"] === "true") return { skip };
   const isMissing = !existsSync(program("initdb")) || !existsSync(PGBOUNCER);
   return {

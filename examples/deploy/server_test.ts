@@ -84,7 +84,7 @@ async function pods(manifest: string, ip: string) {
   };
 }
 
-describe("examples/deploy", needs("net", "read", "write", "run", "env", "sys"), () => {
+describe("examples/deploy", needs("posix", "net", "read", "write", "run", "env", "sys"), () => {
   for (
     const [manifest, ip, replaced] of [["deployment.yaml", "::1", [0]], [
       "statefulset.yaml",

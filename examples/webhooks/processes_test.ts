@@ -8,7 +8,7 @@ import { listen } from "../../transport/mod.ts";
 
 const [CONCURRENCY, RATE, BACKLOG] = [4, 60, 30];
 
-describe("the webhook service", needs("net", "read", "write", "run", "env", "sys"), () => {
+describe("the webhook service", needs("posix", "net", "read", "write", "run", "env", "sys"), () => {
   it(
     "limits each tenant, and loses nothing to a blocked or killed worker",
     { timeout: 300_000 },

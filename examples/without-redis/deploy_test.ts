@@ -40,7 +40,7 @@ const summaryOf = ({ program: { code, output } }, index) =>
 
 describe(
   "the application without Redis",
-  needs("net", "read", "write", "run", "env", "sys"),
+  needs("posix", "net", "read", "write", "run", "env", "sys"),
   () => {
     it("loses no session or task in a rolling deploy, nor when all copies are replaced at once", {
       timeout: 300_000,

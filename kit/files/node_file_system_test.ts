@@ -27,7 +27,7 @@ describe("nodeFileSystem.makeDirectory()", needs("read", "write", "sys"), () => 
 describe("nodeFileSystem.syncDirectory()", needs("read", "write", "sys"), () => {
   it(
     "accepts a file system that cannot sync directories",
-    { skip: process.platform !== "linux" },
+    needs("linux"),
     async () => {
       await nodeFileSystem.syncDirectory("/proc"); // its fsync fails with EINVAL
     },
@@ -39,7 +39,7 @@ describe("nodeFileSystem.syncDirectory()", needs("read", "write", "sys"), () => 
   });
 });
 
-describe("withPosixCode()", () => {
+describe("withPosixCode()", needs("posix"), () => {
   it("names the errors that a runtime has only numbers for", () => {
     const quota = constants.errno.EDQUOT;
     const failed = (message: string, fields: object = {}) =>

@@ -30,7 +30,10 @@ describe(
       for (const name of MODULES) {
         await cp(join(ROOT, name), join(dir, name), { recursive: true, filter });
       }
-      await symlink(join(ROOT, "node_modules"), join(dir, "node_modules"));
+      // Deno needs none, and on Windows only a junction needs no privilege.
+      if (!("Deno" in globalThis)) {
+        await symlink(join(ROOT, "node_modules"), join(dir, "node_modules"), "junction");
+      }
       await writeFile(join(dir, "package.json"), '{ "type": "module" }');
       second = await import(pathToFileURL(join(dir, "objects/mod.ts")).href);
       assertNotStrictEquals(second.objects, first.objects);

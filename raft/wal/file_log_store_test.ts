@@ -310,7 +310,7 @@ describe("FileLogStore on real files", real, () => {
       assertEquals(await locksIn(directory), []);
     }));
 
-  it("reports an unusable directory", () =>
+  it("reports an unusable directory", needs("posix"), () =>
     inDirectory(async (directory) => {
       await writeFile(`${directory}/file`, "");
       const under = new FileLogStore({ ...baseOptions, directory: `${directory}/file/log` });

@@ -19,7 +19,7 @@ async function run(name: string, timeoutMs = 60_000) {
   return { ...result, log: readFileSync(logFile, "utf8") };
 }
 
-describe("execute()", needs("run", "read", "write", "env", "sys"), () => {
+describe("execute()", needs("linux", "run", "read", "write", "env", "sys"), () => {
   it("reports a task's counts and notices", async () => {
     const { passed, failed, skipped, notices } = await run(
       "echo SKIPPED a; echo a:b: 3 passed, 2 failed, 1 skipped",

@@ -98,7 +98,7 @@ async function cli({ addr }, ...words) {
 }
 
 const onDeno = "Deno" in globalThis
-  ? needs("net", "read", "write", "run", "env", "sys")
+  ? needs("posix", "net", "read", "write", "run", "env", "sys")
   : { skip: "it starts all runtimes from Deno" };
 
 describe("members in a mix of default servers", onDeno, () => {

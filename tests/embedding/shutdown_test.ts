@@ -52,7 +52,7 @@ const request = (port, path) =>
   );
 
 const onDeno = "Deno" in globalThis
-  ? needs("net", "read", "write", "run", "env", "sys")
+  ? needs("posix", "net", "read", "write", "run", "env", "sys")
   : { skip: "it starts all runtimes from Deno" };
 
 describe("the guide's shutdown recipe", onDeno, () => {

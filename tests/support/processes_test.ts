@@ -6,7 +6,7 @@ import { Program, ProgramError } from "./program.ts";
 
 const shell = (script, options = {}) => new Program(["sh", "-c", script], options);
 
-describe("Program", needs("run", "env", "read"), () => {
+describe("Program", needs("posix", "run", "env", "read"), () => {
   it("reports both streams, complete lines and the exit code", async () => {
     const lines = [];
     const options = { env: { WORD: "a" }, onLine: (line) => lines.push(line) };

@@ -123,7 +123,7 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertEquals(failures.length, 1);
   });
 
-  it("detects a symlink swap, as in a mounted Kubernetes secret", () => {
+  it("detects a symlink swap, as in a mounted Kubernetes secret", needs("posix"), () => {
     symlinkSync(path("ca.pem"), path("..data"));
     const certificates = certificateFiles({ ca: path("..data"), now: () => now });
     const first = certificates();

@@ -16,7 +16,7 @@ import { Program } from "../../../tests/support/program.ts";
 
 /** Options for `describe`. Without the programs `etcd` and `etcdctl` tests are skipped; in CI they fail. */
 export function needsEtcd(): { readonly skip: string | false } {
-  const { skip } = needs("net", "run", "read", "write", "env", "sys");
+  const { skip } = needs("posix", "net", "run", "read", "write", "env", "sys");
   if (skip || process.env["CI"] === "true") return { skip };
   const isMissing = ["etcd", "etcdctl"].some((name) => spawnSync(name, ["--help"]).error);
   return { skip: isMissing && "needs etcd and etcdctl: apt-get install etcd-server etcd-client" };
