@@ -6,7 +6,9 @@ spec:
   serviceName: shop-members
   podManagementPolicy: Parallel # the first pod does not get ready alone
   replicas: 3
-  minReadySeconds: 60 # a release that crashes within this time reaches only one pod
+  # A release that crashes within this time reaches only one pod. That needs Kubernetes 1.34:
+  # for earlier versions, see docs/operating/kubernetes.md.
+  minReadySeconds: 60
   selector: { matchLabels: { app: shop } }
   template:
     metadata: { labels: { app: shop } }

@@ -22,6 +22,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { goTool } from "../../tests/interop/kinds.ts";
 import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
+import { UNSHARE } from "../prerequisites.ts";
 import { fromSource, packages, rootFolder, run, runtime } from "../runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import type { RunConfig } from "./fleet.ts";
@@ -29,7 +30,6 @@ import { parseSchedule, SCHEDULE_FLAGS, type Setup } from "./schedule.ts";
 import { NAMED, randomSchedule, SAMPLE } from "./schedules.ts";
 
 const ACTION = "check the network";
-const UNSHARE = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const HERE = `${rootFolder}tasks/network`;
 const CACHE = `${rootFolder}.runtimes/network`;
 
