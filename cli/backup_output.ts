@@ -46,9 +46,17 @@ export async function openOutput(path: string): Promise<BackupOutput> {
   }
 }
 
+function statStdout(): fs.Stats | undefined {
+  try {
+    return fs.fstatSync(STDOUT);
+  } catch {
+    return undefined; // Deno on Windows throws for a pipe
+  }
+}
+
 function isStdout({ dev, ino }: fs.Stats): boolean {
-  const stdout = fs.fstatSync(STDOUT);
-  return ino > 0 && stdout.ino === ino && stdout.dev === dev;
+  const stdout = statStdout();
+  return ino > 0 && stdout?.ino === ino && stdout.dev === dev;
 }
 
 function standardOutput(): BackupOutput {
@@ -56,7 +64,7 @@ function standardOutput(): BackupOutput {
     throw new Error("it is a terminal: redirect the output, or name a file");
   }
   stdoutUse.isBinary = true;
-  if (fs.fstatSync(STDOUT).isFile()) {
+  if (statStdout()?.isFile()) {
     // For a file, `process.stdout` ignores the short write of a full disk.
     return {
       write: (bytes) => writeAll(STDOUT, bytes),

@@ -134,8 +134,8 @@ async function dir(start: Start): Promise<string> {
 /** A second backup replaces the first one's file, and restores into a new cluster. */
 async function backup(start: Start): Promise<string> {
   const folder = mkdtempSync(resolve("backups-"));
-  const cli = async (command: string): Promise<void> => {
-    const args = [command, join(folder, "shop.backup"), "--url", memberAddr(0)];
+  const cli = async (command: string, file = join(folder, "shop.backup")): Promise<void> => {
+    const args = [command, file, "--url", memberAddr(0)];
     const { code, output } = await start(CLI, args, SECRET).endWithin(120_000);
     assert.equal(code, 0, output);
   };
@@ -144,6 +144,7 @@ async function backup(start: Start): Promise<string> {
     await visitAll(0, round);
     await cli("backup");
   }
+  await cli("backup", "-");
   assert.deepEqual(readdirSync(folder), ["shop.backup"]);
   await Promise.all(members.map((member) => member.end()));
   await serve(start, 0, { ...SECRET, CK_LISTEN: memberAddr(0) });
