@@ -16,7 +16,8 @@ function installImports(project: Project): Promise<void> {
   const read = (path: string): string => readFileSync(rootFolder + path, "utf8");
   const code = [read("tests/docs_test.ts"), ...codeBlocks().map(({ code }) => code)].join();
   const { devDependencies, peerDependencies } = JSON.parse(read("package.json"));
-  project.write("package.json", '{ "type": "module" }');
+  const own = JSON.parse(readFileSync(`${project.folder}/package.json`, "utf8"));
+  project.write("package.json", JSON.stringify({ ...own, type: "module" }));
   cpSync(rootFolder + CERTIFICATES, `${project.folder}/${CERTIFICATES}`, { recursive: true });
   return project.install(
     Object.entries<string>(devDependencies)

@@ -115,7 +115,7 @@ export const RECIPES: Readonly<
   oldest: [oldest, ...OLDEST_PACKAGES.map(({ specifier }) => specifier)],
   websockets: [websockets, "@hono/node-server@2", "ws@8"],
   "manual-examples": [manualExamples],
-  "manual-deno": [(project) => manualPrograms(project, "deno")],
+  "manual-deno": [(project) => manualPrograms(project, "deno"), "hono5@npm:hono@5"],
   "manual-bun": [(project) => manualPrograms(project, "bun")],
   "manual-node": [(project) => manualPrograms(project, "node")],
 };

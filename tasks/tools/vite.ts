@@ -168,7 +168,7 @@ export async function nuxt(project: Project): Promise<void> {
   await assertHandsOff(project, ".output/server/index.mjs", "/api/visits");
 }
 
-/** Through 40 saves, every adapter keeps its data, runs only the new code and logs nothing. */
+/** Through 40 saves, every adapter keeps its data, runs only the new code and logs no error. */
 export async function saves(project: Project): Promise<void> {
   project.copyTestdata("saves.mjs", "saved_app.mjs");
   const app = readFileSync(`${project.folder}/saved_app.mjs`, "utf8");

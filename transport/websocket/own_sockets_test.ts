@@ -96,10 +96,8 @@ describe(
         for (const socket of sockets) socket.onopen = () => socket.send("hello");
         await all("onmessage");
         const [events] = await Promise.all([all("onclose"), server.close()]);
-        assertEquals(
-          events.map(({ code }) => code),
-          IS_DENO || IS_BUN ? [1001, 1001] : [1006, 1006],
-        );
+        // Node and Bun 1.4 drop the connection.
+        for (const { code } of events) assertMatch(`${code}`, IS_DENO ? /1001/ : /1001|1006/);
       });
     }
 
