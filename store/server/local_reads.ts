@@ -84,7 +84,8 @@ export class LocalReads {
   }
 
   get #hasAllReplicas(): boolean {
-    return this.#replicas.all.size === this.#state.partitions.length;
+    const { size } = this.#replicas.all;
+    return size > 0 && size === this.#state.partitions.length;
   }
 
   #confirmed(partition: number): Replica | undefined {

@@ -8,7 +8,7 @@ import type { Workload } from "../scenario.ts";
 import { restart } from "../targeted_faults.ts";
 import type { ClusterWorld } from "../world.ts";
 import { LIMIT_BYTES, type Model, MODELS } from "./models.ts";
-import { checkPrefixes } from "./prefix_drills.ts";
+import { checkListAfterFailover, checkPrefixes } from "./prefix_drills.ts";
 
 /** Clocks differ by up to this much from the start, which the store tolerates. */
 const SKEW_MS = 2_000;
@@ -81,7 +81,8 @@ export class Operations implements Workload {
     await sleep(processes[0]!, TIMES.leaseMs);
     return await checkContention(processes) ?? await checkPrefixes(processes) ??
       await checkMemory(processes) ??
-      await checkClockJump(processes, this.#world.chance(0.5) ? 2 * HOUR_MS : -2 * HOUR_MS);
+      await checkClockJump(processes, this.#world.chance(0.5) ? 2 * HOUR_MS : -2 * HOUR_MS) ??
+      await checkListAfterFailover(this.#world);
   }
 
   #crash(process: Process): void {

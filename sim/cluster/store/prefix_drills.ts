@@ -8,6 +8,7 @@ import type { Store } from "../../../cluster/mod.ts";
 import type { Operation, Result } from "../../../store/core/operation.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
 import { keyIn, PARTITIONS, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
+import type { ClusterWorld } from "../world.ts";
 
 const STORE = "drilled";
 
@@ -185,4 +186,30 @@ export async function checkPrefixes(processes: readonly Process[]): Promise<stri
     if (violation !== undefined) return violation;
   }
   return undefined;
+}
+
+/** Lists on a new leader that has an acknowledged key only in its log's tail. It leaves the cluster unsettled. */
+export async function checkListAfterFailover(world: ClusterWorld): Promise<string | undefined> {
+  const prefix = "failover:", key = keyIn(0, prefix);
+  const replicas = [...world.living.values()].filter(({ cluster }) => cluster.isReplica(key));
+  const leader = replicas.find(({ cluster }) => cluster.isLeader(key));
+  const followers = replicas.filter((process) => process !== leader);
+  if (leader === undefined || followers.length < 2) return undefined;
+  await storeOn(leader).set(key, 1);
+  world.isolate(leader);
+  for (const follower of followers) {
+    const { peers } = runtimeOf(follower)!.data;
+    const { replicate } = peers;
+    peers.replicate = (...args) =>
+      void follower.sim.clock.setTimer(TIMES.leaseMs / 4, () => replicate(...args));
+  }
+  let successor: Process | undefined;
+  for (let polls = 0; polls < 100 && successor === undefined; polls++) {
+    await sleep(leader, TIMES.leaseMs / 50);
+    successor = followers.find(({ cluster }) => cluster.isLeader(key));
+  }
+  world.heal();
+  if (successor && (await keysOn(successor, prefix)).length !== 1) {
+    return "list missed a key right after a failover";
+  }
 }
