@@ -325,7 +325,7 @@ const PROGRAMS = [
     },
   },
   {
-    page: "docs/operating/kubernetes.md",
+    page: "docs/reference/kubernetes.md",
     name: "a pod is probed without a certificate beside mutual TLS, and leaves on SIGTERM",
     blocks: ["POD_NAME"],
     test: (code) =>

@@ -29,7 +29,7 @@ describe("the manual's pages", needs("read"), () => {
     assertEquals(
       matches(
         /\bprotocol (level )?\d|\b(at|below|from) level \d|(?<![\d.])0\.[1-3]\.0(?!\.\d)/gi,
-        /\/(upgrading|formats)\.md$/,
+        /\/(upgrading|protocol-levels|formats)\.md$/,
       ),
       [],
     );
