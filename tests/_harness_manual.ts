@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, sep } from "node:path";
 import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Program } from "./support/program.ts";
@@ -30,7 +30,9 @@ export function manualPages(): string[] {
   const docs = readdirSync(`${root}docs`, { recursive: true, encoding: "utf8" });
   return [
     "README.md",
-    ...docs.filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`),
+    ...docs.filter((file) => file.endsWith(".md")).map((file) =>
+      `docs/${file.replaceAll(sep, "/")}`
+    ),
   ];
 }
 

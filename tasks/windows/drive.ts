@@ -68,6 +68,6 @@ export async function createProject(drive: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   await packages();
   await run("npm", ["pack", "--silent", `--pack-destination=${folder}`]);
-  await npm(["install", `./${readdirSync(folder)[0]}`, "hono@4"], folder);
+  await npm(["install", "--prefer-offline", `./${readdirSync(folder)[0]}`, "hono@4"], folder);
   writeFileSync(`${folder}/app.mts`, codeBlock("getting-started.md", "Cluster.join"));
 }

@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, realpathSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { needs } from "../_needs.ts";
@@ -24,7 +25,8 @@ async function surfaceOf(source: string): Promise<Surface> {
     writeFileSync(`${folder}box.ts`, 'export { Box } from "./mod.ts";');
     return await readSurface(folder);
   } finally {
-    rmSync(folder, { recursive: true });
+    // On Windows, a process holds its working directory for a moment after its exit.
+    await rm(folder, { recursive: true, maxRetries: 10 });
   }
 }
 

@@ -15,7 +15,8 @@ describe("listen()", needs("net"), () => {
       const error = await assertRejects(() =>
         listen({ port: first.port, fetch: () => new Response("second") })
       );
-      assert(/in use|EADDRINUSE/i.test(String(error)), String(error));
+      // Windows words it differently, and numbers it 10048.
+      assert(/in use|EADDRINUSE|os error 10048/i.test(String(error)), String(error));
       assertEquals(await (await fetch(`http://${first.addr}/`)).text(), "first");
     } finally {
       await first.close();
