@@ -13,7 +13,7 @@ import { requireNamespaces, requirePrograms, UNSHARE } from "../prerequisites.ts
 import { usage } from "../usage.ts";
 
 const OLDEST_WINE = 10;
-const TIMEOUT_MS = 1_200_000;
+const TIMEOUT_MS = 1_800_000;
 
 /** The mounts exist only in the command's namespace. */
 const ENTER = `
