@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { win32 } from "node:path";
 import { runtimePackages } from "../runtime_packages.ts";
 import { packages, rootFolder, run, RUNTIMES } from "../runtimes.ts";
@@ -57,8 +57,19 @@ export function fillDenoCache(drive: string): Promise<void> {
 }
 
 /** Installs the checkout's packages for Bun and Node. */
-export function installPackages(drive: string): Promise<void> {
-  return npm(["ci"], `${drive}/${CHECKOUT}`);
+export async function installPackages(drive: string): Promise<void> {
+  await npm(["ci"], `${drive}/${CHECKOUT}`);
+  // Wine shows a link as a plain folder, and Node runs no TypeScript inside `node_modules`.
+  const scope = `${drive}/${CHECKOUT}/node_modules/@std`;
+  for (const name of readdirSync(scope)) {
+    unlinkSync(`${scope}/${name}`);
+    mkdirSync(`${scope}/${name}`);
+    writeFileSync(`${scope}/${name}/package.json`, '{ "exports": "./mod.mjs" }');
+    writeFileSync(
+      `${scope}/${name}/mod.mjs`,
+      `export * from "../../../tasks/links/${name}/mod.ts";`,
+    );
+  }
 }
 
 /** Creates the tutorial's project, with the packed package. */
