@@ -5,6 +5,7 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { needs } from "../_needs.ts";
+import { eventually } from "../support/program.ts";
 import { readSurface } from "./read_surface.ts";
 import { breakingChanges, type Surface } from "./surface.ts";
 
@@ -26,7 +27,7 @@ async function surfaceOf(source: string): Promise<Surface> {
     return await readSurface(folder);
   } finally {
     // On Windows, a process holds its working directory for a moment after its exit.
-    await rm(folder, { recursive: true, maxRetries: 10 });
+    await eventually("it is removed", () => rm(folder, { recursive: true }).then(() => true));
   }
 }
 
