@@ -1,11 +1,35 @@
 /**
- * Clusters for TypeScript servers, on Deno, Bun and Node: who is alive, in which state, and who owns a key.
+ * Lets the copies of your Deno, Bun or Node server share data, jobs and locks, without Redis.
  *
- * A {@link Node} is a member. It speaks {@link swim} over {@link http2}, mounted in your own server, and places keys by a {@link ring}
- * or another algorithm. With the defaults it is wire-compatible with Grafana's ckit. With {@link scuttlebutt} in place of swim, every node
- * also owns keys that reach all others.
+ * Each copy calls {@link Cluster.join}. The copies keep three replicas of each key in their own
+ * memory, so any one of three may crash. Those on one machine find each other. On several machines,
+ * set `CK_SEEDS` and `CK_SECRET`.
  *
- * @example Usage
+ * @example A Hono server whose copies share a counter
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { assertEquals } from "@std/assert";
+ * import { Hono } from "hono";
+ *
+ * await using cluster = await Cluster.join({ coordination: memory() }); // a server passes no options
+ * const visits = cluster.store<number>("visits");
+ *
+ * const app = new Hono().get("/", async (c) => {
+ *   const { value } = await visits.increment("home");
+ *   return c.text(`visit ${value}`);
+ * });
+ * assertEquals(await (await app.request("/")).text(), "visit 1");
+ * ```
+ *
+ * Cron jobs and locks are in `@ck/cluster/jobs`, queues and channels in `@ck/cluster/messaging`, and
+ * objects in `@ck/cluster/objects`. The modules under `@ck/cluster/adapters/` connect BullMQ, Socket.IO,
+ * sessions, rate limiters and caches.
+ *
+ * @example The parts also work alone
+ * A {@link Node} knows which servers are alive, by {@link swim} or {@link scuttlebutt}, and can join a
+ * cluster of Grafana's ckit. A sharder such as {@link ring} gives each key an owner. `@ck/cluster/raft`
+ * replicates your own state machine.
+ *
  * ```ts
  * import { listen, Node, ring } from "@ck/cluster";
  * import { assertEquals } from "@std/assert";
