@@ -1,6 +1,6 @@
 /**
  * `deno task install:check` installs the npm package into empty folders outside the repository,
- * from the `npm pack` tarball and from a git URL. In each it runs the README's cron job, an import
+ * from the `npm pack` tarball and from a git URL. In each it runs the overview's cron job, an import
  * of every export, the CLI and a strict type check. It also checks the JSR package, as `deno pack`
  * emulates it; `--jsr` checks only that. `--hosts` checks only a linked copy, the oldest
  * runtimes, Elysia and `@hono/node-server` 1.x; `--linked` only the first of those. `--runtimes`
@@ -76,10 +76,10 @@ async function step(
   return isOk;
 }
 
-/** The README's cron job, changed to use a free port and to exit after its first run. */
+/** The overview's cron job, changed to use a free port and to exit after its first run. */
 async function cronProgram(): Promise<string> {
-  const readme = await Deno.readTextFile(`${rootFolder}README.md`);
-  return readme.split(/^```.*\n/m).find((block) => block.includes("once(cluster"))!
+  const page = await Deno.readTextFile(`${rootFolder}docs/overview.md`);
+  return page.split(/^```.*\n/m).find((block) => block.includes("once(cluster"))!
     .replace("Cluster.join()", 'Cluster.join({ listen: "127.0.0.1:0" })')
     .replace("console.log(", "void cluster.close();\n$&");
 }
@@ -142,7 +142,7 @@ const count = withoutPeers.length;
 /** Runs the cron job and the import of every export on one runtime. */
 async function programs(name: string, command: readonly string[], folder: string): Promise<void> {
   await step(
-    `${name}: the README's program`,
+    `${name}: the cron job`,
     [...command, "first.ts"],
     folder,
     /writes the report/,

@@ -13,7 +13,8 @@ const MAX_INSTALLED_BYTES = 25e6;
 /** A project that links a copy of the package checks its sources with the project's options. */
 export async function withLinkedCopy({ step, project }: Steps, clone: string): Promise<void> {
   const readme = await Deno.readTextFile(`${rootFolder}README.md`);
-  const programs = [...readme.matchAll(/^```ts.*\n([^]*?)^```/gm)].map(([, code], i) =>
+  const pages = readme + await Deno.readTextFile(`${rootFolder}docs/overview.md`);
+  const programs = [...pages.matchAll(/^```ts.*\n([^]*?)^```/gm)].map(([, code], i) =>
     [`app${i}.mts`, code!] as const
   );
   const folder = await project("deno linked", {
@@ -35,7 +36,7 @@ export async function withLinkedCopy({ step, project }: Steps, clone: string): P
   const vendor = [...run, "--no-config", `${clone}/tasks/vendor.ts`, "../cluster"];
   if (!await step("Deno, linked: the copy", vendor, folder, /^Copied .*\n$/)) return;
   await step(
-    "Deno, linked: the README's program prints no warning",
+    "Deno, linked: the cron job prints no warning",
     [...run, "first.ts"],
     folder,
     /^(?![^]*Warning)[^]*writes the report/,

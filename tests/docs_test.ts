@@ -99,12 +99,18 @@ const ELSEWHERE = [{
 const PROGRAMS = [
   {
     page: "README.md",
+    name: "the server counts visits",
+    blocks: ["visits"],
+    test: (code) => run(code + twice(get("3000")), /visit 1,[^]*visit 2,/),
+  },
+  {
+    page: "docs/overview.md",
     name: "a job runs",
     blocks: ["once("],
     test: (code) => run(code, /writes the report of \d{4}-/),
   },
   {
-    page: "README.md",
+    page: "docs/overview.md",
     name: "a cart keeps its items",
     blocks: ["objects("],
     test: (code) =>

@@ -18,6 +18,11 @@ describe("the manual's pages", needs("read"), () => {
     assertEquals(matches(/from "(jsr:)?@std\/[^"]*"/g), []);
   });
 
+  it("have no command that downloads the unpublished package by its name", () => {
+    const launcher = /\b(npx|bunx|pnpm dlx)( --bun| -y)* (@ck\/cluster|ck-cluster)/g;
+    assertEquals([...matches(launcher), ...matches(/(npm|(?<!add )jsr):@ck\/cluster/g)], []);
+  });
+
   it("cite no issue numbers", () => {
     assertEquals(
       matches(/\bissues? #?\d+|\/(issues|pull)\/\d+|(\/[\w.-]+|[ (])#\d+(?![\w-])/gi),

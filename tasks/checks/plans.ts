@@ -133,6 +133,9 @@ export async function releasePlan(seed: number): Promise<Plan> {
     security: ["noise", "memory", "exit", "proxy Node", "proxy RaftNode", "proxy Cluster"].map((
       args,
     ) => task("exclusive", `security ${args}`, ONLINE)),
+    kubernetes: [task("exclusive", "kubernetes:check", ONLINE)],
+    windows: ["tutorial failover dir backup", "test", "quick demo"]
+      .map((parts) => task("exclusive", `windows:check ${parts}`, ONLINE)),
     // `--all` and `--random N`, one schedule at a time so that a run can resume.
     network: [
       ...Object.keys(NAMED),

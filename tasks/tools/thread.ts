@@ -26,10 +26,10 @@ export function withThread(code: string): string {
   return changed;
 }
 
-/** Two copies of the README's programs on each runtime, and CommonJS. */
+/** Two copies of the overview's programs on each runtime, and CommonJS. */
 export async function threadPrograms(project: Project): Promise<void> {
-  project.write("job.mjs", withThread(codeBlock("../README.md", "once(")));
-  project.write("cart.mts", withThread(codeBlock("../README.md", "objects(")));
+  project.write("job.mjs", withThread(codeBlock("overview.md", "once(")));
+  project.write("cart.mts", withThread(codeBlock("overview.md", "objects(")));
   for (const command of [DENO, [await runtime("bun")], ["node"]]) {
     const jobs = [0, 1].map(() => project.start([...command, "job.mjs"]));
     await until(() => jobs.some(({ output }) => /writes the report/.test(output)));
