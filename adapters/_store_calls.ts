@@ -36,7 +36,7 @@ const TIMEOUT_SERIES_GAP_MS = 10_000;
 
 type Work<V, T> = (store: ClientStore<V>, signal: AbortSignal) => Promise<T>;
 
-/** See the module. */
+/** Runs one adapter's calls on its store, in order and with a timeout. */
 export class StoreCalls<V> {
   readonly #timeoutMs: number | undefined;
   readonly #waiting = new Queue<{ readonly signal: AbortSignal; start(): void }>();

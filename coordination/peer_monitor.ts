@@ -65,7 +65,7 @@ export interface PeerMonitorOptions {
   readonly faults: MemberFaults;
 }
 
-/** See the module. */
+/** Probes this member's peers, and responds to their probes. */
 export class PeerMonitor {
   readonly exits: KnownExits = new KnownExits();
   readonly #context: Context;

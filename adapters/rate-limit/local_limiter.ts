@@ -40,7 +40,7 @@ export function limiterKey(name: string, options: LocalLimiterOptions): string {
   return `${name}:${windowMs}:${limit}:${excess}:${confirm}`;
 }
 
-/** See the module. */
+/** A limiter with a tolerance, which counts hits on this member where it may. */
 export class LocalLimiter {
   readonly #engine: Engine;
   readonly #calls: StoreCalls<number>;

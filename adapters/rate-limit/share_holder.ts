@@ -35,7 +35,7 @@ export interface ShareHolderOptions extends Pick<GrantView, "excess" | "retentio
   readonly onShare: (share: number, session: number) => void;
 }
 
-/** See the module. */
+/** Adjusts this member's grant for one limiter in the background. */
 export class ShareHolder {
   readonly #options: ShareHolderOptions;
   #members: State["members"] | undefined;

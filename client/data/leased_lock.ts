@@ -38,7 +38,7 @@ export interface LockEnvironment extends Omit<ClientEnvironment, "defer"> {
   request(request: LeaseRequest, timeoutMs: number): Promise<LeaseResponse>;
 }
 
-/** See the module. */
+/** A client's ticket for one lock, renewed while it waits for the lock or holds it. */
 export class LeasedLock {
   readonly #environment: LockEnvironment;
   readonly #ticket: LeasedTicket;

@@ -19,7 +19,7 @@ import { type ClientContext, Scope } from "../scope.ts";
 import type { Link } from "./link.ts";
 import { Session } from "./session.ts";
 
-/** See the module. */
+/** Polls one member for the messages of all of a client's subscriptions. */
 export class Subscriptions {
   readonly #context: ClientContext;
   readonly #environment: SubscribersContext;

@@ -59,7 +59,7 @@ function sharedRequestsOf(environment: WorkerEnvironment): SharedRequests {
   return shared;
 }
 
-/** See the module. */
+/** Runs a queue's tasks in a client, which claims them through a member. */
 export class ClientWorker {
   readonly #environment: WorkerEnvironment;
   readonly #identity: WorkerIdentity;

@@ -13,7 +13,7 @@ import { describeQuarantine } from "./peer_health.ts";
 /** A cluster that is starting or restarting has two members for less than this. */
 const TWO_MEMBERS_MS = 60_000;
 
-/** See the module. */
+/** Logs a warning when a condition that needs an operator begins. */
 export class ClusterWarnings {
   readonly #context: Pick<MemberContext, "clock" | "logger" | "coordination" | "local">;
   #members: State["members"] = [];

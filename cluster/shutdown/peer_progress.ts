@@ -23,7 +23,7 @@ const PROGRESS = jsonMethod<null, Progress>("shutdown.progress", "control");
 const IDLE_INTERVAL_MS = 500;
 const INTERVAL_MS_PER_MEMBER = 10;
 
-/** See the module. */
+/** Tracks which peers are gone or shutting down during this member's shutdown. */
 export class PeerProgress {
   readonly #context: MemberContext;
   readonly #peers = new Map<string, { status?: PeerStatus; nextMs: number }>();

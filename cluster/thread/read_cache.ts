@@ -86,7 +86,7 @@ interface Reads {
   readonly keys: [partition: number, key: string][] | undefined;
 }
 
-/** See the module. */
+/** Caches store values on the application's thread for as long as they are current. */
 export class ReadCache {
   /** The endpoint, with the cache in front of it. */
   readonly stores: Stores;

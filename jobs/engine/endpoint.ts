@@ -24,7 +24,7 @@ export const JOB_CALLS: Endpoint<JobEndpoint> = {
   },
 };
 
-/** See the module. */
+/** Serves the application's calls for locks, jobs and singletons. */
 export class JobEndpoint {
   readonly #service: JobService;
   readonly #locks = new Map<number, HeldLock>();

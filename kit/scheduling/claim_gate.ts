@@ -23,7 +23,7 @@ export interface ClaimGateOptions {
   readonly costMs: () => number;
 }
 
-/** See the module. */
+/** Limits how many tasks a thread's workers claim when its event loop is busy. */
 export class ClaimGate {
   readonly #options: ClaimGateOptions;
   readonly #held = new Queue<() => void>();

@@ -61,9 +61,10 @@ export interface Abort {
 }
 
 /**
- * See the module. Results wait in one line, in order. Starts of user code wait in another, since they
- * hold a lock or a bounded backlog. The jobs that workers have claimed wait in a third, and are no
- * overload: refusing requests removes none of them. The lines take turns to be first in a slice.
+ * Spreads user code over turns of the event loop. Results wait in one line, in order. Starts of
+ * user code wait in another, since they hold a lock or a bounded backlog. The jobs that workers
+ * have claimed wait in a third, and are no overload: refusing requests removes none of them. The
+ * lines take turns to be first in a slice.
  *
  * The lines have no bound of their own: a waiting result is smaller than its caller's state.
  */

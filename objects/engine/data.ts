@@ -25,7 +25,7 @@ export const OBJECT_DATA: Endpoint<ObjectData> = {
   },
 };
 
-/** See the module. */
+/** Reads and writes the stored data of objects for the application side. */
 export class ObjectData {
   readonly #context: StoreContext;
   readonly #opened = new Map<number, PartitionData>();

@@ -38,7 +38,7 @@ export const PIPES: Endpoint<Pipes> = {
   },
 };
 
-/** See the module. */
+/** Opens and accepts the pipes that carry messages between gateways and owners. */
 export class Pipes {
   readonly #context: MemberContext;
   readonly #transport: Transport;

@@ -23,7 +23,7 @@ export const OBJECT_QUERIES: Endpoint<ObjectQueries> = {
   methods: { serve: "essential", askForSockets: "essential" },
 };
 
-/** See the module. */
+/** Sends and serves the requests about objects that need no link. */
 export class ObjectQueries {
   readonly #context: MemberRuntime;
 

@@ -30,7 +30,7 @@ interface Tally {
   served: number;
 }
 
-/** See the module. */
+/** A workload that checks that overloaded members keep their leases and locks, and recover. */
 export class Overload implements Workload {
   readonly hasSlowHops: boolean;
   readonly #world: ClusterWorld;

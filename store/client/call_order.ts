@@ -51,7 +51,7 @@ export interface CallOrderOptions {
   readonly canPipelineCalls: () => boolean;
 }
 
-/** See the module. */
+/** Decides when each call may start, so that the calls of a key take effect in order. */
 export class CallOrder {
   readonly #options: CallOrderOptions;
   readonly #keys = new KeyIndex<KeyCalls>();

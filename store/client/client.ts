@@ -42,7 +42,7 @@ const LARGE_RESULT_LENGTH = 1_024;
 /** Waiting calls may always take this much heap. */
 const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 
-/** See the module. One timer serves all calls. */
+/** Sends operations to their partitions' leaders, and retries them. One timer serves all calls. */
 export class StoreClient {
   readonly ownWrites: OwnWrites;
   readonly pacer: ReadPacer;

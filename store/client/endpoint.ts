@@ -86,7 +86,7 @@ export const STORES: Endpoint<Stores> = {
   },
 };
 
-/** See the module. */
+/** Serves the calls that the application makes on its stores. */
 export class StoreEndpoint {
   readonly #context: StoreContext;
   /** Spares consecutive reads of one store a new string. */

@@ -82,7 +82,7 @@ export interface LeaderOptions {
 
 const NO_EFFECTS: readonly never[] = [];
 
-/** See the module. */
+/** Orders one partition's writes, replicates them, and decides when they are committed. */
 export class Leader<Caller> {
   readonly replicator: Replicator;
   readonly tail: LogTail;

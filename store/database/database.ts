@@ -26,7 +26,7 @@ import { DatabaseWriter } from "./writer.ts";
 
 const POLL_MS = 20;
 
-/** See the module. */
+/** Writes a member's partitions to a database, and loads them from it. */
 export class Database implements DatabaseAccess {
   readonly host: DatabaseHost;
   readonly storage: PartitionStorage;

@@ -50,7 +50,7 @@ export interface DataPlaneOptions
   readonly checkHealth: () => void;
 }
 
-/** See the module. */
+/** Owns a member's router, leaders and follower, and passes each new state to them. */
 export class DataPlane implements LeadersHost, RouterHost {
   readonly context: MemberContext;
   readonly replicas: Replicas;

@@ -16,7 +16,7 @@ export interface LeadersHost extends LeaderHost {
   onLeader(partition: number, called?: string): void;
 }
 
-/** See the module. */
+/** The running leaders of the partitions that this member leads. */
 export class Leaders {
   readonly #host: LeadersHost;
   readonly #leaders = new Map<number, PartitionLeader>();

@@ -15,7 +15,7 @@ import { encodePartitions, survey } from "../core/survey.ts";
 import { type ExpiryClock, MAX_SKEW_MS } from "./expiry_clock.ts";
 import type { Replicas } from "./replicas.ts";
 
-/** See the module. */
+/** Serves a read from this member's replica when that is known to be current. */
 export class LocalReads {
   readonly #context: MemberContext;
   readonly #replicas: Replicas;

@@ -30,7 +30,10 @@ export interface ReplicationRoundsOptions {
   readonly leaders: { readonly size: number };
 }
 
-/** See the module. It only delays flushes, so no guarantee depends on it. */
+/**
+ * Groups the flushes of a member's leaders into rounds. It only delays flushes, so no guarantee
+ * depends on it.
+ */
 export class ReplicationRounds {
   readonly #options: ReplicationRoundsOptions;
   #due: { flush(): void }[] = [];

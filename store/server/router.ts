@@ -51,7 +51,7 @@ const EMPTY_RESULTS: Partial<Record<Operation["type"], Result>> = {
   scan: { type: "page", entries: [], cursor: END_CURSOR },
 };
 
-/** See the module. */
+/** Directs operations to leaders, and replication requests to this member's follower. */
 export class Router {
   /** Serves peers. A request waits for the version of the assignment that its sender has seen. */
   readonly handlers: PeerHandlers;

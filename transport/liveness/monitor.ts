@@ -59,7 +59,10 @@ export class Watch {
 /** Tries a peer over a new socket. It must settle, and must not reject. The signal aborts when the monitor closes. */
 export type PeerCheck = (peer: string, signal: AbortSignal) => Promise<CheckResult>;
 
-/** See the module. It has a timer only while it watches a connection. */
+/**
+ * Watches the connections that a transport has dialled for stalls. It has a timer only while it
+ * watches a connection.
+ */
 export class LivenessMonitor {
   readonly #clock: Clock;
   readonly #check: PeerCheck;

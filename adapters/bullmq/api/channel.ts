@@ -52,7 +52,7 @@ export interface Pending {
   isSettled: boolean;
 }
 
-/** See the module. */
+/** The outgoing commands of one tag, sent one batch at a time. */
 export class Channel {
   readonly #link: () => Link;
   readonly #placement: string;

@@ -75,7 +75,7 @@ export class Channels {
   }
 }
 
-/** See the module. */
+/** Carries the commands and the long poll of one BullMQ object. */
 export class Connection implements Caller {
   readonly link: () => Link;
   readonly isPatient: boolean;

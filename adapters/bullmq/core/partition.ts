@@ -69,7 +69,7 @@ export interface StepOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** See the module. */
+/** Evaluates BullMQ's commands against the queues of one partition. */
 export class BullmqPartition implements LeaderState {
   readonly read: LeaderState["read"];
   readonly indexes: Map<string, QueueIndex> = new Map();

@@ -32,7 +32,7 @@ interface Loaded {
   readonly waiters: Waiters;
 }
 
-/** See the module. */
+/** Serves BullMQ's requests for one partition while this member leads it. */
 export class BullmqLeader {
   readonly store: PartitionLeader;
   readonly #context: StoreContext;

@@ -99,7 +99,7 @@ class Client {
   }
 }
 
-/** See the module. */
+/** The hits that one member has counted for a limiter with a tolerance. */
 export class LocalCounts {
   readonly #options: LocalCountsOptions;
   readonly #clients = new Map<string, Client>();

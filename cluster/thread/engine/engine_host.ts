@@ -54,7 +54,7 @@ export interface EngineHostOptions {
   readonly join: (options: JoinSettings) => Promise<unknown>;
 }
 
-/** See the module. */
+/** Owns the member on the engine's thread, and serves the application's calls to it. */
 export class EngineHost implements Control {
   readonly bridge: Bridge;
   readonly fetch: RelayedFetch = serveRelayed((api) =>

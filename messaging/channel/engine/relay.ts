@@ -36,7 +36,7 @@ export type ChannelRequest =
 /** What the relay needs of a client's connection. */
 export type ClientStream = Pick<Connection, "isClosed" | "closeListeners">;
 
-/** See the module. */
+/** Serves clients' channel requests on a member. */
 export class ChannelRelay {
   readonly #context: Engine;
   readonly #inboxes = new WeakMap<ClientStream, Inbox>();

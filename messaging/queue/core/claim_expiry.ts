@@ -17,7 +17,7 @@ const MAX_GAP_MS = 1_000;
 /** `silent`: a client, or a member whose session has ended while its process may still exist. */
 export type HolderStatus = "live" | "silent" | "exited";
 
-/** See the module. */
+/** Decides when a leader treats a claim as expired. */
 export class ClaimExpiry {
   readonly #silentSinceMs = new WeakMap<Claim, number>();
   /** The time for which this member has been able to serve renewals. */

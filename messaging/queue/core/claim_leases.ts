@@ -30,7 +30,7 @@ export interface ClaimLease {
 /** The remaining time of a session's lease in ms, which is 0 without one; `exited` once its end is announced. */
 export type SessionCover = number | "exited";
 
-/** See the module. */
+/** Tracks when a worker's claims must be renewed, and when they run out. */
 export class ClaimLeases {
   readonly renewalIntervalMs: number;
   readonly #stalledAfterMs: number;

@@ -35,7 +35,10 @@ export interface Turn {
   hold?: { readonly sinceMs: number; untilMs: number; hasDelayed: boolean } | undefined;
 }
 
-/** See the module. Times are monotonic. */
+/**
+ * Decides which worker of a process may run a task that is suspected of crashing it. Times are
+ * monotonic.
+ */
 export class Isolation {
   readonly workers: Set<IsolatedWorker> = new Set();
   #turn: Turn | undefined;

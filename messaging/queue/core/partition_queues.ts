@@ -72,7 +72,7 @@ export interface Step {
 
 type CommandOf<Type> = Extract<Command, { readonly type: Type }>;
 
-/** See the module. */
+/** Evaluates queue commands for one partition, and returns the writes that store them. */
 export class PartitionQueues {
   /** Only queues that have tasks. */
   readonly indexes: Map<string, TaskIndex> = new Map();

@@ -19,7 +19,7 @@ const DEFAULT_POLICY: QueuePolicy = Object.freeze({});
 const later = (a: Task, b: Task): Task => isOlder(a, b) ? b : a;
 const isFreeSooner = (a: KeyLine, b: KeyLine): boolean => a.throttledUntilMs! < b.throttledUntilMs!;
 
-/** See the module. */
+/** The tasks of one queue in one partition, indexed by name and by status. */
 export class TaskIndex {
   readonly queue: string;
   readonly tasks: Map<string, Task> = new Map();

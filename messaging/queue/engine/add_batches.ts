@@ -34,7 +34,7 @@ export function addBatchesOf(context: StoreContext): AddBatches {
   return context.services.get(ADD_BATCHES, () => new AddBatches(context));
 }
 
-/** See the module. */
+/** Collects consecutive adds, and sends them as one command. */
 export class AddBatches {
   readonly #context: StoreContext;
   #open: Batch | undefined;

@@ -35,7 +35,7 @@ export const QUEUES: Endpoint<QueueEndpoint> = {
   },
 };
 
-/** See the module. */
+/** Serves the calls that the application makes on its queues. */
 export class QueueEndpoint {
   readonly #context: StoreContext;
 

@@ -40,7 +40,7 @@ export function policiesOf(context: MemberContext): Policies {
   return context.services.get(QUEUE_POLICIES, () => new Policies(context));
 }
 
-/** See the module. */
+/** A member's access to each queue's policy, and to whether the queue is paused. */
 export class Policies {
   readonly #context: MemberContext;
   /** The last policy that this process declared for each queue. */

@@ -26,7 +26,10 @@ interface Led {
   readonly recovering: Set<string>;
 }
 
-/** See the module. Its timer runs only while there are claims that no session covers. */
+/**
+ * Takes tasks back from workers that have exited or stalled. Its timer runs only while there are
+ * claims that no session covers.
+ */
 export class Recovery {
   readonly #context: StoreContext;
   readonly #signal: AbortSignal;

@@ -41,7 +41,7 @@ export type RelayRequest =
   /** `text` is an encoded `WorkerCommand`. The response is the leader's, or empty. */
   | { readonly kind: "command"; readonly partition: number; readonly text: string };
 
-/** See the module. */
+/** Forwards the requests of clients' workers to the partitions' leaders. */
 export class WorkerRelay {
   readonly #context: StoreContext;
   readonly #timeouts: Timeouts;

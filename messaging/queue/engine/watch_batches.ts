@@ -13,7 +13,7 @@ interface Waiting {
   readonly resolve: (ready: Ready | null) => void;
 }
 
-/** See the module. */
+/** Merges idle workers' long polls to the same leader. */
 export class WatchBatches {
   readonly #send: (watch: Watch) => Promise<Ready | null>;
   readonly #defer: (act: () => void) => void;

@@ -47,7 +47,7 @@ export interface WorkerRecords {
   readonly unconfirmedReports: Set<readonly Report[]>;
 }
 
-/** See the module. */
+/** One worker of a queue, which runs tasks up to its concurrency. */
 export class TaskWorker {
   readonly #host: WorkerHost;
   readonly #settings: WorkerLimits;

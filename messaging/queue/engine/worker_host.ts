@@ -24,7 +24,7 @@ export interface Claimant {
   readonly addr?: string | undefined;
 }
 
-/** See the module. */
+/** The services that a worker needs from its member or client. */
 export interface WorkerHost extends
   Pick<
     MemberContext,

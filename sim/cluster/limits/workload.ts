@@ -38,7 +38,7 @@ interface Flood {
   lostMs: number;
 }
 
-/** See the module. */
+/** A workload that checks a limiter's bounds with both modest and flooding clients. */
 export class Limits implements Workload {
   readonly #world: ClusterWorld;
   readonly #losses: Losses;

@@ -46,7 +46,7 @@ export interface DatabaseReplicaOptions extends Pick<Fence, "partition" | "epoch
   readonly onDue: () => void;
 }
 
-/** See the module. */
+/** Tracks how much of a partition's log the database has stored. */
 export class DatabaseReplica implements CommitGate {
   readonly partition: number;
   readonly epoch: number;

@@ -18,7 +18,7 @@ const CHILDREN = 2;
 const EVENTS = ["added", "waiting", "active", "completed", "failed", "stalled"] as const;
 const UNFINISHED = ["waiting", "waiting-children", "active"] as const;
 
-/** See the module. */
+/** The BullMQ load that one process runs during a failure test. */
 export interface Load {
   stopAdding(): Promise<void>;
   isDrained(): Promise<boolean>;

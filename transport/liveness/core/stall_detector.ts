@@ -65,7 +65,7 @@ interface Backoff {
   readonly graceMs: number;
 }
 
-/** See the module. */
+/** Judges from the activity of connections which of them are dead. */
 export class StallDetector<C extends Activity> {
   readonly #silences = new WeakMap<C, Silence>();
   /** The checks in progress, by peer. Each decides only on connections that were pinged before it began. */
