@@ -60,6 +60,7 @@ const listOf = (fits: (item: unknown) => boolean) => (value: unknown) =>
   Array.isArray(value) && value.every(fits);
 const isPair = (value: unknown): value is unknown[] =>
   Array.isArray(value) && isString(value[0]) && isString(value[1]) && value[1].isWellFormed();
+const expiryOf = (entry: readonly unknown[]): unknown => entry[2];
 
 const VALIDATORS: Readonly<Record<Frame["type"], (content: unknown) => boolean>> = {
   policies: listOf((item) => {
@@ -70,7 +71,7 @@ const VALIDATORS: Readonly<Record<Frame["type"], (content: unknown) => boolean>>
     const { name, policy, paused = true } = Object(item);
     return isString(name) && isQueuePolicy(policy) && paused === true;
   }),
-  entries: listOf((item) => isPair(item) && (item.length === 2 || isCount(item[2]))),
+  entries: listOf((item) => isPair(item) && (item.length === 2 || isCount(expiryOf(item)))),
   setting: isPair,
   // Later tokens need room above it.
   token: (content) => isCount(content) && (content as number) < 2 ** 52,

@@ -18,6 +18,11 @@ export type Write = readonly [
   expiresAtMs?: number,
 ];
 
+/** The wall time at which a write's value expires, or `Infinity`. */
+export function expiresAtMsOf(write: Write): number {
+  return write.length > 2 ? write[2]! : Infinity;
+}
+
 /** Identifies a request. `oldest` is the lowest sequence number that its client may still retry. */
 export type RequestId = readonly [client: string, sequence: number, oldest: number];
 

@@ -1,5 +1,5 @@
 import { assert } from "../../kit/pure/assert.ts";
-import { type Change, KEEP_VALUE, type RequestId } from "./change.ts";
+import { type Change, expiresAtMsOf, KEEP_VALUE, type RequestId } from "./change.ts";
 import { isNamed } from "./deduplication.ts";
 import { CLAIMS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
@@ -152,7 +152,7 @@ export class LogTail {
       for (const write of writes) {
         const key = write[0],
           text = write[1],
-          expiresAtMs = write.length > 2 ? write[2]! : Infinity;
+          expiresAtMs = expiresAtMsOf(write);
         const value: Value = text === KEEP_VALUE
           ? { ...this.#indexed(key), expiresAtMs }
           : text === null

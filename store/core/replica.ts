@@ -1,5 +1,5 @@
 import type { KeyHash } from "../table/hash.ts";
-import { type Change, compareMarks, type Mark, resultOf } from "./change.ts";
+import { type Change, compareMarks, expiresAtMsOf, type Mark, resultOf } from "./change.ts";
 import { ChangeLog } from "./change_log.ts";
 import { DeduplicationTable } from "./deduplication.ts";
 import { DirtyKeys } from "./dirty_keys.ts";
@@ -124,7 +124,7 @@ export class Replica {
       this.timeMs = change.timeMs;
       if (this.#usage.persistence?.covers(change)) this.persistedIndex = change.position;
       for (const write of change.writes) {
-        entries.apply(write[0], write[1], change.position, write.length > 2 ? write[2] : Infinity);
+        entries.apply(write[0], write[1], change.position, expiresAtMsOf(write));
       }
       if (change.request !== undefined) {
         this.deduplication.add(change.request, resultOf(change), change.timeMs);
@@ -150,15 +150,21 @@ export class Replica {
         return this.put(unpackChange(record[1]));
       case "done":
         return this.commit(record[1]);
-      case "begin":
-        this.clear({ position: record[1].position, epoch: record[1].reign });
-        this.timeMs = record[2];
-        this.snapshot = record[3];
+      case "begin": {
+        const { 1: from, 2: timeMs, 3: snapshot } = record;
+        this.clear({ position: from.position, epoch: from.reign });
+        this.timeMs = timeMs;
+        this.snapshot = snapshot;
         break;
-      case "entries":
-        for (const entry of record[1]) this.entries.apply(entry[0], entry[1], entry[2], entry[3]);
-        for (const [client, requests] of record[2]) this.deduplication.restore(client, requests);
+      }
+      case "entries": {
+        const { 1: entries, 2: clients } = record;
+        for (const { 0: key, 1: text, 2: position, 3: expiresAtMs } of entries) {
+          this.entries.apply(key, text, position, expiresAtMs);
+        }
+        for (const [client, requests] of clients) this.deduplication.restore(client, requests);
         break;
+      }
       case "reign":
         this.epoch = record[1];
         break;

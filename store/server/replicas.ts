@@ -91,9 +91,11 @@ export class Replicas implements JournalContent {
         this.#persist(partition, replica);
         break;
       }
-      case "rename":
-        this.all.set(record[1], { ...this.all.get(record[1])!, id: record[2] });
+      case "rename": {
+        const [, partition, id] = record;
+        this.all.set(partition, { ...this.all.get(partition)!, id });
         break;
+      }
       case "drop":
         if (!this.#drop(record[1])) return;
         break;

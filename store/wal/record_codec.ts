@@ -23,16 +23,17 @@ export const recordCodec: Codec<WalRecord> = {
         writer.uint(partition);
         return writer.uint(body[1]);
       }
-      if (body[0] === "change" && isBinary(body[1][3], 2)) {
+      if (body[0] === "change" && isBinary(writesOf(body[1]), 2)) {
         writer.uint(CHANGE);
         writer.uint(partition);
         return writeChange(writer, body[1]);
       }
       if (body[0] === "entries" && isBinary(body[1], 3)) {
+        const { 1: entries, 2: clients } = body;
         writer.uint(ENTRIES);
         writer.uint(partition);
-        entriesCodec.write(writer, body[1]);
-        return writer.string(JSON.stringify(body[2]));
+        entriesCodec.write(writer, entries);
+        return writer.string(JSON.stringify(clients));
       }
     }
     writer.uint(JSON_RECORD);
@@ -72,6 +73,10 @@ function isBinary(items: readonly (Write | SnapshotEntry)[], expiry: 2 | 3): boo
   return length > MAX_JSON_LENGTH;
 }
 
+function writesOf(change: PackedChange): readonly Write[] {
+  return change[3];
+}
+
 function writeChange(writer: Writer, change: PackedChange): void {
   const { 0: position, 1: epoch, 2: timeMs, 3: writes, 4: request, 5: result } = change;
   writer.uint(position);
@@ -80,9 +85,10 @@ function writeChange(writer: Writer, change: PackedChange): void {
   writesCodec.write(writer, writes);
   writer.uint(request === null ? 0 : 1);
   if (request !== null) {
-    writer.symbol(request[0]);
-    writer.uint(request[1]);
-    writer.uint(request[2]);
+    const { 0: client, 1: sequence, 2: oldest } = request;
+    writer.symbol(client);
+    writer.uint(sequence);
+    writer.uint(oldest);
   }
   writer.string(result);
 }

@@ -14,7 +14,8 @@ export const writesCodec: Codec<readonly Write[]> = {
     for (const write of writes) {
       writer.string(write[0]);
       writer.string(write[1] === KEEP_VALUE ? undefined : write[1]);
-      writer.uint(write.length > 2 ? write[2] ?? 0 : 0);
+      const expiresAtMs = write.length > 2 ? write[2] : undefined;
+      writer.uint(expiresAtMs ?? 0);
     }
   },
   read(reader) {
@@ -33,11 +34,11 @@ export const writesCodec: Codec<readonly Write[]> = {
 export const entriesCodec: Codec<readonly SnapshotEntry[]> = {
   write(writer, entries) {
     writer.uint(entries.length);
-    for (const entry of entries) {
-      writer.string(entry[0]);
-      writer.string(entry[1]);
-      writer.uint(entry[2]);
-      writer.uint(entry[3] ?? 0);
+    for (const { 0: key, 1: text, 2: position, 3: expiresAtMs } of entries) {
+      writer.string(key);
+      writer.string(text);
+      writer.uint(position);
+      writer.uint(expiresAtMs ?? 0);
     }
   },
   read(reader) {

@@ -22,13 +22,14 @@ const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3, SURVEY = 126, UNLOGGED =
 export const requestIdCodec: Codec<RequestId | undefined> = {
   write(writer, request) {
     if (request === undefined) return writer.uint(0);
-    if (isNamed(request[0])) {
+    const { 0: client, 1: sequence, 2: oldest } = request;
+    if (isNamed(client)) {
       writer.uint(1);
-      return writer.string(request[0]);
+      return writer.string(client);
     }
-    writer.uint(request[1] + 2);
-    writer.symbol(request[0]);
-    writer.uint(request[2]);
+    writer.uint(sequence + 2);
+    writer.symbol(client);
+    writer.uint(oldest);
   },
   read(reader) {
     const tag = reader.uint();

@@ -70,7 +70,9 @@ export async function ownedObjects(
     const groups = data.leading(partition)?.replica.entries.groups;
     if (!groups?.size) continue;
     for (const [group, { size }] of groups) {
-      if (group.startsWith(start)) add(JSON.parse(group.slice(1, -1))[2], size);
+      if (!group.startsWith(start)) continue;
+      const { 2: key } = JSON.parse(group.slice(1, -1));
+      add(key, size);
     }
     await new Promise<void>((resolve) => defer(resolve));
   }

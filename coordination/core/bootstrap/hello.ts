@@ -59,7 +59,9 @@ export function belongsTo(
 
 /** Below 0 when `a` is older than `b`. */
 export function comparePositions(a: Position, b: Position): number {
-  return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
+  const { 0: baseA, 1: termA, 2: indexA } = a;
+  const { 0: baseB, 1: termB, 2: indexB } = b;
+  return baseA - baseB || termA - termB || indexA - indexB;
 }
 
 /** The position of a member without state. */

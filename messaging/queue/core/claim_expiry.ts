@@ -7,7 +7,7 @@
  * @module
  */
 import { assert } from "../../../kit/pure/assert.ts";
-import type { Claim } from "./records.ts";
+import { type Claim, tokenOf } from "./records.ts";
 
 /** A client worker claims under a random number from here on, which no member's session reaches. */
 export const MIN_CLIENT_SESSION: number = 2 ** 52;
@@ -43,12 +43,13 @@ export class ClaimExpiry {
   isAbandoned(claim: Claim, holder: HolderStatus): boolean {
     if (holder !== "silent") return holder === "exited";
     const silentMs = this.#servedMs - (this.#silentSinceMs.get(claim) ?? this.#servedMs);
-    return silentMs >= (claim[3] ?? 0);
+    const { 3: leaseMs } = claim;
+    return silentMs >= (leaseMs ?? 0);
   }
 
   /** @param claim The task's current claim. @returns Whether the attempt with this token holds it. */
   renew(claim: Claim, token: number, holder: HolderStatus): boolean {
-    if (claim[2] !== token || holder === "exited") return false;
+    if (tokenOf(claim) !== token || holder === "exited") return false;
     this.#silentSinceMs.delete(claim);
     return true;
   }

@@ -34,9 +34,24 @@ export type Report =
     isFinal: true,
   ];
 
+/** The result of a report that is `done`, or the error of one that has `failed`. */
+export function textOfReport(report: Report): string | undefined {
+  return report.length > 3 ? report[3] : undefined;
+}
+
+/** The details of a report's error. */
+export function detailsOfReport(report: Report): string | undefined {
+  return report.length > 4 ? report[4] : undefined;
+}
+
+/** Whether a report rules out further attempts. */
+export function isFinalReport(report: Report): boolean {
+  return report.length > 5 && report[5] === true;
+}
+
 /** Roughly the length of a report as JSON. */
 export function lengthOfReport(report: Report): number {
-  const rest = report.length > 3 ? report[3]!.length + (report[4]?.length ?? 0) : 0;
+  const rest = (textOfReport(report)?.length ?? 0) + (detailsOfReport(report)?.length ?? 0);
   return report[0].length + 32 + rest;
 }
 
@@ -252,11 +267,13 @@ function hasSettings({ delayMs, attempts, backoffMs, priority = 0 }: AddSettings
 }
 
 function isReport(report: Report): boolean {
-  return isText(report[0]) && isCount(report[1]) &&
-    (report[2] === "failed"
-      ? typeof report[3] === "string" && (report.length < 5 || isText(report[4]))
-      : (report[2] === "done" && (report.length < 4 || isText(report[3]))) ||
-        report[2] === "released");
+  const { 0: name, 1: token, 2: outcome } = report;
+  const text = textOfReport(report);
+  return isText(name) && isCount(token) &&
+    (outcome === "failed"
+      ? typeof text === "string" && (report.length < 5 || isText(detailsOfReport(report)))
+      : (outcome === "done" && (report.length < 4 || isText(text))) ||
+        outcome === "released");
 }
 
 function isLease(lease: LeaseTerms): boolean {

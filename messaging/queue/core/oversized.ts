@@ -4,7 +4,14 @@
  *
  * @module
  */
-import type { AddRefusal, Claimed, Command, Report } from "./commands.ts";
+import {
+  type AddRefusal,
+  type Claimed,
+  type Command,
+  isFinalReport,
+  type Report,
+  textOfReport,
+} from "./commands.ts";
 import { NOT_STORED } from "./records.ts";
 
 const TOO_LARGE = "it was too large to replicate";
@@ -25,13 +32,15 @@ export function smallerReports(command: Command): readonly Report[] {
   const { reports } = command;
   if (reports.length > 1) return reports;
   return reports.flatMap((report): Report[] => {
-    const [name, token] = report;
-    if (report[2] === "released" || report[3]?.endsWith(TOO_LARGE)) return [];
-    if (report[2] === "done") return [[name, token, "done", NOT_STORED + TOO_LARGE]];
+    const [name, token, outcome] = report;
+    if (outcome === "released" || textOfReport(report)?.endsWith(TOO_LARGE)) return [];
+    if (outcome === "done") return [[name, token, "done", NOT_STORED + TOO_LARGE]];
     const error = `The error was not stored: ${TOO_LARGE}`;
     // Details that cannot be read count as absent.
     return [
-      report[5] ? [name, token, "failed", error, "null", true] : [name, token, "failed", error],
+      isFinalReport(report)
+        ? [name, token, "failed", error, "null", true]
+        : [name, token, "failed", error],
     ];
   });
 }

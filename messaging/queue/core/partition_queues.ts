@@ -14,11 +14,13 @@ import {
   type AddRefusal,
   type Claimed,
   type Command,
+  isFinalReport,
   MAX_CLAIM,
   MAX_DETAILS_LENGTH,
   MAX_ERROR_LENGTH,
   MAX_QUEUES,
   type Report,
+  textOfReport,
 } from "./commands.ts";
 import type { KeyLine } from "./key_line.ts";
 import { endOfWindowMs } from "./rate.ts";
@@ -34,6 +36,7 @@ import {
   type Suspicion,
   taskKey,
   type TaskState,
+  tokenOf,
 } from "./records.ts";
 import { keepsFailure, LARGE_PACE_SHARE, Pace, PACE_SHARE, shortenedError } from "./room.ts";
 import { Task } from "./task.ts";
@@ -247,12 +250,14 @@ export class PartitionQueues {
   }
 
   #report(index: TaskIndex, report: Report, step: Step): void {
-    const task = index.tasks.get(report[0]);
-    if (task?.claim?.[2] !== report[1]) return; // stale
-    if (report[2] === "failed") {
-      const isFinal = report[5] === true && step.acceptsFinalReports;
-      this.#fail(index, task, report[3], step, report[4], isFinal);
-    } else if (report[2] === "done") this.#complete(index, task, report[3], step);
+    const { 0: name, 1: token, 2: outcome } = report;
+    const task = index.tasks.get(name);
+    if (task?.claim === undefined || tokenOf(task.claim) !== token) return; // stale
+    if (outcome === "failed") {
+      const { 3: error, 4: details } = report;
+      const isFinal = isFinalReport(report) && step.acceptsFinalReports;
+      this.#fail(index, task, error, step, details, isFinal);
+    } else if (outcome === "done") this.#complete(index, task, textOfReport(report), step);
     else this.#release(index, task);
   }
 
@@ -349,7 +354,7 @@ export class PartitionQueues {
     { wallMs }: Step,
     suspicion?: Suspicion,
   ): void {
-    const delayMs = retryDelayMs(backoffMs, task.attempt, task.claim![2]);
+    const delayMs = retryDelayMs(backoffMs, task.attempt, tokenOf(task.claim!));
     index.move(task, delayMs > 0 ? "delayed" : "waiting", wallMs + delayMs, suspicion);
     this.#save(index, task);
   }

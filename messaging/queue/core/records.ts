@@ -28,6 +28,16 @@ export type LeaseTerms = readonly [leaseMs?: number, addr?: string];
 /** Who runs a task. `id` numbers the claim requests of a member, or of a client's worker. */
 export type Claim = readonly [session: number, id: number, token: number, ...lease: LeaseTerms];
 
+/** The fencing token of the attempt that holds a claim. */
+export function tokenOf(claim: Claim): number {
+  return claim[2];
+}
+
+/** The address of a claim's worker, if that is a member and the claim has a lease. */
+export function workerAddrOf(claim: Claim): string | undefined {
+  return claim[4];
+}
+
 /**
  * Set while a task's latest attempts have ended in crashes. After one it is `noted`, and runs as usual.
  * After more it is a `suspect`, of which a process runs one at a time. Its last attempt runs `alone`.

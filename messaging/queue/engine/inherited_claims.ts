@@ -10,6 +10,7 @@ import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import type { Report } from "../core/commands.ts";
+import { tokenOf } from "../core/records.ts";
 import type { TaskIndex } from "../core/task_index.ts";
 import { sendCommand } from "./send.ts";
 
@@ -39,10 +40,16 @@ export async function verifyClaims(
 ): Promise<void> {
   const { clock, local, rpc } = context;
   let claims = [...index.active.get(session)!]
-    .map(({ name, claim }): TaskClaim => [name, claim![1], claim![2]]);
+    .map(({ name, claim }): TaskClaim => {
+      const { 1: id, 2: token } = claim!;
+      return [name, id, token];
+    });
   for (;;) {
     await pauseAtMost(clock, local.leaseMs, signal);
-    claims = claims.filter(([name, , token]) => index.tasks.get(name)?.claim?.[2] === token);
+    claims = claims.filter(([name, , token]) => {
+      const claim = index.tasks.get(name)?.claim;
+      return claim !== undefined && tokenOf(claim) === token;
+    });
     if (claims.length === 0 || !isCurrent() || hasSessionEnded(context.state, session)) return;
     const holder = memberWithSession(context.state, session);
     if (holder === undefined) continue;

@@ -9,7 +9,7 @@ import type { StoreContext } from "../../../store/client/member.ts";
 import { ClaimExpiry, type HolderStatus, MIN_CLIENT_SESSION } from "../core/claim_expiry.ts";
 import type { Command, Renewal } from "../core/commands.ts";
 import type { PartitionQueues } from "../core/partition_queues.ts";
-import type { Claim } from "../core/records.ts";
+import { type Claim, workerAddrOf } from "../core/records.ts";
 import type { TaskIndex } from "../core/task_index.ts";
 import { verifyClaims } from "./inherited_claims.ts";
 import { sendCommand } from "./send.ts";
@@ -114,7 +114,7 @@ export class Recovery {
         let addr: string | undefined;
         for (const { claim } of tasks) {
           if (this.#expiry.check(claim!, status)) hasAbandoned = true;
-          else addr = claim![4];
+          else addr = workerAddrOf(claim!);
         }
         if (addr !== undefined) this.#silent.probe(session, addr).catch(this.#tolerate);
         if (hasAbandoned) this.#recover(led, queue, session).catch(this.#tolerate);

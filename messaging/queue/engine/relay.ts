@@ -105,7 +105,7 @@ export class WorkerRelay {
       case "report": {
         await sendCommand(context, partition, command);
         const { attempts } = queueCountersOf(context).of(command.queue);
-        for (const report of command.reports) attempts[report[2]]++;
+        for (const { 2: outcome } of command.reports) attempts[outcome]++;
         return null;
       }
       default:

@@ -91,8 +91,10 @@ export function resultOf(outcome: TaskOutcome, queue: string, id: string): unkno
         "resultNotStored",
         `the task succeeded, but its result was not stored: ${outcome[1].slice(1)}`,
       );
-    case "failed":
-      throw thrownOf(outcome[1], outcome[2]);
+    case "failed": {
+      const { 1: error, 2: details } = outcome;
+      throw thrownOf(error, details);
+    }
     case "notKept":
       throw missing(
         "resultsNotKept",

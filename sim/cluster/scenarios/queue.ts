@@ -57,7 +57,7 @@ export const scenario: Scenario = {
     bug(
       "stale-report-accepted",
       "A report counts for whichever attempt is active.",
-      [CORE, "task?.claim?.[2] !== report[1]", "task?.claim === undefined"],
+      [CORE, "tokenOf(task.claim) !== token", "false"],
     ),
     bug(
       "crash-completes-task",
@@ -119,8 +119,8 @@ export const scenario: Scenario = {
       "A last attempt is repeated although its failure was reported.",
       [
         CORE,
-        "this.#fail(index, task, report[3], step, report[4], isFinal);",
-        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, report[3], step, report[4], isFinal);",
+        "this.#fail(index, task, error, step, details, isFinal);",
+        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, error, step, details, isFinal);",
       ],
     ),
     bug(

@@ -1,5 +1,5 @@
 import type { StoredRow } from "../../../coordination/core/persistence/partition_storage.ts";
-import { type Change, KEEP_VALUE, resultOf } from "../change.ts";
+import { type Change, expiresAtMsOf, KEEP_VALUE, resultOf } from "../change.ts";
 import { isNamed, RETENTION_MS } from "../deduplication.ts";
 import type { ClientRecord, SnapshotChunk } from "../messages.ts";
 import type { Replica } from "../replica.ts";
@@ -27,7 +27,7 @@ export class Batch {
   addChange(change: Change): void {
     const { writes, position, request, timeMs } = change;
     for (const write of writes) {
-      const key = write[0], text = write[1], expiresAtMs = write.length > 2 ? write[2]! : Infinity;
+      const key = write[0], text = write[1], expiresAtMs = expiresAtMsOf(write);
       if (text !== KEEP_VALUE) this.#addEntry(key, text, position, expiresAtMs);
       else {
         const earlier = this.#entries.get(key);
@@ -43,7 +43,9 @@ export class Batch {
   }
 
   addChunk({ entries, clients }: Pick<SnapshotChunk, "entries" | "clients">): void {
-    for (const entry of entries) this.#addEntry(entry[0], entry[1], entry[2], entry[3] ?? Infinity);
+    for (const { 0: key, 1: text, 2: position, 3: expiresAtMs } of entries) {
+      this.#addEntry(key, text, position, expiresAtMs ?? Infinity);
+    }
     for (const [name, record] of clients) {
       if (isNamed(name)) this.#addRequest(name, record);
       else this.#clients.add(name);
@@ -100,9 +102,10 @@ export class Batch {
       const change = log.at(at)!;
       const client = change.request && clients.get(change.request[0]);
       if (client === undefined) continue;
-      client.oldest = Math.max(client.oldest, change.request![2]);
+      const { 1: sequence, 2: oldest } = change.request!;
+      client.oldest = Math.max(client.oldest, oldest);
       client.timeMs = change.timeMs;
-      client.done.push([change.request![1], resultOf(change)]);
+      client.done.push([sequence, resultOf(change)]);
     }
     for (const client of clients.values()) {
       client.done = client.done.filter((request) => request[0] >= client.oldest);
