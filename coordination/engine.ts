@@ -79,7 +79,7 @@ export interface Endpoint<T> {
    * never does, so its callers must bound their number.
    */
   readonly methods: {
-    readonly [Name in keyof T]: "request" | "essential" | "notification" | "stream";
+    readonly [Name in keyof T]-?: "request" | "essential" | "notification" | "stream";
   };
 }
 

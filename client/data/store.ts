@@ -3,7 +3,7 @@ import {
   type ClientPage,
   pack,
   packStored,
-  type STORE_METHODS,
+  type StoreMethod,
   unpack,
 } from "../../cluster/clients/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -23,8 +23,6 @@ import type { ClientStore, ClientStoreOptions } from "./types.ts";
 
 const ACTION = "use a store";
 const CONCURRENT_PARTITIONS = 16;
-
-type StoreMethod = typeof STORE_METHODS[number];
 
 /** The last `update` of each key, by session. Calls of one client take turns, and do not conflict. */
 const lastUpdates = new WeakMap<Session, Map<string, Promise<unknown>>>();

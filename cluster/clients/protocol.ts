@@ -13,23 +13,33 @@ import type { FailedPage } from "../../messaging/queue/core/commands.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
 import type { StorePolicyOptions } from "../../store/client/arguments.ts";
 import type { ScanPosition } from "../../store/core/operation.ts";
+import type { Store } from "../../store/types.ts";
 import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 
 /** The name of the stream's protocol. */
 export const CLIENT_PROTOCOL = "client";
 
-/** The methods of a store that a member calls with the client's arguments. */
-export const STORE_METHODS = [
-  "get",
-  "entry",
-  "set",
-  "add",
-  "delete",
-  "take",
-  "touch",
-  "increment",
-] as const;
+/**
+ * The methods of a store that a member calls with the client's arguments. The others have requests
+ * of their own, or are not offered to clients.
+ */
+export type StoreMethod = Exclude<
+  keyof Store<unknown>,
+  "update" | "list" | "clear" | "entries" | "getOrSet"
+>;
+
+/** A member refuses a `store` request for any other method. */
+export const STORE_METHODS: Readonly<Record<StoreMethod, true>> = {
+  get: true,
+  entry: true,
+  set: true,
+  add: true,
+  delete: true,
+  take: true,
+  touch: true,
+  increment: true,
+};
 
 /** Calls a method of an object. */
 export interface ObjectRequest {
@@ -71,7 +81,7 @@ export type ClientRequest =
   | {
     readonly type: "store";
     readonly store: string;
-    readonly method: typeof STORE_METHODS[number];
+    readonly method: StoreMethod;
     readonly args: readonly string[];
     /** For an adapter's write. Release 0.5.0 ignores it. */
     readonly policy?: StorePolicyOptions | undefined;

@@ -160,7 +160,9 @@ export class ClientService {
   }
 
   #callStore({ store, method, args, awaitsPendingWrites }: RequestOf<"store">): Promise<unknown> {
-    if (!STORE_METHODS.includes(method)) invalid("the method must be one that it has", method);
+    if (typeof method !== "string" || !Object.hasOwn(STORE_METHODS, method)) {
+      invalid("the method must be one that it has", method);
+    }
     const handle = storeOf(store, undefined, this.#host);
     const values = args.map(unpack);
     if (awaitsPendingWrites) values[1] = { ...Object(values[1]), [AWAIT_PENDING_WRITES]: true };

@@ -113,17 +113,21 @@ export type ClusterListeners = {
   readonly [Type in keyof ClusterEventMap]?: (event: CustomEvent<ClusterEventMap[Type]>) => unknown;
 };
 
-export const EVENT_TYPES: readonly (keyof ClusterEventMap)[] = [
-  "join",
-  "leave",
-  "down",
-  "up",
-  "partitionChange",
-  "partitionLost",
-  "rebalanceStart",
-  "rebalanceComplete",
-  "healthChange",
-];
+const EVENTS: Readonly<Record<keyof ClusterEventMap, true>> = {
+  join: true,
+  leave: true,
+  down: true,
+  up: true,
+  partitionChange: true,
+  partitionLost: true,
+  rebalanceStart: true,
+  rebalanceComplete: true,
+  healthChange: true,
+};
+
+export const EVENT_TYPES = /* @__PURE__ */ Object.keys(
+  EVENTS,
+) as readonly (keyof ClusterEventMap)[];
 
 /** One event. */
 export type ClusterEvent = {

@@ -17,8 +17,11 @@ interface EarlyCall {
   fail(error: unknown): void;
 }
 
-/** For each method that waits, the position of its `{ signal }` argument, or the kind of iterator that it returns. */
-type Methods<T> = { readonly [Name in keyof T]?: number | "scan" | "watch" };
+/** `name` and `value` are the only members of handles that are not methods. */
+type MethodName<T> = Exclude<keyof T, "name" | "value">;
+
+/** For every method of a handle, the position of its `{ signal }` argument, or the kind of iterator that it returns. */
+type Methods<T> = { readonly [Name in MethodName<T>]: number | "scan" | "watch" };
 
 /** The calls that wait for one member's start. */
 export class EarlyCalls {
