@@ -75,7 +75,11 @@ const ELSEWHERE = [{
   file: "tasks/tools/limiters.ts",
 }, {
   page: "docs/guides/bullmq.md",
-  blocks: ["mail.module.ts", "board.mjs", "// resize.mjs", "pictures.mjs"],
+  blocks: ["mail.module.ts", "board.mjs"],
+  file: "tasks/tools/bullmq.ts",
+}, {
+  page: "docs/reference/bullmq.md",
+  blocks: ["// resize.mjs", "pictures.mjs"],
   file: "tasks/tools/bullmq.ts",
 }, {
   page: "docs/guides/nextjs.md",

@@ -159,8 +159,8 @@ export async function bullBoard(project: Project): Promise<void> {
 export async function sandboxes(project: Project): Promise<void> {
   project.write("package.json", '{ "type": "module" }');
   project.copy("guides/adapters.md", "connect.ts");
-  project.copy("guides/bullmq.md", "pictures.mjs");
-  project.write("resize.mjs", codeBlock("guides/bullmq.md", "// resize.mjs"));
+  project.copy("reference/bullmq.md", "pictures.mjs");
+  project.write("resize.mjs", codeBlock("reference/bullmq.md", "// resize.mjs"));
   project.copy("guides/dedicated-members.md", "member.ts");
   project.write(
     "queues.mjs",
