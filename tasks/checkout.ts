@@ -9,7 +9,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { rootFolder } from "./runtimes.ts";
 
 /** The names in `.gitignore`, and hidden folders. */
-const GENERATED = /^(\.(?!ci$).*|node_modules|dist|coverage|peer|.*\.log)$/;
+const GENERATED = /^(\.(?!ci$).*|node_modules|dist|coverage|peer|llms\.txt|.*\.log)$/;
 
 /** A hash of all source files, including uncommitted changes. */
 export function sourceDigest(root: string = rootFolder): string {

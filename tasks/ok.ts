@@ -97,7 +97,7 @@ async function manifestsAgree(): Promise<boolean> {
 }
 
 const NOT_SOURCE =
-  `**/*_test.ts,${TEST_INDEX},**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,tasks/links,dist`;
+  `**/*_test.ts,${TEST_INDEX},**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,.site,tasks/links,dist`;
 
 type Step = readonly [name: string, passes: () => Promise<boolean>];
 

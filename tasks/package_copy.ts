@@ -6,11 +6,12 @@
  */
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import { llmsText, manualFiles } from "./package/manual.mjs";
 import { rootFolder } from "./runtimes.ts";
 
 const root = pathToFileURL(rootFolder);
 /** The files of the package that no export imports. */
-const OTHER_FILES = ["LICENSE", "README.md", "CHANGELOG.md", "migrate/migration.proto"];
+const otherFiles = (): string[] => ["LICENSE", "migrate/migration.proto", ...manualFiles()];
 
 /** The fields of `deno.json` that the tasks use. */
 export interface Manifest {
@@ -34,7 +35,7 @@ export interface CopyOptions {
   readonly header?: string;
 }
 
-/** Writes the files that the exports import, and a `deno.json` with only their dependencies. */
+/** Writes the manual, what the exports import, and a `deno.json` with only its dependencies. */
 export async function copyPackage(
   folder: string,
   { std, header = "" }: CopyOptions,
@@ -48,11 +49,13 @@ export async function copyPackage(
   const packages = own.packages.union(ofStandIns.packages);
   const used = Object.entries({ ...imports, ...std === "copied" && standIns })
     .filter(([key]) => packages.has(packageOf(key)));
-  for (const path of [...OTHER_FILES, ...own.files, ...std === "copied" ? ofStandIns.files : []]) {
+  for (const path of [...otherFiles(), ...own.files, ...std === "copied" ? ofStandIns.files : []]) {
     await Deno.mkdir(dirname(`${folder}/${path}`), { recursive: true });
-    const text = await Deno.readTextFile(rootFolder + path);
-    await Deno.writeTextFile(`${folder}/${path}`, path.endsWith(".ts") ? header + text : text);
+    const [from, to] = [rootFolder + path, `${folder}/${path}`];
+    if (path.endsWith(".ts")) await Deno.writeTextFile(to, header + await Deno.readTextFile(from));
+    else await Deno.copyFile(from, to);
   }
+  await Deno.writeTextFile(`${folder}/llms.txt`, llmsText());
   const config = {
     name,
     version,
@@ -65,10 +68,10 @@ export async function copyPackage(
   await Deno.writeTextFile(`${folder}/deno.json`, `${JSON.stringify(config, null, 2)}\n`);
 }
 
-/** The files of the published package, relative to the root. */
+/** The files that the package takes from the repository, relative to the root. */
 export async function packageFiles(): Promise<readonly string[]> {
   const { files } = await graphOf(Object.values((await manifest()).exports));
-  return ["deno.json", ...OTHER_FILES, ...files];
+  return ["deno.json", ...otherFiles(), ...files];
 }
 
 function packageOf(specifier: string): string {

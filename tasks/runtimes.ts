@@ -69,7 +69,7 @@ export async function run(
 }
 
 /** On Windows, npm is a batch file that needs a shell, so the arguments must need no quotes. */
-function npm(args: readonly string[], cwd: string = root): Promise<void> {
+export function npm(args: readonly string[], cwd: string = root): Promise<void> {
   const all = [...args, "--no-audit", "--no-fund", "--ignore-scripts"];
   return process.platform === "win32"
     ? run("cmd", ["/d", "/c", "npm", ...all], cwd)

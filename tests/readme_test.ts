@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
+import { llmsText, manualFiles } from "../tasks/package/manual.mjs";
 import { needs } from "./_needs.ts";
 
 const root = new URL("..", import.meta.url);
@@ -43,6 +44,16 @@ describe("the manual", needs("read"), () => {
     const index = text("docs/README.md");
     const missing = pagesIn("docs/").filter((page) => !index.includes(`(${page.slice(5)})`));
     assertEquals(missing, ["docs/README.md"]);
+  });
+
+  it("ships with the README's links except the examples, and lists every page in llms.txt", () => {
+    const links = (page) => [...page.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link]) => link);
+    const files = [...manualFiles(), "LICENSE"];
+    const isMissing = (path) => !files.some((file) => `${file}/`.startsWith(`${path}/`));
+    assertEquals([...links(text("README.md")), ...pagesIn("docs/")].filter(isMissing), [
+      "examples",
+    ]);
+    assertEquals(links(llmsText()).sort(), files.filter((file) => file.endsWith(".md")).sort());
   });
 
   it("has a remedy for every error reason that the source uses", () => {

@@ -114,6 +114,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
     install: ["install:check", ...Object.keys(RECIPES).map((name) => `tools:check ${name}`)]
       .map((args) => task("exclusive", args, ONLINE)),
     plain: [task("exclusive", "plain:check", ONLINE)],
+    docs: [task("background", "docs", ONLINE)],
     demos: [
       ...["demo", "demo:registry", "demo:raft", "demo:page"].map((name) => `${name} --once`),
       "demo:data --small",

@@ -1,7 +1,7 @@
 /**
- * Builds `dist/`, which the npm package ships with the sources, and `.npmignore`, which excludes
- * all files that no export imports. It runs for `deno task build` and npm's `prepare`, and needs
- * only Node.
+ * Builds `dist/` and `llms.txt`, which the npm package ships with the sources and the manual, and
+ * `.npmignore`, which excludes all other files. It runs for `deno task build` and npm's `prepare`,
+ * and needs only Node.
  *
  * @module
  */
@@ -13,6 +13,7 @@ import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
 import { bundledPackages, licences } from "./licences.mjs";
 import { bin, bundled, exports, externals } from "./manifest.mjs";
+import { llmsText, manualFiles } from "./manual.mjs";
 import { reduceImports } from "./reduce_imports.mjs";
 
 const entries = Object.values(exports).map(({ source }) => source.slice(2));
@@ -121,10 +122,11 @@ await write("dist/cjs/package.json", '{ "type": "commonjs", "sideEffects": false
 for (const [path, text] of await declarations(entries)) {
   for (const folder of ["dist", "dist/cjs"]) await write(`${folder}/${path}`, text);
 }
+await write("llms.txt", llmsText());
 const kept = [
   "package.json",
-  "README.md",
-  "CHANGELOG.md",
+  "llms.txt",
+  ...manualFiles(),
   "migrate/migration.proto",
   "LICENSE",
   "dist",
