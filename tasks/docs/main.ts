@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { cpSync, existsSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { Hono } from "hono";
 import { serveStatic } from "hono/deno";
@@ -20,6 +20,13 @@ import { sitePath, writePages } from "./pages.ts";
 
 const ACTION = "build the site";
 const SITE = `${rootFolder}.site`;
+/** Without this, a line of code makes the pages of `deno doc` wider than a phone. */
+const API_CSS = `@media (max-width: 800px) {
+  .ddoc, .ddoc > div, #content, main { min-width: 0; max-width: 100%; }
+  main { overflow-x: auto; }
+  #topnav { height: auto !important; position: static !important; }
+  #topnav > div { flex-wrap: wrap; }
+}`;
 
 async function buildIn(folder: string): Promise<void> {
   const { name, exports } = await manifest();
@@ -44,6 +51,7 @@ async function buildIn(folder: string): Promise<void> {
   const built = `${folder}/.vitepress/dist`;
   const flags = ["--quiet", "--html", `--name=${name}`, `--output=${built}/api`];
   await run(Deno.execPath(), ["doc", ...flags, ...Object.values(exports)]);
+  appendFileSync(`${built}/api/page.css`, API_CSS);
   cpSync(`${generator}/diagram.mjs`, `${built}/diagram.js`);
   cpSync(`${folder}/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js`, `${built}/mermaid.js`);
   writeFileSync(`${built}/llms.txt`, llmsText());
