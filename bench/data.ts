@@ -8,7 +8,7 @@
  * `encryption`, writes with and without it;
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause;
- * `restart`, a killed member takes back 300,000 BullMQ jobs, with and without adds. With `persist`, on a PostgreSQL
+ * `restart`, a killed member takes back 300,000 BullMQ jobs, three times with adds and three without. With `persist`, on a PostgreSQL
  * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues` and `postgres-recovery`.
  *
  * `memory`, `disk` and `restart` run the built package, and take each `--release`, such as 0.3.0, as a further side. In the first two and in

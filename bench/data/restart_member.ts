@@ -15,6 +15,8 @@ export const functions = {
   loaded(): void {},
   async join(listen: string, seeds: string[]): Promise<void> {
     cluster = await Cluster.join({ listen, seeds, logger: false, maxDataBytes: 2 ** 30 });
+    setDefaultBackendFactory(bullmqBackend(cluster));
+    queue = new Queue("mail", { connection: {} });
   },
   /** Whether this member is ready, and has a replica of every partition. */
   hasAll: (): boolean =>
@@ -24,8 +26,6 @@ export const functions = {
   hasFailedOver: (addr: string): boolean =>
     cluster.partitions.every(({ leader }) => leader !== undefined && leader.addr !== addr),
   async fill(count: number, bytes: number): Promise<void> {
-    setDefaultBackendFactory(bullmqBackend(cluster));
-    queue = new Queue("mail", { connection: {} });
     const text = "x".repeat(bytes);
     for (let from = 0; from < count; from += BULK_JOBS) {
       await queue.addBulk(
