@@ -1,5 +1,5 @@
 /**
- * The limits of objects. `docs/guides/objects.md` says what happens beyond each.
+ * The limits of objects. `docs/reference/objects.md` says what happens beyond each.
  *
  * @module
  */

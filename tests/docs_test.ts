@@ -246,7 +246,7 @@ const PROGRAMS = [
       ),
   },
   {
-    page: "docs/guides/embedding.md",
+    page: "docs/reference/embedding.md",
     name: "a node in Express is joined",
     blocks: ["express()"],
     test: (code) =>
@@ -298,7 +298,7 @@ const PROGRAMS = [
       ),
   },
   {
-    page: "docs/guides/embedding.md",
+    page: "docs/reference/embedding.md",
     name: "a module that is loaded again finds the node of the first time",
     blocks: ["// cluster.ts"],
     async test(code) {

@@ -15,7 +15,7 @@ interface Case {
   readonly name: string;
   readonly run: (url: string) => Promise<unknown>;
   readonly expected: unknown;
-  /** A kind of server that cannot do it; docs/guides/objects.md says why. */
+  /** A kind of server that cannot do it; docs/reference/objects.md says why. */
   readonly except?: string;
 }
 
