@@ -13,12 +13,16 @@ export interface Reply {
   readonly body: string;
 }
 
+/** Node closes a connection that has been idle for 5 s, which could cross a request. */
+const MAX_IDLE_MS = 4_500;
+
 /** One keep-alive connection with one request at a time. Requests are ASCII; responses need a `Content-Length`. */
 export class Connection implements Disposable {
   readonly #port: number;
   #socket: Socket | undefined;
   #pending: PromiseWithResolvers<Reply> | undefined;
   #received = "";
+  #respondedMs = Infinity;
 
   constructor(port: number) {
     this.#port = port;
@@ -28,6 +32,10 @@ export class Connection implements Disposable {
   send(path: string, cookie: string, body?: object): Promise<Reply> {
     const json = body === undefined ? "" : JSON.stringify(body);
     const content = json && `Content-Type: application/json\r\nContent-Length: ${json.length}\r\n`;
+    if (performance.now() - this.#respondedMs > MAX_IDLE_MS) {
+      this.#socket?.removeAllListeners("close").destroy();
+      this.#socket = undefined;
+    }
     this.#pending = Promise.withResolvers();
     (this.#socket ??= this.#open()).write(
       `${
@@ -66,6 +74,7 @@ export class Connection implements Disposable {
     const [head, body] = [this.#received.slice(0, headEnd), this.#received.slice(headEnd + 4)];
     if (body.length < Number(/^content-length: (\d+)/im.exec(head)?.[1])) return;
     this.#received = "";
+    this.#respondedMs = performance.now();
     this.#pending?.resolve({ status: Number(head.slice(9, 12)), head, body });
   }
 }
