@@ -50,9 +50,7 @@ describe("the manual", needs("read"), () => {
     const links = (page) => [...page.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link]) => link);
     const files = [...manualFiles(), "LICENSE"];
     const isMissing = (path) => !files.some((file) => `${file}/`.startsWith(`${path}/`));
-    assertEquals([...links(text("README.md")), ...pagesIn("docs/")].filter(isMissing), [
-      "examples",
-    ]);
+    assertEquals([...links(text("README.md")), ...pagesIn("docs/")].filter(isMissing), []);
     assertEquals(links(llmsText()).sort(), files.filter((file) => file.endsWith(".md")).sort());
   });
 

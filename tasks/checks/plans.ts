@@ -32,7 +32,7 @@ const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
   exclusive: 6 * MINUTE_MS,
   realtime: 10 * MINUTE_MS,
   compute: 10 * MINUTE_MS,
-  background: 40 * MINUTE_MS, // it may get no processor time until the others have ended
+  background: 55 * MINUTE_MS, // it may get no processor time until the others have ended
 };
 /** The main acceptance test of each feature. */
 const THREADED_IN_CI =

@@ -3,7 +3,7 @@
  * the jobs that have passed for this version number, so it resumes after an interruption or a fix.
  * Repeat what a fix can affect with `--again`. The parts are `released`, `static`, `install`,
  * `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`, `threaded`, `security`,
- * `kubernetes`, `windows`, `simulation` and `planted`.
+ * `kubernetes`, `windows`, `docs`, `simulation` and `planted`.
  *
  *     --list         prints the jobs that would run
  *     --only REGEX   selects jobs by their command
