@@ -46,7 +46,7 @@ describe("the manual", needs("read"), () => {
     assertEquals(missing, ["docs/README.md"]);
   });
 
-  it("ships with the README's links except the examples, and lists every page in llms.txt", () => {
+  it("ships with the README's links, and lists every page in llms.txt", () => {
     const links = (page) => [...page.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, link]) => link);
     const files = [...manualFiles(), "LICENSE"];
     const isMissing = (path) => !files.some((file) => `${file}/`.startsWith(`${path}/`));

@@ -25,7 +25,7 @@ describe("the protocol level", () => {
       "uses protocol version 6, and this member supports at most 1",
     );
     assertThrows(
-      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 6 }),
+      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 7 }),
       RangeError,
       "maxProtocol",
     );
