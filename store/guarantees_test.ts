@@ -247,7 +247,7 @@ describe("the minimum of in-sync replicas", () => {
   });
 });
 
-describe("a snapshot transfer from a busy member", () => {
+describe("a snapshot transfer from a member whose writes it delays", () => {
   for (
     const [behaviour, event] of [
       ["yields to writes", "none"],
@@ -261,6 +261,7 @@ describe("a snapshot transfer from a busy member", () => {
       await Promise.all(
         Array.from({ length: 80 }, (_, i) => a.store("large").set(`${i}`, "x".repeat(4_000))),
       );
+      runtimeOf(a).data.writeDelay.isExcessive = () => true;
       const write =
         () => (void store(a).set("key", 1).catch(() => {}),
           runtimeOf(a).clock.setTimer(200, write));
