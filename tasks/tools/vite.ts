@@ -170,8 +170,8 @@ export async function nuxt(project: Project): Promise<void> {
 
 /** Through 40 saves, every adapter keeps its data, runs only the new code and logs no error. */
 export async function saves(project: Project): Promise<void> {
-  project.copyTestdata("saves.mjs", "saved_app.mjs");
-  const app = readFileSync(`${project.folder}/saved_app.mjs`, "utf8");
+  project.copyTestdata("_harness_saves.mjs", "_harness_saved_app.mjs");
+  const app = readFileSync(`${project.folder}/_harness_saved_app.mjs`, "utf8");
   const adapters = Object.keys((await manifest()).exports).filter((path) => /adapters/.test(path));
   assertEquals(adapters.filter((path) => !app.includes(`"@ck/cluster${path.slice(1)}"`)), []);
   project.write(
@@ -180,5 +180,5 @@ export async function saves(project: Project): Promise<void> {
     const logger = { debug() {}, info() {}, warn() {}, error: console.error };
     export const cluster = await Cluster.join({ listen: "127.0.0.1:0", logger });`,
   );
-  assertEquals(await project.run(["node", "saves.mjs"]), "it works\n");
+  assertEquals(await project.run(["node", "_harness_saves.mjs"]), "it works\n");
 }

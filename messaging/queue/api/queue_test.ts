@@ -40,9 +40,10 @@ describe("queue", () => {
     for (const member of [b, c]) {
       queue(member, "q").work(({ data }) => void waitsMs.push(clock.now() - data));
     }
-    for (const _ of range(100)) {
+    for (const i of range(100)) {
       await queue(a, "q").add(clock.now());
-      await world.advance(37);
+      // A partition's first task is slower. The first half are far enough apart to reach them all.
+      await world.advance(i < 50 ? 287 : 37);
     }
     assertEquals(waitsMs.length, 100);
     assert(Math.max(...waitsMs.slice(50)) < 10, `${waitsMs}`);

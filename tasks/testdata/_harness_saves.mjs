@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // For `tools:check saves`: saves a module under Vite's development server, while the member stays.
 import { deepStrictEqual, ok, strictEqual } from "node:assert";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -9,7 +10,7 @@ import { createServer } from "vite";
 
 const SAVES = 40;
 
-const source = readFileSync("saved_app.mjs", "utf8");
+const source = readFileSync("_harness_saved_app.mjs", "utf8");
 const vite = await createServer({ logLevel: "warn", server: { middlewareMode: true, ws: false } });
 const { cluster } = await vite.ssrLoadModule("/cluster.mjs");
 const peer = new Server({ adapter: createAdapter(cluster) });
@@ -17,8 +18,8 @@ let app;
 for (let version = 1; version <= SAVES; version++) {
   const earlier = app?.listeners ?? [];
   await sleep(600); // as between two saves
-  writeFileSync("saved_app.mjs", source.replace("VERSION = 0", `VERSION = ${version}`));
-  while ((app = await vite.ssrLoadModule("/saved_app.mjs")).VERSION !== version) await sleep(20);
+  writeFileSync("_harness_saved_app.mjs", source.replace("VERSION = 0", `VERSION = ${version}`));
+  while ((app = await vite.ssrLoadModule("/_harness_saved_app.mjs")).VERSION !== version) await sleep(20);
   for (const [name, result] of Object.entries(await app.use())) {
     strictEqual(`${name} ${result}`, `${name} ${version}`);
   }

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 // For `tools:check saves`: a module that creates every adapter. Each save changes VERSION.
 import { createServer } from "node:http";
 import { promisify } from "node:util";
