@@ -406,7 +406,6 @@ import "../transport/h2c/link_test.ts";
 import "../transport/http1/acknowledgement_test.ts";
 import "../transport/http1/decoders_test.ts";
 import "../transport/http1/downloader_test.ts";
-import "../transport/http1/overlap_test.ts";
 import "../transport/http1/socket_pool_test.ts";
 import "../transport/http1/upload_plan_test.ts";
 import "../transport/http1/uploader_test.ts";

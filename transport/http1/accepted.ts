@@ -14,7 +14,6 @@ import {
   MAX_QUEUED_BYTES,
   MAX_UPLOAD_BYTES,
   OFFSET_HEADER,
-  OVERLAP_HEADER,
   PROBE_HEADER,
   SEQUENCE_HEADER,
   SHORT_HOLD_MS,
@@ -32,14 +31,10 @@ export class Accepted {
   #previousBody: ReadableStreamDefaultController<Uint8Array> | undefined;
   #sequence = 0;
   #receivedBytes = 0;
-  /** The furthest end of an upload that was read completely. */
-  #completedBytes = 0;
   #isAckDue = false;
   #ackTimer: ReturnType<typeof setTimeout> | undefined;
   /** Responds to the current upload. */
   #respond: ((status: number) => void) | undefined;
-  /** An overlapping upload, whose body stays unread until the uploads before it have ended. */
-  #waiting: { offset: number; read(): void; respond(status: number): void } | undefined;
 
   /** @param onRelease Called once, when the connection has ended. */
   constructor(c: Context, counters: Counters, onRelease: () => void) {
@@ -54,8 +49,7 @@ export class Accepted {
         clearTimeout(this.#ackTimer);
         this.#body?.close();
         this.#respond?.(GONE);
-        this.#waiting?.respond(GONE);
-        this.#body = this.#respond = this.#waiting = undefined;
+        this.#body = this.#respond = undefined;
         onRelease();
       },
     }, counters);
@@ -99,36 +93,22 @@ export class Accepted {
         "content-type": CONTENT_TYPE,
         [ID_HEADER]: this.id,
         [HOLD_HEADER]: String("Deno" in globalThis ? LONG_HOLD_MS : SHORT_HOLD_MS),
-        [OVERLAP_HEADER]: "1",
         [SEQUENCE_HEADER]: String(sequence),
       },
     });
   }
 
   /**
-   * Reads an upload and resolves to its status. Unless it overlaps an earlier upload, it supersedes
-   * that one, which the dialler has abandoned.
+   * Reads an upload and resolves to its status. It supersedes any earlier upload, which the dialler
+   * has abandoned.
    */
   upload(c: Context): Promise<number> {
     const length = Number(c.req.header("content-length"));
-    const offset = Number(c.req.header(OFFSET_HEADER));
-    const probe = Number(c.req.header(PROBE_HEADER));
-    const overlaps = c.req.header(OVERLAP_HEADER) !== undefined;
-    const maxOffset = this.#receivedBytes + (overlaps ? MAX_UPLOAD_BYTES : 0);
-    const isValid = Number.isInteger(offset) && offset >= 0 && offset <= maxOffset;
-    if (!(isValid && length > 0 && length <= MAX_UPLOAD_BYTES)) return Promise.resolve(400);
-    if (!overlaps || offset <= this.#completedBytes) return this.#read(c, offset, length, probe);
-    this.#waiting?.respond(409);
-    return new Promise((respond) => {
-      // The server may have disposed of a request that was aborted meanwhile.
-      const read = () =>
-        void this.#read(c, offset, length, probe).then(respond, () => respond(400));
-      this.#waiting = { offset, read, respond };
-    });
-  }
-
-  async #read(c: Context, offset: number, length: number, probe: number): Promise<number> {
+    let offset = Number(c.req.header(OFFSET_HEADER));
+    let probe = Number(c.req.header(PROBE_HEADER));
     const endOffset = offset + length;
+    const isValid = Number.isInteger(offset) && offset >= 0 && offset <= this.#receivedBytes;
+    if (!(isValid && length > 0 && length <= MAX_UPLOAD_BYTES)) return Promise.resolve(400);
     const { promise, resolve } = Promise.withResolvers<number>();
     this.#respond?.(409);
     this.#respond = resolve;
@@ -145,20 +125,9 @@ export class Accepted {
       return true;
     };
     const failure = wasBodyRead(c) ? BODY_CONSUMED : 400;
-    const end = () => {
-      resolve(offset === endOffset ? 200 : failure);
-      if (offset === endOffset && this.#respond === resolve) this.#completed(endOffset);
-    };
+    const end = () => resolve(offset === endOffset ? 200 : failure);
     readBody(c, length, consume).then(end, end);
-    return await promise;
-  }
-
-  #completed(endOffset: number): void {
-    const waiting = this.#waiting;
-    this.#completedBytes = Math.max(this.#completedBytes, endOffset);
-    if (waiting === undefined || waiting.offset > endOffset) return;
-    this.#waiting = undefined;
-    waiting.read();
+    return promise;
   }
 
   /** An upload's status travels on another socket, so it does not show that the response works. */

@@ -16,7 +16,6 @@ import {
   HOLD_HEADER,
   ID_HEADER,
   OPEN_PATH,
-  OVERLAP_HEADER,
   PACKETS_PATH,
   SEQUENCE_HEADER,
   SHORT_HOLD_MS,
@@ -123,7 +122,6 @@ export class Http1Client {
           conn = this.#conn(to, () => (stop(), release()), {
             id,
             maxHoldMs: Math.max(0, Number(headers.get(HOLD_HEADER))) || 0,
-            acceptsOverlap: headers.has(OVERLAP_HEADER),
             expectAck: () => downloader!.expectAck(),
           });
           resolve(conn);
@@ -161,7 +159,7 @@ export class Http1Client {
   #conn(
     to: string,
     onRelease: () => void,
-    options: Pick<UploaderOptions, "id" | "maxHoldMs" | "acceptsOverlap" | "expectAck">,
+    options: Pick<UploaderOptions, "id" | "maxHoldMs" | "expectAck">,
   ): RecordConn {
     const uploader = new Uploader({
       ...options,

@@ -2,7 +2,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Hono } from "hono";
 import { bodyLimit } from "hono/body-limit";
-import { randomBytes } from "node:crypto";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { counters } from "../_counters.ts";
@@ -17,14 +16,12 @@ import {
   ID_HEADER,
   OFFSET_HEADER,
   OPEN_PATH,
-  OVERLAP_HEADER,
   PACKETS_PATH,
   SEQUENCE_HEADER,
   UPLOAD_PATH,
   WINDOW_BYTES,
 } from "./protocol.ts";
 import { RecordConn } from "./record_conn.ts";
-import { UploadPlan } from "./upload_plan.ts";
 import { CREDIT, DATA, encodeRecord } from "../conn/records.ts";
 
 const withHttp2 = async (fetch) => {
@@ -75,31 +72,6 @@ describe("the transport behind middleware", needs("net"), () => {
       assertEquals(requests, 1);
     });
   });
-
-  for (const fails of [false, true]) {
-    it(`delivers overlapping uploads in order${fails ? " after one has failed" : ""}`, () => {
-      let overlaps = 0;
-      const secondArrived = Promise.withResolvers();
-      const reorder = async (c, next) => {
-        if (c.req.header(OVERLAP_HEADER)) {
-          overlaps++;
-          secondArrived.resolve();
-        } else if (c.req.path === UPLOAD_PATH) await secondArrived.promise;
-        if (fails && c.req.header(OVERLAP_HEADER)) return c.body(null, 504);
-        await next();
-      };
-      // Loopback is not distant.
-      const { shouldOverlap } = UploadPlan.prototype;
-      UploadPlan.prototype.shouldOverlap = () => !fails || overlaps === 0;
-      return behind(reorder, async ({ connect }) => {
-        const [dialled, accepted] = await connect();
-        const bytes = randomBytes(3e6);
-        const writes = [dialled.write(bytes.subarray(0, 2e5)), dialled.write(bytes.subarray(2e5))];
-        const [read] = await Promise.all([readExactly(accepted, bytes.length), ...writes]);
-        assert(bytes.equals(read));
-      }).finally(() => UploadPlan.prototype.shouldOverlap = shouldOverlap);
-    });
-  }
 
   let uploads = 0;
   for (

@@ -32,11 +32,6 @@ export const OFFSET_HEADER = "x-ck-offset";
 export const PROBE_HEADER = "x-ck-probe";
 /** The milliseconds for which the acceptor's server lets a slow connection keep one upload open. */
 export const HOLD_HEADER = "x-ck-hold";
-/**
- * Marks an upload that left before the previous one's response, and so may arrive before its end. An
- * acceptor that sends it offers to put such uploads in order.
- */
-export const OVERLAP_HEADER = "x-ck-overlap";
 
 /** The status of an upload whose connection has ended. */
 export const GONE = 410;

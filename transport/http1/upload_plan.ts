@@ -23,12 +23,6 @@ const MIN_PROBE_MS = 100;
 const MIN_RESERVE_BYTES = 4 * 1024;
 /** A connection with this round trip is slow. */
 const SLOW_ROUND_TRIP_MS = 100;
-/** From this shortest round trip on, the wait for a response leaves much of a link unused. */
-const DISTANT_ROUND_TRIP_MS = 20;
-/** A round trip of this many times the shortest means that the link is full, or the peer overloaded. */
-const CONGESTED_STRETCH = 3;
-/** Smaller uploads are not worth a second socket. */
-const MIN_OVERLAPPED_BYTES = 128 * 1024;
 const SHORT_HOLD_BYTES = 8 * 1024;
 const LONG_HOLD_BYTES = 64 * 1024;
 /** A connection makes this many probes before it needs to, as it has no time for one once it is slow. */
@@ -65,7 +59,6 @@ export class UploadPlan {
   #nextProbeMs = 0;
   #backoffMs = PERIOD_MS;
   #roundTripMs = 0;
-  #shortestRoundTripMs: number | undefined;
   #failedMs = -Infinity;
 
   /** @param maxHoldMs The acceptor's limit, or 0 if it states none. */
@@ -76,17 +69,6 @@ export class UploadPlan {
   /** Whether an upload that starts now can stay open for as long as slow turns last. */
   get holdsLong(): boolean {
     return this.#isStreaming && this.#maxHoldMs > SHORT_HOLD_MS;
-  }
-
-  /**
-   * Whether the next upload should start before this one's response. It may need a new socket, which
-   * an overloaded server would accept late.
-   */
-  shouldOverlap({ length }: PlannedUpload, pace: Pace): boolean {
-    const shortestMs = this.#shortestRoundTripMs ?? 0;
-    return this.#isStreaming && length >= MIN_OVERLAPPED_BYTES && pace !== "slow" &&
-      shortestMs >= DISTANT_ROUND_TRIP_MS &&
-      this.#roundTripMs < CONGESTED_STRETCH * shortestMs;
   }
 
   recordWrite(bytes: number, nowMs: number): void {
@@ -102,7 +84,6 @@ export class UploadPlan {
   /** The time from the end of a body to its response. */
   recordRoundTrip(durationMs: number): void {
     this.#roundTripMs = durationMs;
-    this.#shortestRoundTripMs = Math.min(this.#shortestRoundTripMs ?? Infinity, durationMs);
   }
 
   /** The peer has read the beginning of a probe whose body is incomplete. */

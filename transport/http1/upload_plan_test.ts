@@ -36,25 +36,6 @@ describe("UploadPlan", () => {
     assertEquals(plan.next(10, 0).length, 80_010);
   });
 
-  it("overlaps only large, streamed uploads to a distant peer, while neither end is overloaded", () => {
-    const overlaps = ({ length = 131_072, tripsMs = [20, 59], pace = "late", streams = true }) => {
-      const plan = new UploadPlan(0);
-      if (streams) plan.recordStreaming();
-      for (const ms of tripsMs) plan.recordRoundTrip(ms);
-      return plan.shouldOverlap({ length }, pace);
-    };
-    const cases = [
-      {},
-      { length: 131_071 },
-      { tripsMs: [] },
-      { tripsMs: [19, 30] },
-      { tripsMs: [20, 60] },
-      { pace: "slow" },
-      { streams: false },
-    ];
-    assertEquals(cases.filter(overlaps), [{}]);
-  });
-
   it("backs off probing a server that buffers bodies", () => {
     const plan = new UploadPlan(0);
     const times = Array.from({ length: 16 }, (_, i) => 250 * i);

@@ -2,14 +2,7 @@ import type { Clock } from "../../kit/clock.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import { ACK_DELAY_MS } from "../liveness/delayed_ack.ts";
 import { UnreachableError } from "../transport.ts";
-import {
-  GONE,
-  ID_HEADER,
-  OFFSET_HEADER,
-  OVERLAP_HEADER,
-  PROBE_HEADER,
-  UPLOAD_PATH,
-} from "./protocol.ts";
+import { GONE, ID_HEADER, OFFSET_HEADER, PROBE_HEADER, UPLOAD_PATH } from "./protocol.ts";
 import { BULK_BYTES, type Post, type PostOptions } from "./socket_pool.ts";
 import { type Pace, type PlannedUpload, UploadPlan } from "./upload_plan.ts";
 
@@ -27,8 +20,6 @@ export interface UploaderOptions {
   readonly timeoutMs: number;
   /** The acceptor's limit for one upload of a slow connection, or 0 if it states none. */
   readonly maxHoldMs: number;
-  /** Whether the acceptor puts overlapping uploads in order. */
-  readonly acceptsOverlap: boolean;
   readonly clock: Clock;
   readonly pace: () => Pace;
   readonly post: (request: PostOptions) => Post;
@@ -43,23 +34,21 @@ interface Upload {
   readonly chunks: Uint8Array[];
   remainingBytes: number;
   completedMs: number;
-  isAcknowledged?: boolean;
   post?: Post;
   cancelHold?: () => void;
 }
 
-/** Sends the dialler's records, in one POST at a time, or two while much goes to a distant peer. */
+/** Sends the dialler's records, in one POST at a time. */
 export class Uploader {
   readonly #options: UploaderOptions;
   readonly #plan: UploadPlan;
   #queue = new Queue<Uint8Array>();
-  /** The bytes in the queue and in the open uploads. */
+  /** The bytes in the queue and in the current upload. */
   #unacknowledgedBytes = 0;
   #offset = 0;
   #failures = 0;
   #uploads = 0;
-  /** In order. Only the last can have room. */
-  readonly #open: Upload[] = [];
+  #upload: Upload | undefined;
   #flushed: PromiseWithResolvers<void> | undefined;
   #isEnding = false;
   #isClosed = false;
@@ -79,52 +68,41 @@ export class Uploader {
 
   /** Opens an upload ahead of any record while turns are slow, as a quiet connection's next record may be a vote. */
   prepare(): void {
-    if (this.#open.length > 0 || this.#isEnding || this.#isClosed) return;
+    if (this.#upload !== undefined || this.#isEnding || this.#isClosed) return;
     if (this.#plan.holdsLong && this.#options.pace() === "slow") this.#append(new Uint8Array(1));
   }
 
   /** Resolves once the peer has all records, or this is closed. */
   flushed(): Promise<void> {
     this.#isEnding = true;
-    if (this.#isClosed || this.#open.length === 0) return Promise.resolve();
+    if (this.#isClosed || this.#upload === undefined) return Promise.resolve();
     this.#pad();
     return (this.#flushed ??= Promise.withResolvers()).promise;
   }
 
   onProgress(probe: number): void {
-    for (const { post, planned, remainingBytes, isAcknowledged } of this.#open) {
-      if (!isAcknowledged) post?.recordProgress();
-      if (planned.probe === probe && remainingBytes > 0) this.#plan.recordStreaming();
-    }
+    const upload = this.#upload;
+    upload?.post?.recordProgress();
+    if (upload?.planned.probe === probe && upload.remainingBytes > 0) this.#plan.recordStreaming();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#open.splice(0).forEach(cancel);
+    this.#upload?.cancelHold?.();
+    this.#upload?.post?.cancel();
     this.#flushed?.resolve();
   }
 
   #append(bytes: Uint8Array): void {
     this.#queue.push(bytes);
     this.#unacknowledgedBytes += bytes.length;
-    const last = this.#open.at(-1);
-    if (last !== undefined) this.#fill(last);
-    this.#startIfDue();
-  }
-
-  #startIfDue(): void {
-    if (this.#queue.size === 0 || this.#open.length > 1) return;
-    const { acceptsOverlap, pace } = this.#options;
-    const previous = this.#open[0]?.planned;
-    if (previous === undefined || (acceptsOverlap && this.#plan.shouldOverlap(previous, pace()))) {
-      this.#start();
-    }
+    if (this.#upload === undefined) this.#start();
+    else this.#fill(this.#upload);
   }
 
   /** An upload has room only while the queue is empty, so padding never falls inside a record. */
   #pad(): void {
-    const last = this.#open.at(-1);
-    if (last?.remainingBytes) this.#append(new Uint8Array(last.remainingBytes));
+    if (this.#upload?.remainingBytes) this.#append(new Uint8Array(this.#upload.remainingBytes));
   }
 
   #fill(upload: Upload): void {
@@ -145,14 +123,11 @@ export class Uploader {
 
   #start(): void {
     const { id, timeoutMs, clock, pace, post, onFailure } = this.#options;
-    const aheadBytes = this.#open[0]?.planned.length ?? 0;
-    const planned = this.#plan.next(this.#unacknowledgedBytes - aheadBytes, clock.now(), pace());
+    const planned = this.#plan.next(this.#unacknowledgedBytes, clock.now(), pace());
     const { length, probe } = planned;
     const upload: Upload = { planned, chunks: [], remainingBytes: length, completedMs: 0 };
-    this.#open.push(upload);
-    this.#fill(upload);
-    const headers = `${ID_HEADER}: ${id}\r\n${OFFSET_HEADER}: ${this.#offset + aheadBytes}\r\n` +
-      (aheadBytes > 0 ? `${OVERLAP_HEADER}: 1\r\n` : "") +
+    this.#fill(this.#upload = upload);
+    const headers = `${ID_HEADER}: ${id}\r\n${OFFSET_HEADER}: ${this.#offset}\r\n` +
       (probe > 0 ? `${PROBE_HEADER}: ${probe}\r\n` : "");
     const end = (outcome: number | Error) => this.#end(upload, outcome);
     try {
@@ -181,39 +156,30 @@ export class Uploader {
     const { clock, pace } = this.#options;
     const { holdMs, maxHoldMs = holdMs } = upload.planned;
     upload.cancelHold = clock.setTimer(Math.min(holdMs, ACK_DELAY_MS), () => {
-      if (upload.remainingBytes === 0) return;
       // Slow turns may just have begun, and the next upload would then take several of them.
       if (clock.now() >= startMs + (pace() === "normal" ? holdMs : maxHoldMs)) return this.#pad();
-      this.#append(new Uint8Array(1));
+      if (upload.remainingBytes > 0) this.#append(new Uint8Array(1));
       this.#hold(upload, startMs);
     });
   }
 
   #end(upload: Upload, outcome: number | Error): void {
     upload.cancelHold?.();
+    this.#upload = undefined;
     // The acceptor has ended its response, whose last records may still be on their way. If its
     // host has rebooted instead, the response stalls, which ends the connection.
     if (outcome === GONE) return this.close();
     if (outcome !== 200 || upload.remainingBytes > 0) return this.#retry(upload, outcome);
-    upload.isAcknowledged = true;
-    // The responses travel on different sockets, so either may come first.
-    while (this.#open[0]?.isAcknowledged) {
-      const { length } = this.#open.shift()!.planned;
-      this.#failures = 0;
-      this.#offset += length;
-      this.#unacknowledgedBytes -= length;
-    }
+    this.#failures = 0;
+    this.#offset += upload.planned.length;
+    this.#unacknowledgedBytes -= upload.planned.length;
     this.#plan.recordRoundTrip(this.#options.clock.now() - upload.completedMs);
-    this.#startIfDue();
-    if (this.#open.length > 0) return;
+    if (this.#queue.size > 0) return this.#start();
     this.#flushed?.resolve();
     this.#flushed = undefined;
   }
 
-  /** Repeats all open uploads, whichever of them has failed. */
-  #retry({ planned, remainingBytes }: Upload, outcome: number | Error): void {
-    this.#open.forEach(cancel);
-    const chunks = this.#open.splice(0).flatMap((upload) => upload.chunks);
+  #retry({ planned, chunks, remainingBytes }: Upload, outcome: number | Error): void {
     if (outcome instanceof UnreachableError || ++this.#failures > MAX_FAILURES) {
       return this.#options.onFailure(
         typeof outcome === "number" ? new Error(`an upload got status ${outcome}`) : outcome,
@@ -225,9 +191,4 @@ export class Uploader {
     this.#plan.recordFailure(planned, this.#options.clock.now(), remainingBytes);
     this.#start();
   }
-}
-
-function cancel(upload: Upload): void {
-  upload.cancelHold?.();
-  upload.post?.cancel();
 }
