@@ -60,6 +60,11 @@ describe("LocalCounts", () => {
     assertEquals(taken(), ["0:10"]);
   });
 
+  it("lowers the leader's last count by one for a hit that was sent and taken back", () => {
+    const { counts, hits } = open({ count: 50 });
+    assertEquals([counts.takeBack("ada", 0), hits(1, 0)], [false, [50]]);
+  });
+
   it("lets at most 256 clients wait", () => {
     const { hits, taken } = crowd(300);
     for (let client = 0; client < 300; client++) hits(client, 10, 100);
