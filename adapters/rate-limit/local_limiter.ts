@@ -120,6 +120,7 @@ export class LocalLimiter {
     const nowMs = this.#nowMs(wallMs);
     this.#holder.checkIfDue(nowMs);
     if (this.#readsNewClients && nowMs >= this.#inheritsUntilMs) this.#updateShare(nowMs);
+    this.flush(key);
     if (!this.#hasShare()) return undefined;
     if (!this.#readsNewClients || this.#counts.has(key)) {
       return this.#count(key, nowMs, wallMs, false);
@@ -167,13 +168,13 @@ export class LocalLimiter {
     // Only the leader knows the counts that it has not replicated yet.
     const exact = confirm === "leader" && { from: confirm, [AWAIT_PENDING_WRITES]: true };
     const count = await this.#calls.run((store, signal) => store.get(key, { signal, ...exact }));
+    this.flush(key);
     if (!this.#hasShare() || inheritsUntilMs !== this.#inheritsUntilMs) return undefined;
     return this.#count(key, this.#nowMs(), this.#engine.wallMs(), (count ?? 0) >= limit);
   }
 
   #count(key: string, nowMs: number, wallMs: number, isAtLimit: boolean): LocalHit | undefined {
     this.#cancelSweep ??= this.#scheduleSweep();
-    this.flush(key);
     return this.#counts.hit(key, nowMs, wallMs - this.#engine.data.clockSkewMs, isAtLimit);
   }
 

@@ -88,6 +88,16 @@ describe("rateLimitStore with a tolerance", () => {
     assertEquals(await counts(), { i: 1, j: 1 });
   });
 
+  it("counts a waiting first request before one that it makes without a lease", async () => {
+    const { members: [a], stores: [store] } = await limiters({ partitions: 1 });
+    for (const key of "ab") await store.increment(key);
+    const { local } = runtimeOf(a);
+    Object.defineProperty(local, "holdsLease", { value: false, configurable: true });
+    const second = store.increment("b");
+    delete local.holdsLease;
+    assertEquals((await second).totalHits, 2);
+  });
+
   it("passes between the limit and its tolerance in each window", async () => {
     const { world, stores, warnings } = await limiters();
     const loads = [
