@@ -44,7 +44,13 @@ export class SortedNumbers {
     const number = lowerBound(this.#lasts, this.#lasts.length, value);
     if (number === this.#lasts.length) return Infinity;
     const block = this.#blocks[number]!;
-    return block[lowerBound(block, this.#sizes[number]!, value)]!;
+    const low = number === 0 ? block[0]! : this.#lasts[number - 1]!;
+    if (value <= low) return low;
+    // Among hashes, a search from the interpolated position reads fewer cache lines than a bisection.
+    let at = (this.#sizes[number]! - 1) * ((value - low) / (this.#lasts[number]! - low)) | 0;
+    while (at > 0 && block[at - 1]! >= value) at--;
+    while (block[at]! < value) at++;
+    return block[at]!;
   }
 
   #setSize(number: number, size: number): void {
