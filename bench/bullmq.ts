@@ -1,8 +1,9 @@
 /**
- * `deno task bench:bullmq [speed|postgres|million] [deno|bun|node]… [--rounds N]`: BullMQ on three members.
+ * `deno task bench:bullmq [speed|postgres|million] [deno|bun|node]… [--rounds N] [--release NAME]…`: BullMQ on three members of the built package.
  *
  * - `speed`: the jobs that one worker completes and removes in a second, in a member that does not lead
  *   them and in a client, beside one Redis without replicas. The sides take turns, after a warm-up.
+ *   For each `--release`, it also prints a member's rate as a share of that release's.
  * - `postgres`: the same with persistence in PostgreSQL, beside BullMQ's own backend for it.
  * - `million`: the time of operations with a thousand and a million waiting jobs, and the members'
  *   longest turns of the event loop during the adds, a failover, `clean` and `obliterate`.
@@ -11,6 +12,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import { placementOf } from "../adapters/bullmq/core/records.ts";
 import { startPostgres } from "../coordination/postgres/_harness.ts";
 import { median } from "../kit/pure/median.ts";
 import { RUNTIMES } from "../tasks/runtimes.ts";
@@ -20,10 +22,11 @@ import { endProgramsAtExit, eventually, Program } from "../tests/support/program
 import { type Remote, startRemote } from "../tests/support/remote.ts";
 import type { functions } from "./bullmq/process.ts";
 import { commands } from "./commands.ts";
+import { installedProjects, releasesNamed } from "./installed.ts";
 import { alternate } from "./slices.ts";
 
 type Process = Remote<typeof functions>;
-type Start = () => Process;
+type Start = (project?: URL) => Process;
 
 const PARTS = ["speed", "postgres", "million"];
 /** The jobs of a slice in memory, by concurrency. With PostgreSQL it has a fifth. */
@@ -31,20 +34,27 @@ const SLICE_JOBS = new Map([[1, 1_000], [10, 3_000], [200, 6_000]]);
 const MILLION = 1_000_000;
 
 help(import.meta.url);
-const { values: { rounds }, positionals: [part = "speed", ...runtimes] } = parseArgs({
+const { values: { rounds, release }, positionals: [part = "speed", ...runtimes] } = parseArgs({
   args: Deno.args,
   allowPositionals: true,
-  options: { rounds: { type: "string", default: "3" } },
+  options: {
+    rounds: { type: "string", default: "3" },
+    release: { type: "string", multiple: true, default: [] },
+  },
 });
 if (!PARTS.includes(part)) {
   usage(`Cannot measure as the part must be one of ${PARTS.join(", ")}: current value is ${part}`);
 }
+if (part !== "speed" && release.length > 0) {
+  usage(`Cannot measure as 'release' needs the part speed: current value is ${part}`);
+}
+const { current, releases } = await installedProjects(releasesNamed("measure", release));
 endProgramsAtExit();
 for (const runtime of runtimes.length > 0 ? runtimes : RUNTIMES) {
   await using cleanup = new AsyncDisposableStack();
-  const command = await commands.get(runtime)!();
-  const start: Start = () =>
-    cleanup.use(startRemote(command, new URL("./bullmq/process.ts", import.meta.url)));
+  const command = (await commands.get(runtime)!()).filter((word) => word !== "--conditions=source");
+  const start: Start = (project = current) =>
+    cleanup.use(startRemote(command, new URL("bench/bullmq/process.ts", project)));
   const report = (figures: object) => console.log(JSON.stringify({ part, runtime, ...figures }));
   if (part === "million") await measureMillion(start, report);
   else await measureSpeed(start, cleanup, report);
@@ -52,13 +62,16 @@ for (const runtime of runtimes.length > 0 ? runtimes : RUNTIMES) {
 
 async function startCluster(start: Start, database: string | null) {
   const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const members = seeds.map(start);
+  const members = seeds.map(() => start());
+  const key = placementOf("");
   await Promise.all(members.map((member, i) => member.call("join", seeds[i]!, seeds, database)));
   const client = start();
   await client.call("useClient", seeds);
   await client.call("count", "jobs");
-  for (const member of members) await eventually("it settles", () => member.call("isSettled", 3));
-  const leads = await Promise.all(members.map((member) => member.call("isLeader")));
+  for (const member of members) {
+    await eventually("it settles", () => member.call("isSettled", key, 3));
+  }
+  const leads = await Promise.all(members.map((member) => member.call("isLeader", key)));
   const followers = members.filter((_, i) => !leads[i]);
   return { client, leader: members[leads.indexOf(true)]!, followers };
 }
@@ -81,7 +94,10 @@ async function measureSpeed(
     await peer.call("useRedis", port!);
   }
   const { client, followers } = await startCluster(start, database);
-  const sides = { member: followers[0]!, client, peer };
+  const sides: Record<string, Process> = { member: followers[0]!, client, peer };
+  for (const [name, project] of releases) {
+    sides[name] = (await startCluster(() => start(project), null)).followers[0]!;
+  }
   const round = (concurrency: number) =>
     alternate(sides, 2, async (side) => {
       const count = SLICE_JOBS.get(concurrency)! / (database === null ? 1 : 5);
@@ -92,15 +108,18 @@ async function measureSpeed(
   for (const concurrency of SLICE_JOBS.keys()) {
     const all: Awaited<ReturnType<typeof round>>[] = [];
     while (all.length < Number(rounds)) all.push(await round(concurrency));
-    const figuresOf = (side: keyof typeof sides) => [
-      Math.round(median(all.map((one) => one[side].rate))),
-      Number(median(all.map((one) => one[side].rate / one.peer.rate)).toFixed(2)),
+    const figuresOf = (side: string, base = "peer") => [
+      Math.round(median(all.map((one) => one[side]!.rate))),
+      Number(median(all.map((one) => one[side]!.rate / one[base]!.rate)).toFixed(2)),
     ];
     report({
       concurrency,
       member: figuresOf("member"),
       client: figuresOf("client"),
       peer: figuresOf("peer")[0],
+      ...Object.fromEntries(
+        releases.keys().map((name) => [`of ${name}`, figuresOf("member", name)[1]]),
+      ),
     });
   }
 }

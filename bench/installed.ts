@@ -13,6 +13,7 @@ import { type Release, RELEASES } from "../tests/released/releases.ts";
 
 /** The programs that run in a project, with their imports. */
 const PROGRAMS = [
+  "bench/bullmq/process.ts",
   "bench/data/load.ts",
   "bench/data/restart_member.ts",
   "bench/data/writer.ts",

@@ -1,5 +1,6 @@
 /**
- * A process of `bench:bullmq`: a member, a program that uses BullMQ, or both.
+ * A process of `bench:bullmq`: a member, a program that uses BullMQ, or both. It uses only the
+ * public interface, so it also runs on release 0.5.0.
  *
  * @module
  */
@@ -11,10 +12,9 @@ import {
   Worker,
 } from "bullmq";
 import process from "node:process";
-import { bullmqBackend } from "../../adapters/bullmq.ts";
-import { placementOf } from "../../adapters/bullmq/core/records.ts";
-import { createClient } from "../../client/mod.ts";
-import { Cluster, postgres } from "../../mod.ts";
+import { Cluster, postgres } from "@ck/cluster";
+import { bullmqBackend } from "@ck/cluster/adapters/bullmq";
+import { createClient } from "@ck/cluster/client";
 import { serveCalls } from "../../tests/support/remote.ts";
 
 const SECRET = "a secret of the benchmark";
@@ -56,10 +56,10 @@ export const functions = {
     );
     setDefaultBackendFactory(bullmqBackend(cluster));
   },
-  isSettled: (count: number): boolean =>
+  isSettled: (key: string, count: number): boolean =>
     cluster.members.length === count && cluster.health.status === "healthy" &&
-    cluster.health.ready && cluster.replicas(placementOf("")).length === count,
-  isLeader: (): boolean => cluster.leader(placementOf(""))?.name === cluster.self.name,
+    cluster.health.ready && cluster.replicas(key).length === count,
+  isLeader: (key: string): boolean => cluster.leader(key)?.name === cluster.self.name,
   async useClient(endpoints: string[]): Promise<void> {
     const client = await createClient({ endpoints, secret: SECRET, encryption: "off" });
     setDefaultBackendFactory(bullmqBackend(client));
