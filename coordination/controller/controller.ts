@@ -23,7 +23,7 @@ import type {
 import { type QueryReplicas, recoverReplicas } from "./replica_recovery.ts";
 import { readLogEnds } from "./replica_query.ts";
 import { permits } from "../core/levels.ts";
-import { timingOf } from "../core/timing.ts";
+import { intervalOf } from "../core/timing.ts";
 
 /** The consensus log that orders a controller's commands. */
 export interface CommandLog {
@@ -208,7 +208,7 @@ export class Controller {
 
   #tick(): void {
     const { clock, leaseMs } = this.#options;
-    this.#cancelTick = clock.setTimer(timingOf(leaseMs).retryMs, () => this.#tick());
+    this.#cancelTick = clock.setTimer(intervalOf(leaseMs, "retryMs"), () => this.#tick());
     if (this.#renewals.length > 0) this.#flushRenewals().catch(this.#options.fail);
     this.#reconcile().catch(this.#options.fail);
     if (this.#term !== undefined) this.#measureRoundTrips(this.#term);
@@ -366,7 +366,7 @@ export class Controller {
       // A member did not respond. The next attempt queries all of them again.
     }
     if (partitionsInRecovery(before).length > 0) {
-      await this.#pauses.pause(clock, timingOf(leaseMs).checkMs);
+      await this.#pauses.pause(clock, intervalOf(leaseMs, "checkMs"));
     } else this.#recoveredState = before;
     this.#recovering = false;
   }

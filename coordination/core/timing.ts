@@ -75,10 +75,14 @@ export type Timing = { readonly [Name in keyof typeof INTERVALS]: number };
 
 /** Derives all intervals from a lease. */
 export function timingOf(leaseMs: number): Timing {
-  const lengthOf = ({ leases = 1, perLease = 1, minMs = 0, maxMs = Infinity }: Rule) =>
-    Math.min(maxMs, Math.max(minMs, leaseMs * leases / perLease));
-  const rules = Object.entries(INTERVALS);
-  return Object.fromEntries(rules.map(([name, rule]) => [name, lengthOf(rule)])) as Timing;
+  const names = Object.keys(INTERVALS) as (keyof Timing)[];
+  return Object.fromEntries(names.map((name) => [name, intervalOf(leaseMs, name)])) as Timing;
+}
+
+/** Derives one interval, for code that runs often. */
+export function intervalOf(leaseMs: number, name: keyof Timing): number {
+  const { leases = 1, perLease = 1, minMs = 0, maxMs = Infinity }: Rule = INTERVALS[name];
+  return Math.min(maxMs, Math.max(minMs, leaseMs * leases / perLease));
 }
 
 /** The part of any lease that its holder uses, which tolerates 10 % clock drift. */

@@ -9,7 +9,7 @@ import type { ControllerRequest, ControllerResponse, TermRequest } from "../cont
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import type { Holder } from "./controller_key.ts";
 import type { Election } from "./election.ts";
-import { timingOf } from "../core/timing.ts";
+import { intervalOf } from "../core/timing.ts";
 
 /** Options of {@link ExternalControllerClient}. */
 export interface ExternalControllerClientOptions {
@@ -47,7 +47,7 @@ export class ExternalControllerClient {
     const { rpc, election: { holder, term }, clock, leaseMs } = this.#options;
     if (holder === undefined) return undefined;
     const sent: TermRequest = { type: "controller", holder: holder.id, request };
-    const timeoutMs = request.type === "command" ? leaseMs : timingOf(leaseMs).attemptMs;
+    const timeoutMs = request.type === "command" ? leaseMs : intervalOf(leaseMs, "attemptMs");
     try {
       const response = holder.id === term?.key.holder.id
         ? await within(clock, timeoutMs, this.handle(sent))

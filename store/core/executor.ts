@@ -18,7 +18,7 @@ import {
 } from "./operation.ts";
 import { NEEDS_BUDGET, type Procedure } from "./procedure.ts";
 import type { WriteOrder } from "./write_order.ts";
-import { timingOf } from "../../coordination/core/timing.ts";
+import { intervalOf } from "../../coordination/core/timing.ts";
 
 /** A longer value is not copied into the log by `read`. The writes behind that read wait for it. */
 const MAX_LOGGED_READ_LENGTH = 16 * 1024;
@@ -208,7 +208,7 @@ export class Executor<Caller> {
     if (value.text !== null) return this.#reveal(key, value, caller);
     if (isRevoked(claim, argument)) return this.#respond(caller, ABSENT, 0);
     if (claim !== undefined && claim.owner !== owner && claim.untilMs > now.wallMs) {
-      const pollMs = timingOf(this.#options.leaseMs).responseMs;
+      const pollMs = intervalOf(this.#options.leaseMs, "responseMs");
       if (now.monotonicMs - receivedMs >= pollMs) return this.#respond(caller, ABSENT, 0);
       this.queues.reserve(claimKey, undefined, pollMs, now.monotonicMs);
       return this.#enqueue(claimKey, input);

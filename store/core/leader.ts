@@ -16,7 +16,7 @@ import { done, REFUSED, type Result } from "./operation.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Replica } from "./replica.ts";
 import { Replicator, type ReplicatorEffect } from "./replicator.ts";
-import { timingOf } from "../../coordination/core/timing.ts";
+import { intervalOf } from "../../coordination/core/timing.ts";
 
 /** How often reservations are checked, and how long a commit waits for an append to announce it. */
 export const TICK_MS = 50;
@@ -107,7 +107,12 @@ export class Leader<Caller> {
     assert(replica.isComplete, "only a complete replica leads");
     replica.fence(assignment.epoch);
     this.#replica = replica;
-    this.replicator = new Replicator(replica, assignment, timingOf(leaseMs).demotionMs, this.#emit);
+    this.replicator = new Replicator(
+      replica,
+      assignment,
+      intervalOf(leaseMs, "demotionMs"),
+      this.#emit,
+    );
     const tail = this.tail = new LogTail(replica, assignment.epoch, nowMs);
     // Committing a change of this epoch commits all that earlier leaders left.
     const firstIndex = this.#firstIndex = tail.append([], nowMs).position;

@@ -1,5 +1,5 @@
 import type { MemberId, MemberRecord } from "../state.ts";
-import { timingOf } from "../timing.ts";
+import { intervalOf } from "../timing.ts";
 
 /**
  * A new session has at least this long for its first response, however short the lease. After a
@@ -82,7 +82,7 @@ export class PeerProbes {
     if (peer?.session !== session) return;
     peer.isInFlight = false;
     peer.isSuspect = !hasResponded || (peer.isSuspect && !isLarge);
-    peer.dueInMs = peer.isSuspect ? timingOf(this.#leaseMs).renewalMs : this.#leaseMs;
+    peer.dueInMs = peer.isSuspect ? intervalOf(this.#leaseMs, "renewalMs") : this.#leaseMs;
     peer.hasResponded ||= hasResponded;
     if (hasResponded) peer.waitedMs = undefined;
   }

@@ -11,7 +11,7 @@
 import { assert } from "../../../kit/pure/assert.ts";
 import type { Command } from "../commands.ts";
 import type { MemberRecord, State } from "../state.ts";
-import { timingOf } from "../timing.ts";
+import { intervalOf } from "../timing.ts";
 
 /** The bound of a failover under the leases in force. Times are monotonic. */
 export class FailoverBound {
@@ -21,9 +21,9 @@ export class FailoverBound {
   /** Call it several times per lease. `ownMs` is this member's lease. */
   update({ members }: State, ownMs: number, nowMs: number): number {
     const leases = members.map(({ session, leaseMs = ownMs }) => session ? leaseMs : ownMs);
-    for (const ms of new Set(leases)) this.#untilMs.set(ms, nowMs + timingOf(ms).failoverMs);
+    for (const ms of new Set(leases)) this.#untilMs.set(ms, nowMs + intervalOf(ms, "failoverMs"));
     for (const [ms, untilMs] of this.#untilMs) if (nowMs > untilMs) this.#untilMs.delete(ms);
-    return timingOf(Math.max(ownMs, ...this.#untilMs.keys())).failoverMs;
+    return intervalOf(Math.max(ownMs, ...this.#untilMs.keys()), "failoverMs");
   }
 }
 
@@ -62,7 +62,7 @@ export class LeaseExtensions {
     extension.isShortening ||= isUnused;
     if (!extension.isShortening && wantedMs <= recordedMs) return undefined;
     if (nowMs < extension.nextCommandMs) return undefined;
-    extension.nextCommandMs = nowMs + timingOf(configuredMs).attemptMs;
+    extension.nextCommandMs = nowMs + intervalOf(configuredMs, "attemptMs");
     const leaseMs = extension.isShortening
       ? configuredMs
       : Math.max(wantedMs, extension.proposedMs);

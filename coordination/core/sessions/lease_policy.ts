@@ -64,7 +64,8 @@ export class LeasePolicy {
   }
 
   granted(sentMs: number, extendedMs: number): void {
-    this.grantedTiming = timingOf(this.grantedMs = Math.max(this.usualMs, extendedMs));
+    const grantedMs = Math.max(this.usualMs, extendedMs);
+    if (grantedMs !== this.grantedMs) this.grantedTiming = timingOf(this.grantedMs = grantedMs);
     this.#overdueAtMs = sentMs + this.grantedTiming.overdueMs;
   }
 
