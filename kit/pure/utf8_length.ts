@@ -1,5 +1,7 @@
 /** A search skips ASCII many times faster than a loop. */
 const NOT_ASCII = /[\x80-\uffff]/;
+/** In a shorter text, such as an id, a loop ends before a search has started. */
+const MIN_SEARCHED_LENGTH = 16;
 
 /** Returns the UTF-8 size of a string. A lone surrogate counts as its replacement, U+FFFD. */
 export function utf8Length(text: string): number {
@@ -16,5 +18,8 @@ export function utf8Length(text: string): number {
 
 /** An upper bound of {@link utf8Length} that is exact for ASCII, and far cheaper for other text. */
 export function maxUtf8Length(text: string): number {
-  return NOT_ASCII.test(text) ? 3 * text.length : text.length;
+  const { length } = text;
+  if (length >= MIN_SEARCHED_LENGTH) return NOT_ASCII.test(text) ? 3 * length : length;
+  for (let i = 0; i < length; i++) if (text.charCodeAt(i) >= 0x80) return 3 * length;
+  return length;
 }

@@ -13,5 +13,6 @@ describe("the UTF-8 length of a string", () => {
 
   it("has a bound that is exact for ASCII", () => {
     assertEquals(["", "ab\x7f", "ab\x80"].map(maxUtf8Length), [0, 3, 9]);
+    assertEquals(["\x7f", "\x80"].map((end) => maxUtf8Length(end.padStart(16))), [16, 48]);
   });
 });
