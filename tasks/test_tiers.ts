@@ -75,13 +75,18 @@ export function isQuick(file: string): boolean {
 
 const SKIPPED_FOLDERS = /^(\.|(node_modules|dist)$)/;
 
-/** All TypeScript and JavaScript modules, relative to the root and sorted. */
-export function codeFiles(folder = ""): string[] {
+/** The files that match a pattern and are not generated, relative to the root and sorted. */
+export function sourceFiles(pattern: RegExp, folder = ""): string[] {
   return readdirSync(rootFolder + folder, { withFileTypes: true }).flatMap((entry) => {
     const path = folder + entry.name;
-    if (entry.isDirectory()) return SKIPPED_FOLDERS.test(entry.name) ? [] : codeFiles(`${path}/`);
-    return /\.(ts|mjs)$/.test(path) ? [path] : [];
+    if (!entry.isDirectory()) return pattern.test(path) ? [path] : [];
+    return SKIPPED_FOLDERS.test(entry.name) ? [] : sourceFiles(pattern, `${path}/`);
   }).sort();
+}
+
+/** All TypeScript and JavaScript modules. */
+export function codeFiles(): string[] {
+  return sourceFiles(/\.(ts|mjs)$/);
 }
 
 /** All test files, relative to the root and sorted. */
@@ -137,20 +142,27 @@ export function alternatesRuntimes(file: string): boolean {
 
 /** Top-level hooks and mocks would also apply to the other files of a batch. */
 const GLOBAL_SETUP = /^((before|after)(Each)?\(|mock\.|fc\.configureGlobal|globalThis|process\.)/m;
-const MAX_BATCH_FILES = { slowIo: 4, other: 20 };
+const MAX_BATCH_FILES = { slowIo: 4, slow: 16, quickIo: 24, quick: 60 };
 
-/** Groups files of the same module and tier that can share a process. Slow batches come first. */
+function classOf(file: string): keyof typeof MAX_BATCH_FILES {
+  return `${isQuick(file) ? "quick" : "slow"}${kindOf(file) === "io" ? "Io" : ""}`;
+}
+
+/**
+ * Groups files that can share a process, since each one takes seconds to load and optimize the
+ * library. Slow batches come first.
+ */
 export function batchesOf(files: readonly string[]): string[][] {
   const groups = Map.groupBy(
     files.toSorted((a, b) => Number(isQuick(a)) - Number(isQuick(b))),
-    (file) =>
-      needsQuietMachine(file) || GLOBAL_SETUP.test(readSource(file))
-        ? file
-        : [file.split("/")[0], isQuick(file), kindOf(file) === "io"].join(),
+    (file) => {
+      if (needsQuietMachine(file) || GLOBAL_SETUP.test(readSource(file))) return file;
+      const name = classOf(file);
+      return name === "slowIo" ? file.split("/")[0] : name;
+    },
   );
   return [...groups.values()].flatMap((group) => {
-    const size =
-      MAX_BATCH_FILES[!isQuick(group[0]!) && kindOf(group[0]!) === "io" ? "slowIo" : "other"];
+    const size = MAX_BATCH_FILES[classOf(group[0]!)];
     return Array.from(
       { length: Math.ceil(group.length / size) },
       (_, i) => group.slice(i * size, (i + 1) * size),
