@@ -2,14 +2,15 @@
  * `deno task ok` runs all checks. It continues after a failure, and exits non-zero if any failed.
  *
  * Pass `--tested` after `deno task test deno` has passed, to skip all tests except the doc
- * examples. `--only static|examples|tests|go` runs one group of checks.
+ * examples. `--only static|examples|tests|go` runs one group of checks. `--together` runs the doc
+ * examples in one process, and leaves their types to `static`.
  *
  * @module
  */
-import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import { skippedBlocks } from "../tests/_harness_manual.ts";
 import { goTool } from "../tests/interop/kinds.ts";
+import { docExamples, writeExamples } from "./doc_examples.ts";
 import { manifest } from "./package_copy.ts";
 import { publish } from "./publish.ts";
 import { exitCode, rootFolder } from "./runtimes.ts";
@@ -21,7 +22,14 @@ const ACTION = "run the checks";
 help(import.meta.url);
 const { values: flags } = parseOrExit(
   ACTION,
-  () => parseArgs({ options: { tested: { type: "boolean" }, only: { type: "string" } } }),
+  () =>
+    parseArgs({
+      options: {
+        tested: { type: "boolean" },
+        only: { type: "string" },
+        together: { type: "boolean" },
+      },
+    }),
 );
 const { exports, version } = await manifest();
 
@@ -31,23 +39,28 @@ function command(...args: readonly string[]): () => Promise<boolean> {
 }
 
 /**
- * Checks the types of the sources, and of the guides' programs that join with the default address.
- * Those are marked `ignore`, since as doc examples they would join any cluster on this machine.
+ * Checks the types of the sources and the doc examples, and of the guides' programs that join with
+ * the default address. Those are marked `ignore`, since they would join any cluster on this machine.
  */
 async function typesAgree(): Promise<boolean> {
-  const folder = `${rootFolder}tests/.examples`;
   const programs = skippedBlocks().filter(({ page, code }) =>
     page.startsWith("docs/guides/") && code.startsWith("import { Cluster") &&
     code.includes("Cluster.join(")
   );
-  const files = programs.map(({ page }, index) => `${folder}/${basename(page, ".md")}_${index}.ts`);
-  await Deno.mkdir(folder, { recursive: true });
-  try {
-    await Promise.all(files.map((file, index) => Deno.writeTextFile(file, programs[index]!.code)));
-    return await command("check", ...typeCheckedFiles(readCode()), ...files)();
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+  using examples = writeExamples([
+    ...docExamples(),
+    ...programs.map(({ page, code }, i) => ({
+      name: `${page} ignored ${i}`,
+      extension: "ts",
+      code,
+    })),
+  ]);
+  return await command("check", ...typeCheckedFiles(readCode()), ...examples.modules)();
+}
+
+async function examplesRunTogether(): Promise<boolean> {
+  using examples = writeExamples(docExamples());
+  return await command("test", "-A", "--no-check", examples.testFile)();
 }
 
 /** Checks the Go programs used for comparison and interoperability. Skipped without Go. */
@@ -97,7 +110,7 @@ async function manifestsAgree(): Promise<boolean> {
 }
 
 const NOT_SOURCE =
-  `**/*_test.ts,${TEST_INDEX},**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,.site,tasks/links,dist`;
+  `**/*_test.ts,${TEST_INDEX},**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,.site,.examples,tasks/links,dist`;
 
 type Step = readonly [name: string, passes: () => Promise<boolean>];
 
@@ -112,7 +125,12 @@ const groups: Readonly<Record<string, readonly Step[]>> = {
     ["publish --dry-run", () => publish({ dryRun: true })],
     ["plain commands select the right files", command("task", "plain:check", "--selection")],
   ],
-  examples: [["doc examples", command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`, ".")]],
+  examples: [[
+    "doc examples",
+    flags.together
+      ? examplesRunTogether
+      : command("test", "-A", "--doc", `--ignore=${NOT_SOURCE}`, "."),
+  ]],
   tests: flags.tested ? [] : [["tests", command("task", "test", "deno")]],
   go: [["go vet and go test, if Go is installed", goPrograms]],
 };

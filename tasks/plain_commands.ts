@@ -24,7 +24,7 @@ const TEST_PATH = /_test\.|_harness|_conformance|(^|\/)(tests|testdata|bench|exa
 const PRIVATE_KEY = /^-----BEGIN .*PRIVATE KEY/m;
 /** These ignored tests are the last that the index defines. */
 const SELECT_SLOW = ["--no-check", "--filter=/^slow: /", "--reporter=tap"];
-const GENERATED = /^(\.git|\.runtimes|\.site|node_modules|dist)$/;
+const GENERATED = /^(\.git|\.runtimes|\.site|\.examples|node_modules|dist)$/;
 
 help(import.meta.url);
 const { values: { selection } } = parseOrExit(

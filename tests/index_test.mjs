@@ -382,6 +382,7 @@ import "../store/values_test.ts";
 import "../tasks/checks/execute_test.ts";
 import "../tasks/checks/plans_test.ts";
 import "../tasks/checks/schedule_test.ts";
+import "../tasks/doc_examples_test.ts";
 import "../tasks/failures/bullmq/checks_test.ts";
 import "../tasks/network/checkers_test.ts";
 import "../tasks/network/recovery_test.ts";

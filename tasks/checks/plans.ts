@@ -91,7 +91,10 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
       task("realtime", `released upgrade ${last} --only directories`, { after: build.name }),
       task("background", "released surface", ONLINE),
     ],
-    static: staticJobs("background"),
+    static: [
+      task("realtime", "ok --only examples --together", ONLINE),
+      ...staticJobs("background"),
+    ],
     // Packing rewrites `dist/`.
     packed: [
       task("realtime", "tools:check oldest websockets", { ...ONLINE, after: "deno task build" }),
@@ -110,7 +113,11 @@ export async function releasePlan(seed: number): Promise<Plan> {
   const plan: Plan = {
     released: releasedJobs(),
     // The jobs of `install` rewrite `dist/`, so the build must not overlap them.
-    static: [...staticJobs("exclusive"), task("exclusive", "ok --only go", ONLINE)],
+    static: [
+      task("realtime", "ok --only examples", ONLINE),
+      ...staticJobs("exclusive"),
+      task("exclusive", "ok --only go", ONLINE),
+    ],
     install: ["install:check", ...Object.keys(RECIPES).map((name) => `tools:check ${name}`)]
       .map((args) => task("exclusive", args, ONLINE)),
     plain: [task("exclusive", "plain:check", ONLINE)],
@@ -158,7 +165,6 @@ export async function releasePlan(seed: number): Promise<Plan> {
 
 function staticJobs(buildLane: Lane): Job[] {
   return [
-    task("realtime", "ok --only examples", ONLINE),
     task(buildLane, "build"),
     task("background", "ok --only static", ONLINE),
   ];
