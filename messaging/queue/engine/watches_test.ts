@@ -23,6 +23,7 @@ function leader(workers) {
     });
   for (const worker of workers) watch(worker);
   return {
+    watches,
     watch,
     claim: (partition) => watches.update("q", partition, undefined),
     announce(partition, count) {
@@ -71,5 +72,42 @@ describe("Watches", () => {
     for (const partition of [0, 2]) claim(partition);
     assertEquals(await after(17), ["a1", "b1"]);
     assertEquals(await after(100), []);
+  });
+
+  it("announces a partition again only for a higher priority, a new kind or a first suspect", async () => {
+    const { watches, after } = leader("a");
+    const index = { backlog: [1] };
+    const steps = [
+      [{ priority: 1, kinds: 1 }, ["a0"]],
+      [{ priority: 1, kinds: 1 }, []],
+      [{ priority: 2, kinds: 1 }, ["a0"]],
+      [{ priority: 2, kinds: 3 }, ["a0"]],
+      [{ priority: 1, kinds: 4 }, []],
+      [{ priority: 1, kinds: 4, isSuspect: true }, ["a0"]],
+      [{ priority: 1, kinds: 4, isSuspect: true }, []],
+    ];
+    for (const [step, told] of steps) {
+      Object.assign(index, { next: () => step, ready: { kinds: step.kinds, first: step } });
+      watches.update("q", 0, index);
+      assertEquals(await after(50), told, JSON.stringify(step));
+    }
+  });
+
+  it("responds for a request's further queues", async () => {
+    const { watches, announce } = leader("");
+    announce(7, 1);
+    const ready = await watches.watch({ queue: "a", version: 0, others: [["b", 0], ["q", 0]] });
+    assertEquals(ready.others.map(([at, [[partition]]]) => [at, partition]), [[1, 7]]);
+  });
+
+  it("refuses more than 65,536 watches, until they time out after a lease", async () => {
+    const { watches, after } = leader("");
+    const isRefused = async (others) =>
+      await Promise.race([watches.watch({ queue: "q", version: 0, others }), "waits"]) === null;
+    assertEquals(await isRefused(Array(65_535).fill(["r", 0])), false);
+    await after(999);
+    assertEquals(await isRefused(), true);
+    await after(1);
+    assertEquals(await isRefused(), false);
   });
 });
