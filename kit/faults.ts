@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "./clock.ts";
-import { type InvariantError, latestFailedAssertion } from "./pure/assert.ts";
+import { latestFailedAssertion } from "./pure/assert.ts";
 
 /** The two kinds of errors. Both functions are bound, so `promise.catch(fail)` works, and neither throws. */
 export interface Faults {
@@ -31,9 +31,7 @@ export function runStep(step: () => void, onError: (error: unknown) => void): vo
 }
 
 /** The latest failed assertion, if it is not `before` and its component is still unknown. */
-export function unclaimedAssertionSince(
-  before: InvariantError | undefined,
-): InvariantError | undefined {
+export function unclaimedAssertionSince(before: Error | undefined): Error | undefined {
   const latest = latestFailedAssertion();
   return latest === before || latest!.isClaimed ? undefined : latest;
 }

@@ -12,7 +12,7 @@ import { planChunks } from "./chunks.mjs";
 import { declarations } from "./declarations.mjs";
 import { reached, root } from "./imports.mjs";
 import { bundledPackages, licences } from "./licences.mjs";
-import { bin, bundled, exports, externals } from "./manifest.mjs";
+import { bin, bundled, exports, isExternal } from "./manifest.mjs";
 import { llmsText, manualFiles } from "./manual.mjs";
 import { reduceImports } from "./reduce_imports.mjs";
 
@@ -48,7 +48,7 @@ function bundler(format) {
       },
     }],
     ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
-    external: (id) => externals.some((name) => id === name || id.startsWith(`${name}/`)),
+    external: isExternal,
   });
 }
 

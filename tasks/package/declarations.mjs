@@ -8,6 +8,7 @@
 import { readFile } from "node:fs/promises";
 import { isolatedDeclarationSync } from "rolldown/experimental";
 import { reached, requests, root } from "./imports.mjs";
+import { isExternal } from "./manifest.mjs";
 
 /** The `lib` that declares each recent built-in, referenced regardless of the user's settings. */
 const LIBS = { "Symbol.asyncDispose": "esnext.disposable", PromiseWithResolvers: "es2024.promise" };
@@ -37,7 +38,12 @@ function declared(path) {
 function finished(path, code) {
   let text = code;
   for (const { start, end, name } of requests(declared(path), code).reverse()) {
-    if (!name.startsWith(".")) continue;
+    if (name.startsWith("node:") || isExternal(name)) continue;
+    if (!name.startsWith(".")) {
+      throw new Error(
+        `Cannot build as the types of ${path} need ${name}, which users lack: keep it out of exported signatures`,
+      );
+    }
     text = `${text.slice(0, start)}"${name.replace(/\.ts$/, ".js")}"${text.slice(end)}`;
   }
   text = text.replaceAll(

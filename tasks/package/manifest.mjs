@@ -1,3 +1,4 @@
+// deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
 /**
  * The parts of `package.json` that the build uses.
  *
@@ -19,3 +20,13 @@ export const { bin = {}, exports } = manifest;
 /** The packages that the build imports instead of bundling them. */
 export const externals = Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })
   .filter((name) => !bundled.includes(name));
+
+/**
+ * Whether a specifier names one of {@link externals}, or a path in it.
+ *
+ * @param {string} specifier
+ * @returns {boolean}
+ */
+export function isExternal(specifier) {
+  return externals.some((name) => specifier === name || specifier.startsWith(`${name}/`));
+}
