@@ -1,6 +1,6 @@
 /**
- * The examples that `deno test --doc` finds, as modules. That command loads the library anew for each
- * of them, and checks its types again, which takes several times as long as the examples themselves.
+ * The examples that `deno test --doc` finds, as modules. That command loads the library again for each
+ * of them, and repeats the type check, which takes several times as long as the examples themselves.
  *
  * @module
  */
