@@ -2,7 +2,7 @@ import type { Buffer } from "node:buffer";
 
 const encoder = new TextEncoder();
 /** Up to this length a loop copies ASCII faster than a call into Deno's runtime. */
-const MAX_LOOP_LENGTH = 160;
+const MAX_LOOP_LENGTH = 48;
 
 /** Writes a string that is known to fit, and returns its bytes. On Deno `Buffer.write` takes twice as long. */
 export const writeUtf8: (target: Buffer, offset: number, text: string) => number =

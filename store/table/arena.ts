@@ -111,12 +111,15 @@ export class Arena {
   #compactIfSparse(number: number): void {
     const { memory, end, liveBytes } = this.#segments[number]!;
     if (liveBytes > end * MIN_LIVE_SHARE) return;
+    const { buffer, byteOffset } = memory;
     for (let at = 0, size = 0; at < end; at += size) {
       const owner = readU32(memory, at);
       size = readU32(memory, at + 4);
       if (owner === FREED) continue;
       const address = this.#place(owner, size);
-      memory.copy(this.memoryOf(address), offsetOf(address), at + HEADER_BYTES, at + size);
+      // On Deno, `Buffer.copy` takes about three times as long.
+      const record = new Uint8Array(buffer, byteOffset + at + HEADER_BYTES, size - HEADER_BYTES);
+      this.memoryOf(address).set(record, offsetOf(address));
       this.#moved(owner, address);
     }
     this.#segments[number] = this.#memories[number] = undefined;
