@@ -18,6 +18,7 @@ import { note, print, printable, printJson, releaseInput, table } from "../termi
 import { Members, NAMES, type Running, type UserProgram } from "./up_processes.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const KILL = process.platform === "win32" ? "taskkill /F /PID" : "kill -9";
 const START_TIMEOUT_MS = 120_000;
 /** Where the search for free values of `PORT` begins and ends. */
 const APP_PORTS = [3000, 3100] as const;
@@ -126,7 +127,7 @@ function announce(members: readonly Running[], secretAt: string, isJson: boolean
     printable(
       `The secret is in ${secretAt}. In another terminal, in this folder, try the commands`,
     ),
-    `status, top and "where user:42", or watch the page after: kill -9 ${members.at(-1)!.pid}`,
+    `status, top and "where user:42", or watch the page after: ${KILL} ${members.at(-1)!.pid}`,
     "Ctrl-C ends all members.",
   ]);
 }
