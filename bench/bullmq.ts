@@ -21,7 +21,7 @@ import { freePorts } from "../tests/_free_ports.ts";
 import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
 import { type Remote, startRemote } from "../tests/support/remote.ts";
 import type { functions } from "./bullmq/process.ts";
-import { commands } from "./commands.ts";
+import { commands, forInstalled } from "./commands.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
 import { alternate } from "./slices.ts";
 
@@ -52,7 +52,7 @@ const { current, releases } = await installedProjects(releasesNamed("measure", r
 endProgramsAtExit();
 for (const runtime of runtimes.length > 0 ? runtimes : RUNTIMES) {
   await using cleanup = new AsyncDisposableStack();
-  const command = (await commands.get(runtime)!()).filter((word) => word !== "--conditions=source");
+  const command = forInstalled(await commands.get(runtime)!());
   const start: Start = (project = current) =>
     cleanup.use(startRemote(command, new URL("bench/bullmq/process.ts", project)));
   const report = (figures: object) => console.log(JSON.stringify({ part, runtime, ...figures }));

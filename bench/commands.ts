@@ -8,3 +8,8 @@ export const commands: ReadonlyMap<string, () => Promise<readonly string[]> | re
     ["bun", async () => [await runtime("bun")]],
     ["deno", thisRuntime],
   ]);
+
+/** The same command for a file that imports the built package. */
+export function forInstalled(command: readonly string[]): readonly string[] {
+  return command.filter((word) => word !== "--conditions=source");
+}

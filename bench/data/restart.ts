@@ -3,6 +3,7 @@ import { median } from "../../kit/pure/median.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { eventually } from "../../tests/support/program.ts";
 import { startRemote } from "../../tests/support/remote.ts";
+import { forInstalled } from "../commands.ts";
 import type { Bench, Rows } from "./harness.ts";
 import type { functions } from "./restart_member.ts";
 
@@ -27,7 +28,7 @@ async function timeRestarts({ command }: Bench, project: URL): Promise<Rows[stri
   await using cleanup = new AsyncDisposableStack();
   const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const program = new URL("bench/data/restart_member.ts", project);
-  const installed = command.filter((word) => word !== "--conditions=source");
+  const installed = forInstalled(command);
   const start = () => cleanup.use(startRemote<typeof functions>(installed, program));
   const join = async (member: ReturnType<typeof start>, index: number) => {
     await member.call("join", seeds[index]!, seeds);

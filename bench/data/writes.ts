@@ -1,5 +1,6 @@
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
+import { forInstalled } from "../commands.ts";
 import { type Bench, ratesByCallers, type Rows } from "./harness.ts";
 import type { Done } from "./load.ts";
 import type { functions as model } from "./model.ts";
@@ -50,7 +51,7 @@ async function startMembers(
   if (dir !== undefined) cleanup.defer(() => Deno.remove(dir, { recursive: true }));
   const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const program = new URL("bench/data/writer.ts", project);
-  const installed = command.filter((word) => word !== "--conditions=source");
+  const installed = forInstalled(command);
   const all = seeds.map(() => cleanup.use(startRemote<typeof writer>(installed, program)));
   await Promise.all(
     all.map((one, i) => one.call("join", seeds[i]!, seeds, partitions, dir && `${dir}/${i}`)),
