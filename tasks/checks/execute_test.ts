@@ -70,4 +70,21 @@ describe("Journal", needs("read", "write", "env"), () => {
     assert(journal.hasPassedAll({ a: [{ name: "fixed" }] }));
     assert(!journal.hasPassedAll({ a: [{ name: "fixed" }], b: [{ name: "new" }] }));
   });
+
+  it("adopts only complete passes, and keeps its own failures", () => {
+    using dir = temporaryDirectory();
+    const [own, other] = ["own", "other"].map((name) => new Journal(`${dir.path}/${name}`));
+    const results = [
+      { name: "complete" },
+      { name: "failed", failed: 1 },
+      { name: "skipped", skipped: 1 },
+      { name: "noticed", notices: ["SKIPPED the upgrade"] },
+      { name: "flaky" },
+    ];
+    for (const result of results) other.append({ failed: 0, skipped: 0, notices: [], ...result });
+    own.append({ name: "flaky", failed: 1 });
+    own.adopt(other);
+    const reopened = new Journal(own.folder);
+    assertEquals(results.filter(({ name }) => reopened.hasPassed(name)), [{ name: "complete" }]);
+  });
 });

@@ -47,6 +47,14 @@ export class Journal {
     appendFileSync(this.#file, `\n${JSON.stringify(result)}`);
   }
 
+  /** Takes another journal's passes of jobs that have not run here. A job that skipped anything must still run. */
+  adopt(other: Journal): void {
+    for (const result of other.#results.values()) {
+      const { name, failed, skipped, notices } = result;
+      if (!this.#results.has(name) && failed + skipped + notices.length === 0) this.append(result);
+    }
+  }
+
   logFileOf(name: string): string {
     const words = name.replace(/^deno task /, "").replace(/\W+/g, "-").slice(0, 100);
     return `${this.folder}/${words}-${

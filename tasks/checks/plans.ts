@@ -57,6 +57,12 @@ function tests(runtime: RuntimeName, all: readonly string[], { each }: { each: b
   });
 }
 
+/** Every file, in the batches that CI has, so that its results count. */
+function allTests(runtime: RuntimeName): Job[] {
+  const groups = Map.groupBy(testFiles(), (file) => runtime === "deno" || canDifferByRuntime(file));
+  return [...groups.values()].flatMap((files) => tests(runtime, files, { each: false }));
+}
+
 /** The same tests with `thread: true`, in virtual time. */
 function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
   return batchesOf(files.filter(isAcceptance)).map((batch) => {
@@ -149,9 +155,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
       ...Object.keys(NAMED),
       ...Array.from({ length: RELEASE_NETWORK_SEEDS }, (_, i) => `--random 1 --seed ${seed + i}`),
     ].map((args) => task("exclusive", `network ${args}`, ONLINE)),
-    ...Object.fromEntries(
-      RUNTIMES.map((name) => [name, tests(name, testFiles(), { each: false })]),
-    ),
+    ...Object.fromEntries(RUNTIMES.map((name) => [name, allTests(name)])),
     threaded: RUNTIMES.flatMap((name) => threaded(name, testFiles())),
     ...await simulationParts(seed),
   };

@@ -1,6 +1,7 @@
 /**
  * `deno task release:check [PART]…` runs everything that must pass before a release. It leaves out
  * the jobs that have passed for this version number, so it resumes after an interruption or a fix.
+ * It also leaves out those that `deno task ci` has passed in full on the same sources.
  * Repeat what a fix can affect with `--again`. The parts are `released`, `static`, `install`,
  * `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`, `threaded`, `security`,
  * `kubernetes`, `windows`, `docs`, `simulation` and `planted`.
@@ -41,5 +42,6 @@ if (import.meta.main) {
   help(import.meta.url);
   Deno.env.set("CI", "true"); // tests then fail, and are not skipped, if a program is missing
   const journal = Journal.of(NAME, RELEASE);
+  journal.adopt(Journal.of("ci", sourceDigest()));
   Deno.exit(await runPlan(NAME, await plan(), { journal, resumes: true }));
 }

@@ -100,7 +100,6 @@ async function runJobs(jobs: readonly Job[], slots: number, journal: Journal): P
   if (!isIsolated) {
     console.log("Network namespaces are unavailable, so jobs that do I/O run one at a time.");
   }
-  const sources = revision();
   const interruption = new AbortController();
   const { signal } = interruption;
   setMaxListeners(0, signal);
@@ -108,6 +107,7 @@ async function runJobs(jobs: readonly Job[], slots: number, journal: Journal): P
   await runAll(jobs, isIsolated ? slots : 1, async (job) => {
     if (signal.aborted) return;
     const logFile = journal.logFileOf(job.name);
+    const sources = revision();
     const result = await execute(job, { machine, logFile, signal });
     if (signal.aborted) return console.log(`interrupted: ${job.name}`);
     journal.append({ ...result, revision: sources });
