@@ -4,10 +4,11 @@
  * @module
  */
 import { execFile, spawnSync } from "node:child_process";
-import { existsSync, readFileSync, rmSync } from "node:fs";
-import { chown, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
+import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
+import { chown, mkdir, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Pool, PoolConfig } from "pg";
 import { needs } from "../../tests/_needs.ts";
@@ -18,6 +19,8 @@ import type { PostgresPool } from "./pool.ts";
 const PGBOUNCER = "/usr/sbin/pgbouncer";
 /** Neither program runs as root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };
+const INITDB_FLAGS = ["-Ddata", "-Uapp", "-Amd5", "--pwfile=password", "-N", "-EUTF8"];
+const TEMPLATES = fileURLToPath(new URL("../../.runtimes/postgres/", import.meta.url));
 
 type TlsFiles = readonly [certificate: string, key: string];
 
@@ -116,7 +119,7 @@ export class TestPostgres {
         "pool_mode = transaction\ndefault_pool_size = 2\nserver_login_retry = 1\n",
       ].join("\n"),
     );
-    await this.#run("initdb", "-Ddata", "-Uapp", "-Amd5", "--pwfile=password", "-N", "-EUTF8");
+    await this.#createFiles();
     for (const [index, source] of tls?.entries() ?? []) {
       const file = `${directory}/data/server.${index === 0 ? "crt" : "key"}`;
       await writeFile(file, readFileSync(source), { mode: 0o600 });
@@ -204,6 +207,22 @@ export class TestPostgres {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Keeps a copy of what `initdb` wrote, since that takes longer than many tests. */
+  async #createFiles(): Promise<void> {
+    const copy = (from: string, to: string) => promisify(execFile)("cp", ["-aT", from, to]);
+    const data = `${this.#directory}/data`;
+    const key = [statSync(program("initdb")).mtimeMs, process.getuid?.(), ...INITDB_FLAGS].join(
+      "_",
+    );
+    const template = TEMPLATES + key;
+    if (existsSync(template)) return void await copy(template, data);
+    await this.#run("initdb", ...INITDB_FLAGS);
+    await mkdir(TEMPLATES, { recursive: true });
+    const draft = await mkdtemp(TEMPLATES);
+    await copy(data, draft);
+    await rename(draft, template).catch(() => rm(draft, { recursive: true })); // another was first
   }
 
   async #run(name: string, ...args: readonly string[]): Promise<string> {
