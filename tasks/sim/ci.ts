@@ -1,7 +1,8 @@
 /**
  * `deno task sim:ci [--seed S] [--full]` simulates each protocol and each whole-cluster scenario
  * with its past failures, new seeds and a rotating sample of planted bugs. The seeds and the sample
- * derive from S, which by default derives from the commit.
+ * derive from S, which by default derives from the commit. The protocols' past failures are also
+ * tests, so only `--full` repeats them.
  *
  * `--full` runs 300 to 500 seeds of each protocol, which must reach every required situation, all
  * of the protocols' planted bugs, and a churn test. It plants no bugs in whole clusters.
@@ -58,10 +59,8 @@ function freshSeeds({ name }: AnyProtocol, base: number, more = 0): readonly Job
 
 function jobsOf(protocol: AnyProtocol, base: number): readonly Job[] {
   const { name } = protocol;
-  const jobs: Job[] = [
-    { kind: "regression", protocol: name, announced: false },
-    ...freshSeeds(protocol, base),
-  ];
+  const jobs: Job[] = [...freshSeeds(protocol, base)];
+  if (full) jobs.unshift({ kind: "regression", protocol: name, announced: false });
   const bugs = plantedBugs.get(name) ?? [];
   for (const bug of full ? bugs : rotatingSample(bugs, SAMPLE.bugs, base)) {
     const from = recorded[name]?.[bug.name] ?? 1;
