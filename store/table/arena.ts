@@ -58,7 +58,16 @@ export class Arena {
   allocate(owner: number, bytes: number): Address {
     const size = HEADER_BYTES + bytes;
     this.#liveBytes += size;
-    return this.#place(owner, size);
+    const number = size > MAX_SHARED_BYTES
+      ? this.#addSegment(spares.take(size))
+      : this.#headWithRoom(size);
+    const segment = this.#segments[number]!;
+    const start = segment.end;
+    writeU32(segment.memory, start, owner);
+    writeU32(segment.memory, start + 4, size);
+    segment.end += size;
+    segment.liveBytes += size;
+    return number * MAX_SEGMENT_BYTES + start + HEADER_BYTES;
   }
 
   setOwner(address: Address, owner: number): void {
@@ -75,25 +84,11 @@ export class Arena {
     if (number !== this.#head) this.#compactIfSparse(number);
   }
 
-  #place(owner: number, size: number): Address {
-    const number = size > MAX_SHARED_BYTES
-      ? this.#addSegment(spares.take(size))
-      : this.#headWithRoom(size);
-    const segment = this.#segments[number]!;
-    const start = segment.end;
-    writeU32(segment.memory, start, owner);
-    writeU32(segment.memory, start + 4, size);
-    segment.end += size;
-    segment.liveBytes += size;
-    return number * MAX_SEGMENT_BYTES + start + HEADER_BYTES;
-  }
-
   #headWithRoom(size: number): number {
     for (;;) {
       const previous = this.#head;
       const head = previous < 0 ? undefined : this.#segments[previous];
-      // Strictly less: the address of an empty record must lie inside its segment.
-      if (head !== undefined && head.end + size < head.memory.length) return previous;
+      if (head !== undefined && fits(head, size)) return previous;
       const wanted = Math.max(MIN_SEGMENT_BYTES, 2 * size + 1, Math.ceil(this.#liveBytes / 2));
       const bytes = Math.min(wanted, MAX_SEGMENT_BYTES);
       this.#head = this.#addSegment(spares.take(bytes, bytes));
@@ -111,19 +106,38 @@ export class Arena {
   #compactIfSparse(number: number): void {
     const { memory, end, liveBytes } = this.#segments[number]!;
     if (liveBytes > end * MIN_LIVE_SHARE) return;
-    const { buffer, byteOffset } = memory;
-    for (let at = 0, size = 0; at < end; at += size) {
-      const owner = readU32(memory, at);
-      size = readU32(memory, at + 4);
-      if (owner === FREED) continue;
-      const address = this.#place(owner, size);
-      // On Deno, `Buffer.copy` takes about three times as long.
-      const record = new Uint8Array(buffer, byteOffset + at + HEADER_BYTES, size - HEADER_BYTES);
-      this.memoryOf(address).set(record, offsetOf(address));
-      this.#moved(owner, address);
+    for (let at = 0; at < end;) {
+      at += readU32(memory, at) === FREED
+        ? readU32(memory, at + 4)
+        : this.#moveRun(memory, at, end);
     }
     this.#segments[number] = this.#memories[number] = undefined;
     this.#freeNumbers.push(number);
     spares.give(memory);
   }
+
+  /** Moves as many adjacent live records as the head takes, in one copy. @returns Their bytes. */
+  #moveRun(from: Buffer, start: number, end: number): number {
+    const number = this.#headWithRoom(readU32(from, start + 4));
+    const head = this.#segments[number]!;
+    let bytes = 0;
+    while (start + bytes < end && readU32(from, start + bytes) !== FREED) {
+      const size = readU32(from, start + bytes + 4);
+      if (!fits(head, bytes + size)) break;
+      bytes += size;
+    }
+    from.copy(head.memory, head.end, start, start + bytes);
+    const first = number * MAX_SEGMENT_BYTES + head.end + HEADER_BYTES;
+    head.end += bytes;
+    head.liveBytes += bytes;
+    for (let at = 0; at < bytes; at += readU32(from, start + at + 4)) {
+      this.#moved(readU32(from, start + at), first + at);
+    }
+    return bytes;
+  }
+}
+
+/** The last byte stays free, since the address of an empty record must lie inside its segment. */
+function fits({ memory, end }: Segment, size: number): boolean {
+  return end + size < memory.length;
 }
