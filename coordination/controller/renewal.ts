@@ -70,8 +70,10 @@ export class SessionRenewal {
     options.turns.turnListeners.add((blockedMs) => {
       if (!this.policy.turn(blockedMs, clock.now())) return;
       const expiredAgoMs = clock.now() - this.lease.untilMs;
-      if (expiredAgoMs < 0 || expiredAgoMs > blockedMs) return;
-      logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
+      if (expiredAgoMs >= 0 && expiredAgoMs <= blockedMs) {
+        logger.warn(BLOCKED, { blockedMs: Math.round(blockedMs) });
+      }
+      if (this.policy.renewsAfterSlowTurn(clock.now())) this.renew();
     });
   }
 

@@ -6,19 +6,19 @@ import { Log, profile } from "../core/_harness.ts";
 import { SessionRenewal } from "./renewal.ts";
 import { timingOf } from "../core/timing.ts";
 
-/** The renewals of one lease, in a session that is open and has had no slow turn. */
-async function renewals({ hasSlowHops, leaseMs = 1_000 }) {
+/** The renewals of one lease, in a session that is open. Every fourth step ends a turn of `blockedMs`. */
+async function renewals({ hasSlowHops, leaseMs = 1_000, blockedMs = 0 }) {
   const clock = new VirtualClock();
   const log = new Log().bootstrap();
   const number = log.join("a~1", {}, "process");
-  const sent = [];
+  const sent = [], turnListeners = new Set();
   const session = new SessionRenewal({
     clock,
     wallMs: () => clock.now(),
     random: () => 0,
     leaseMs,
     hasSlowHops,
-    turns: { turnListeners: new Set() },
+    turns: { turnListeners },
     profile: () => profile("a:1"),
     sessionChanged() {},
     timing: timingOf(leaseMs),
@@ -31,6 +31,7 @@ async function renewals({ hasSlowHops, leaseMs = 1_000 }) {
   for (let step = 0; step < 40; step++) {
     if (step === 20) sent.length = 0;
     await clock.advance(leaseMs / 20);
+    if (step % 4 === 0) turnListeners.forEach((listener) => listener(blockedMs));
   }
   const heldMs = session.lease.untilMs - session.lastContactMs;
   session.abandon();
@@ -40,6 +41,10 @@ async function renewals({ hasSlowHops, leaseMs = 1_000 }) {
 describe("a session's renewals", () => {
   it("are four in a lease, and carry the term", async () => {
     assertEquals((await renewals({})).terms, Array(4).fill(5));
+  });
+
+  it("follow each slow turn", async () => {
+    assertEquals((await renewals({ blockedMs: 200 })).terms.length, 5);
   });
 
   it("ask for a longer lease with slow hops, and hold it for less than they ask", async () => {

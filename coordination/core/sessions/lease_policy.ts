@@ -18,6 +18,7 @@ export class LeasePolicy {
   readonly #timing: Timing;
   #overdueAtMs: number | undefined;
   #slowUntilMs = -Infinity;
+  #requestedMs = -Infinity;
   /** The latest series of slow turns. */
   #series = { totalMs: 0, endMs: -Infinity };
 
@@ -44,6 +45,7 @@ export class LeasePolicy {
 
   /** The fields of a renewal. A suspend can end the lease in any state. */
   request(holdsLease: boolean, nowMs: number): { urgent?: true; extendedLeaseMs?: number } {
+    this.#requestedMs = nowMs;
     const state = this.stateAt(nowMs);
     if (state === "slow") return { urgent: true, extendedLeaseMs: this.#extendedMs };
     return state === "steady" && holdsLease ? {} : { urgent: true };
@@ -57,6 +59,12 @@ export class LeasePolicy {
     this.#series = { totalMs: blockedMs + (continues ? this.#series.totalMs : 0), endMs: nowMs };
     if (continues && this.#series.totalMs >= hiccupMs) this.overloaded(nowMs);
     return true;
+  }
+
+  /** The usual lease is too short for a late timer and a response that takes several slow turns. */
+  renewsAfterSlowTurn(nowMs: number): boolean {
+    return this.#overdueAtMs !== undefined && this.grantedMs === this.usualMs &&
+      nowMs - this.#requestedMs >= this.#timing.retryMs;
   }
 
   overloaded(nowMs: number): void {

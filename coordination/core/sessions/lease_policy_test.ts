@@ -46,3 +46,15 @@ describe("LeasePolicy", () => {
     assertEquals([policy.turn(99, 100), policy.turn(100, 200)], [false, true]);
   });
 });
+
+describe("a slow turn", () => {
+  it("causes a renewal only under the usual lease, and not just after another", () => {
+    const policy = new LeasePolicy(1_000);
+    policy.request(false, 0);
+    assertEquals(policy.renewsAfterSlowTurn(50), false);
+    policy.granted(0, 0);
+    assertEquals([49, 50].map((nowMs) => policy.renewsAfterSlowTurn(nowMs)), [false, true]);
+    policy.granted(0, 3_000);
+    assertEquals(policy.renewsAfterSlowTurn(50), false);
+  });
+});
