@@ -26,6 +26,20 @@ describe("StateWatchdog", () => {
     assertEquals(staleAtMs((ms) => Math.floor(ms / 3_000)), undefined);
   });
 
+  it("counts unanswered renewals for up to 2 s, unless the member is new or was current since", () => {
+    // The member has version 99, and learns of version 100 at 10 s.
+    const delayMs = (isAnsweredAt) => {
+      const watchdog = new StateWatchdog(2_000, 0);
+      for (let ms = 0; ms < 60_000; ms += 500) {
+        if (ms >= 10_000) watchdog.observe(100);
+        else if (isAnsweredAt(ms)) watchdog.observe(99);
+        if (watchdog.check(99, ms)) return ms - 10_000;
+      }
+    };
+    assertEquals([delayMs((ms) => ms < 9_000), delayMs((ms) => ms === 0)], [3_000, 2_000]);
+    assertEquals([delayMs(() => false), delayMs((ms) => ms % 9_500 === 0)], [4_000, 4_000]);
+  });
+
   it("counts little of a pause, and forgets a version that a restore has undone", () => {
     const watchdog = new StateWatchdog(2_000, 0);
     watchdog.observe(100);
