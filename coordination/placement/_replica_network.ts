@@ -151,7 +151,9 @@ export class ReplicaNetwork implements Network {
     for (const [partition, { leader }] of this.#existing.entries()) {
       if (leader >= 0) stay(partition, leader);
     }
-    for (const [partition, { all, leader }] of this.#existing.entries()) {
+    // Adjacent partitions often share a leader, which would send most of the replicas that move.
+    for (const partition of scattered(this.#existing.length)) {
+      const { all, leader } = this.#existing[partition]!;
       for (const host of all) if (host !== leader) stay(partition, host);
     }
     const bound = [...split.min.entries()].filter(([, min]) => min > 0);
@@ -254,4 +256,10 @@ export class ReplicaNetwork implements Network {
     const drawn = Math.imul(nameHashes[member]! ^ Math.imul(next, 0x9e37_79b1), 0x85eb_ca6b) >>> 0;
     return next / shares[member]! + drawn / 2 ** 52;
   }
+}
+
+/** The numbers below `count`, ordered by Fibonacci hashing. */
+function scattered(count: number): number[] {
+  const hash = (i: number): number => Math.imul(i, 0x9e37_79b1) >>> 0;
+  return Array.from({ length: count }, (_, i) => i).sort((a, b) => hash(a) - hash(b));
 }

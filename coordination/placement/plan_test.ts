@@ -44,6 +44,20 @@ describe("plan()", () => {
     }
   });
 
+  it("spreads a newcomer's transfers over the leaders, however the cluster has grown", () => {
+    for (const counts of [[3, 4], [1, 3, 4], [1, 2, 3, 4]]) {
+      let result;
+      for (const count of counts) {
+        const current = result && carriedOut(result);
+        result = plan({ members: named(count), partitions: 64, replicas: 3, current });
+      }
+      const sent = named(3).map(({ name }) =>
+        result.moves.filter(({ sources }) => sources[0] === name).length
+      );
+      assertLessOrEqual(spread(sent), 4, `${counts}: ${sent}`);
+    }
+  });
+
   it("weights set shares, up to one replica of every partition", () => {
     const members = [{ name: "a", weight: 1_000 }, { name: "b", weight: 2 }, { name: "c" }];
     const { holds, leads } = loads(plan({ members, partitions: 60, replicas: 2 }), members);
