@@ -9,6 +9,8 @@ const BACKOFF = 0.8;
 const MAX_CHUNK_STRETCH = 4;
 /** Chunks leave slightly faster than one window for each round trip, so that they can fill it. */
 const PACING_GAIN = 1.25;
+/** Pacing makes up for a timer that is this late. On a busy host, the delays would otherwise set the rate. */
+const MAX_CATCH_UP_MS = 10;
 
 /** A chunk in flight. */
 export interface SentChunk {
@@ -29,6 +31,7 @@ export class ChunkWindow {
   /** The shortest round trip of a request that waits for the peer's disk. */
   requestMs: number = Infinity;
   #limitBytes = INITIAL_BYTES;
+  #dueMs = -Infinity;
   #chunkWaitMs = 0;
   #pingSentMs = Infinity;
   /** The shortest round trip of a chunk that has overtaken the ping in flight. */
@@ -42,9 +45,10 @@ export class ChunkWindow {
     return this.inFlightBytes < this.#limitBytes;
   }
 
-  /** The pause after a chunk that spreads the window over a round trip. */
-  pacingMs(bytes: number): number {
-    return (this.pingMs ?? 0) * Math.min(1, bytes / this.#limitBytes) / PACING_GAIN;
+  /** Spreads the window over a round trip. @returns When the chunk after this one is due. */
+  pace(bytes: number, sentMs: number): number {
+    const intervalMs = (this.pingMs ?? 0) * Math.min(1, bytes / this.#limitBytes) / PACING_GAIN;
+    return this.#dueMs = Math.max(this.#dueMs, sentMs - MAX_CATCH_UP_MS) + intervalMs;
   }
 
   responded(roundTripMs: number): void {

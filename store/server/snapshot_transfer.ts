@@ -22,6 +22,8 @@ const SMALL_CHUNK_BYTES = 48 * 1024;
 /** The pause after a throttled chunk, as a multiple of the time that it took. */
 const PAUSE_FACTOR = 2;
 const MAX_PAUSE_MS = 20;
+/** Beside such a round trip, a write hardly notices the encoding of a chunk, so pacing alone throttles. */
+const LONG_ROUND_TRIP_MS = 40;
 /** An estimate of the encoding of a chunk, entry or deduplication record, without its strings. */
 const OVERHEAD_BYTES = 16;
 
@@ -87,7 +89,13 @@ export async function transferSnapshot(
     const isThrottled = shouldThrottle();
     link.ping(isThrottled);
     const { bytes, sentMs } = sendNext();
-    if (isThrottled) await pause(clock, Math.max(window.pacingMs(bytes), throttleMs(sentMs)));
+    if (!isThrottled) return;
+    const pacingMs = window.pace(bytes, sentMs) - clock.now();
+    const pauseMs = Math.max(
+      pacingMs,
+      window.pingMs! < LONG_ROUND_TRIP_MS ? throttleMs(sentMs) : 0,
+    );
+    if (pauseMs > 0) await pause(clock, pauseMs);
   };
 
   while (!isLast && errors.length === 0) {

@@ -24,6 +24,7 @@ async function transfer({
   hasPing = true,
   pingWaitsMs = [0],
   failingIndex = -1,
+  timerDelayMs = 0,
 }) {
   const clock = new VirtualClock(0);
   const replica = newReplica();
@@ -70,7 +71,10 @@ async function transfer({
       to,
       (link) =>
         transferSnapshot(replica, start, {
-          clock,
+          clock: {
+            now: () => clock.now(),
+            setTimer: (ms, callback) => clock.setTimer(ms + timerDelayMs, callback),
+          },
           link,
           send,
           writeDelay,
@@ -133,6 +137,11 @@ describe("a snapshot transfer", () => {
       "fills a distant link although most pings wait for their own connection",
       { pingWaitsMs: [0, 50, 30, 70] },
       (seen) => seen.used > 0.6 && seen.maxQueueMs < 80,
+    ],
+    [
+      "fills a distant link although its timers are late",
+      { timerDelayMs: 8 },
+      (seen) => seen.used > 0.7 && seen.maxQueueMs < 80,
     ],
     [
       "fills a distant link while nothing writes",

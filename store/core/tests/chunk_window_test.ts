@@ -54,6 +54,12 @@ describe("ChunkWindow", () => {
   it("paces a chunk by its share of the window, for less than a round trip", () => {
     const window = new ChunkWindow();
     window.pinged(100, 2);
-    assertEquals([window.pacingMs(48 * KIB), window.pacingMs(960 * KIB)], [40, 80]);
+    assertEquals([window.pace(48 * KIB, 10), window.pace(960 * KIB, 40)], [40, 120]);
+  });
+
+  it("makes up for a late chunk, by at most 10 ms", () => {
+    const window = new ChunkWindow();
+    window.pinged(100, 2);
+    assertEquals([10, 47, 500].map((sentMs) => window.pace(48 * KIB, sentMs)), [40, 80, 530]);
   });
 });
