@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
+import { Arena, offsetOf } from "./arena.ts";
 import { Buckets } from "./buckets.ts";
 import { keyHash } from "./hash.ts";
 import { END_CURSOR, Table } from "./table.ts";
@@ -111,5 +112,15 @@ describe("a table", () => {
       cursor = page.cursor;
     }
     assertEquals(seen.filter((key) => key.length < 4).sort(), keys.sort());
+  });
+});
+
+describe("an arena", () => {
+  it("keeps the address of an empty record inside its segment", () => {
+    const arena = new Arena(() => {});
+    for (let owner = 0; owner < 40_000; owner++) {
+      const address = arena.allocate(owner, 0);
+      assertEquals(arena.memoryOf(address).readUInt32LE(offsetOf(address) - 8), owner);
+    }
   });
 });
