@@ -18,7 +18,7 @@ import { note, print, printable, printJson, releaseInput, table } from "../termi
 import { Members, NAMES, type Running, type UserProgram } from "./up_processes.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-const KILL = process.platform === "win32" ? "taskkill /F /PID" : "kill -9";
+const KILL = process.platform === "win32" ? "taskkill -f -pid" : "kill -9";
 const START_TIMEOUT_MS = 120_000;
 /** Where the search for free values of `PORT` begins and ends. */
 const APP_PORTS = [3000, 3100] as const;
