@@ -150,8 +150,9 @@ async function report(protocol: AnyProtocol): Promise<void> {
   const searches = of("bugSearch");
   const caught = searches.filter((search) => search.caught?.caught).length;
   count(caught, searches.length - caught);
+  const stored = full ? `${found.seeds} regression cases and ` : "";
   console.log(
-    `${name}: ${found.seeds} regression cases and ${fresh.seeds} fresh seeds, ${fresh.events} events; ` +
+    `${name}: ${stored}${fresh.seeds} fresh seeds, ${fresh.events} events; ` +
       `${situations.length - missing.length} of ${situations.length} situations occurred; ` +
       `${caught} of ${searches.length} planted bugs caught`,
   );
