@@ -10,6 +10,7 @@ export type Figures = Readonly<Record<string, number>>;
 
 /**
  * Gives each side `turns` slices. Every other turn goes backwards, so a steady drift favours no side.
+ * The order then rotates, since the sides at its ends have the longest pauses between their slices.
  *
  * @returns The means of each side's figures.
  */
@@ -27,6 +28,7 @@ export async function alternate<Name extends string, Side, Result extends Figure
         mean[figure] = (mean[figure] ?? 0) + value / turns;
       }
     }
+    if (turn % 2 === 1) names.push(names.shift()!);
   }
   return Object.fromEntries(means) as Record<Name, Result>;
 }

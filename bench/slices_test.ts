@@ -13,4 +13,10 @@ describe("alternating slices", () => {
     );
     assertEquals(means, { a: { rate: 74 }, b: { rate: 74 }, c: { rate: 148 } });
   });
+
+  it("give each side each place in the order", async () => {
+    let order = "";
+    await alternate({ a: "a", b: "b", c: "c" }, 6, (name) => (order += name, Promise.resolve({})));
+    assertEquals(order, "abccba" + "bcaacb" + "cabbac");
+  });
 });
