@@ -36,10 +36,10 @@ export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, num
     "wrong-end-stays-quarantined": 427,
   },
   rollback: {
-    "restored-leader-truncates": 413767,
+    "restored-leader-truncates": 414633,
     "rewound-leader-wins": 153,
     "stale-raft-log-kept": 222,
   },
-  store: { "successor-ignored": 177 },
+  store: { "successor-ignored": 368 },
   workers: { "worker-ignores-suspend": 113 },
 };
