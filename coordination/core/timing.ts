@@ -32,6 +32,8 @@ const INTERVALS = {
   hungDiskMs: { leases: 1, minMs: 5_000 },
   /** A state is stale after longer than the transport takes to replace a dead connection. */
   staleStateMs: { leases: 1, minMs: 4_000 },
+  /** The part of `staleStateMs` for which a member must have known that it is behind. */
+  behindMs: { perLease: 2, minMs: 2_000 },
 
   // Requests
   /** Between attempts that an exit or a shutdown waits for. */

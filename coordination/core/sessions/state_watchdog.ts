@@ -19,9 +19,9 @@ export class StateWatchdog {
   #awaitsResponse = false;
 
   constructor(leaseMs: number, nowMs: number) {
-    const { staleStateMs, attemptMs } = timingOf(leaseMs);
+    const { staleStateMs, behindMs, attemptMs } = timingOf(leaseMs);
     this.#unconfirmed = new ExpiryTracker(staleStateMs, attemptMs, nowMs);
-    this.#behind = new ExpiryTracker(staleStateMs / 2, attemptMs, nowMs);
+    this.#behind = new ExpiryTracker(behindMs, attemptMs, nowMs);
     this.#farBehind = new ExpiryTracker(OVERLOAD_FACTOR * staleStateMs, attemptMs, nowMs);
   }
 
