@@ -25,6 +25,7 @@ async function transfer({
   pingWaitsMs = [0],
   failingIndex = -1,
   timerDelayMs = 0,
+  encodingMs = 0,
 }) {
   const clock = new VirtualClock(0);
   const replica = newReplica();
@@ -53,6 +54,7 @@ async function transfer({
   const send = async ({ type, index, entries }) => {
     writeDelay.committed(commitMs, true, clock.now());
     if (type === "snapshot") return await pause(clock, roundTripMs + diskMs);
+    clock.stall(encodingMs);
     const size = entries.length * entryBytes;
     if (inFlight === 0 && clock.now() > idleMs) seen.pauses++;
     seen.chunks++;
@@ -142,6 +144,16 @@ describe("a snapshot transfer", () => {
       "fills a distant link although its timers are late",
       { timerDelayMs: 8 },
       (seen) => seen.used > 0.7 && seen.maxQueueMs < 80,
+    ],
+    [
+      "fills a distant link although encoding takes half of the time",
+      { encodingMs: 4 },
+      (seen) => seen.used > 0.7 && seen.maxQueueMs < 80,
+    ],
+    [
+      "encodes for a third of the time at most where writes would notice",
+      { encodingMs: 4, roundTripMs: 20 },
+      ({ chunks, maxChunks, endsMs }) => maxChunks > 1 && 4 * chunks <= endsMs[0] / 3,
     ],
     [
       "fills a distant link while nothing writes",
