@@ -23,7 +23,7 @@ import { type Remote, startRemote } from "../tests/support/remote.ts";
 import type { functions } from "./bullmq/process.ts";
 import { commands, forInstalled } from "./commands.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
-import { alternate } from "./slices.ts";
+import { alternate, startedTogether } from "./slices.ts";
 
 type Process = Remote<typeof functions>;
 type Start = (project?: URL) => Process;
@@ -93,11 +93,15 @@ async function measureSpeed(
     await cleanup.use(new Program(redis)).writes("out", "Ready to accept");
     await peer.call("useRedis", port!);
   }
-  const { client, followers } = await startCluster(start, database);
+  const { ours, ...earlier } = await startedTogether({
+    ours: startCluster(start, database),
+    ...Object.fromEntries(
+      releases.entries().map(([name, project]) => [name, startCluster(() => start(project), null)]),
+    ),
+  });
+  const { client, followers } = ours!;
   const sides: Record<string, Process> = { member: followers[0]!, client, peer };
-  for (const [name, project] of releases) {
-    sides[name] = (await startCluster(() => start(project), null)).followers[0]!;
-  }
+  for (const [name, { followers }] of Object.entries(earlier)) sides[name] = followers[0]!;
   const round = (concurrency: number) =>
     alternate(sides, 2, async (side) => {
       const count = SLICE_JOBS.get(concurrency)! / (database === null ? 1 : 5);

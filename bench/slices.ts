@@ -32,3 +32,14 @@ export async function alternate<Name extends string, Side, Result extends Figure
   }
   return Object.fromEntries(means) as Record<Name, Result>;
 }
+
+/**
+ * Awaits sides that start at the same time. One that started first would idle until V8 shrinks its
+ * heap, and on Node would then often be slower by a tenth.
+ */
+export async function startedTogether<Side>(
+  starts: Readonly<Record<string, Promise<Side>>>,
+): Promise<Record<string, Side>> {
+  const sides = await Promise.all(Object.values(starts));
+  return Object.fromEntries(Object.keys(starts).map((name, i) => [name, sides[i]!]));
+}

@@ -1,6 +1,7 @@
 import { freePorts } from "../../tests/_free_ports.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 import { forInstalled } from "../commands.ts";
+import { startedTogether } from "../slices.ts";
 import { type Bench, ratesByCallers, type Rows } from "./harness.ts";
 import type { Done } from "./load.ts";
 import type { functions as model } from "./model.ts";
@@ -21,11 +22,13 @@ export async function writes(bench: Bench, onDisk: boolean): Promise<Rows> {
   const { current, releases } = await bench.projects();
   const join = (project: URL, partitions: number) =>
     startMembers(bench, cleanup, project, partitions, onDisk);
-  const sides: Record<string, Side> = { [OURS]: await join(current, 64) };
-  if (!onDisk) sides["`set`, three partitions"] = await join(current, 3);
-  for (const [name, project] of releases) sides[`\`set\` of ${name}`] = await join(project, 64);
-  if (!onDisk) sides["model"] = await startModel(bench, cleanup);
-  sides["Redis: `SET`, `WAIT 2`"] = cleanup.use(await startRedis(bench, onDisk)).clients;
+  const starts: Record<string, Promise<Side>> = { [OURS]: join(current, 64) };
+  if (!onDisk) starts["`set`, three partitions"] = join(current, 3);
+  for (const [name, project] of releases) starts[`\`set\` of ${name}`] = join(project, 64);
+  if (!onDisk) starts["model"] = startModel(bench, cleanup);
+  starts["Redis: `SET`, `WAIT 2`"] = startRedis(bench, onDisk)
+    .then((redis) => cleanup.use(redis).clients);
+  const sides = await startedTogether(starts);
 
   const all = await ratesByCallers(bench, sides, (one, ...load) => one.call("write", ...load));
   const rows: Rows = {};
