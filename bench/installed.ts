@@ -20,6 +20,7 @@ const PROGRAMS = [
   "bench/requests/copy.ts",
   "bench/sets/copy.ts",
   "tests/support/app/copy.ts",
+  "tests/support/garbage.ts",
   "tests/support/program.ts",
   "tests/support/remote.ts",
 ];

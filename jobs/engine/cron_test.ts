@@ -2,17 +2,12 @@
 import { assert, assertEquals } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
-import v8 from "node:v8";
-import vm from "node:vm";
+import { collectGarbage } from "../../tests/support/garbage.ts";
 import { scheduleOf } from "./cron.ts";
 
 function heapBytes() {
-  if ("Bun" in globalThis) {
-    globalThis.Bun.gc(true);
-    return process.getBuiltinModule("bun:jsc").heapSize();
-  }
-  v8.setFlagsFromString("--expose-gc");
-  vm.runInNewContext("gc")();
+  collectGarbage();
+  if ("Bun" in globalThis) return process.getBuiltinModule("bun:jsc").heapSize();
   return process.memoryUsage().heapUsed;
 }
 

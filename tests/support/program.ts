@@ -69,7 +69,7 @@ export class Program implements AsyncDisposable {
   readonly #requests = new Map<number, PromiseWithResolvers<unknown>>();
   #lastId = 0;
 
-  /** Runs a module with `gc()` exposed, on this runtime unless the path of another is given. */
+  /** Runs a module on this runtime, unless the path of another is given. */
   static of(
     module: URL,
     { runtime = process.execPath, env = {}, isInstalled = false }: {
@@ -80,8 +80,10 @@ export class Program implements AsyncDisposable {
     },
   ): Program {
     const flags = basename(runtime).startsWith("deno")
-      ? ["run", "-A", "--no-check", "--v8-flags=--expose-gc"]
-      : [...isInstalled ? [] : ["--conditions=source"], "--expose-gc"];
+      ? ["run", "-A", "--no-check"]
+      : isInstalled
+      ? []
+      : ["--conditions=source"];
     return new Program([runtime, ...flags, module], { env, requestTimeoutMs: TIMEOUT_MS });
   }
 

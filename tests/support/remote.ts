@@ -5,6 +5,7 @@
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { collectGarbage } from "./garbage.ts";
 import { Program } from "./program.ts";
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -33,11 +34,10 @@ function usage(): Usage {
   return { cpuMs: (user + system) / 1_000, rssBytes: process.memoryUsage().rss };
 }
 
-/** Bytes of heap and buffers in use after garbage collection. Needs `Program.of()`. */
+/** Bytes of heap and buffers in use after garbage collection. */
 function liveBytes(): number {
-  const { gc } = globalThis as unknown as { gc(): void };
-  gc();
-  gc(); // buffers are freed one collection later
+  collectGarbage();
+  collectGarbage(); // buffers are freed one collection later
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
