@@ -19,6 +19,16 @@ import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
 import { sessionStore } from "./express-session.ts";
 
 const MINUTE = 60_000;
+const IDLE_MS = 10_000;
+
+let shared;
+
+/** One cluster for the tests that leave its members intact. It has no sessions. */
+async function sharedCluster() {
+  const cluster = await (shared ??= fiveMembers());
+  await cluster.members[0].store("express-session").clear();
+  return cluster;
+}
 
 /** One server with an application for each member, at `/0` to `/4`. */
 async function site(members, cookie, options = {}) {
@@ -103,19 +113,19 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
   }
 
   for (
-    const [by, cookie, options] of [["maxAge", { maxAge: MINUTE }], ["ttlMs", {}, {
-      ttlMs: MINUTE,
+    const [by, cookie, options] of [["maxAge", { maxAge: IDLE_MS }], ["ttlMs", {}, {
+      ttlMs: IDLE_MS,
     }]]
   ) {
     it(`ends a session that was idle for ${by}, and frees it`, async () => {
-      const { world, members } = await fiveMembers();
+      const { world, members } = await sharedCluster();
       await using browser = await site(members, cookie, options);
       await browser.get("/0/login");
       for (const i of [1, 2, 2]) {
-        await world.advance(MINUTE - 500);
+        await world.advance(IDLE_MS - 500);
         assertEquals(await browser.get(`/${i}/me`), "ada");
       }
-      await world.advance(MINUTE + 3_000);
+      await world.advance(IDLE_MS + 3_000);
       assertEquals(heldBytes(members, "express-session"), 0);
       assertEquals(await browser.get("/4/me"), "nobody");
     });
@@ -125,7 +135,7 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
 describe("sessionStore's redirects", needs("net", "env", "read"), () => {
   /** Follows no redirect. `events` has the store's finished writes, the first output and errors. */
   async function site() {
-    const [member] = (await fiveMembers()).members;
+    const [member] = (await sharedCluster()).members;
     const events = [];
     const store = sessionStore(member);
     const originals = { set: Entries.prototype.set, replace: Entries.prototype.replace };
@@ -304,7 +314,7 @@ describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => 
     const { default: Fastify } = await import("fastify");
     const { default: cookiePlugin } = await import("@fastify/cookie");
     const { default: sessionPlugin } = await import("@fastify/session");
-    const { world, members } = await fiveMembers();
+    const { world, members } = await sharedCluster();
     const slow = { meanwhile() {} };
     const apps = members.slice(0, 2).map((member) =>
       Fastify()
@@ -313,7 +323,7 @@ describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => 
           store: sessionStore(member),
           secret: "s".repeat(32),
           saveUninitialized: false,
-          cookie: { secure: false, maxAge: MINUTE },
+          cookie: { secure: false, maxAge: IDLE_MS },
         })
         .get("/login/:user", async (request) => {
           await request.session.regenerate();
@@ -334,7 +344,7 @@ describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => 
   it("shares a login until it has been idle for maxAge", async () => {
     const { world, get } = await site();
     const { cookie } = await get(0, "/login/ada");
-    for (const [idleMs, user] of [[35_000, "ada"], [35_000, "ada"], [62_000, "nobody"]]) {
+    for (const [idleMs, user] of [[7_000, "ada"], [7_000, "ada"], [12_000, "nobody"]]) {
       await world.advance(idleMs);
       assertEquals((await get(1, "/me", cookie)).body, user);
     }
@@ -356,7 +366,7 @@ describe("sessionStore with Fastify", needs("net", "env", "read", "sys"), () => 
 describe("sessionStore's renewals", needs("net", "env", "read"), () => {
   for (const [touchAfterMs, slackMs] of [[undefined, 1_000], [3_000, 3_000], [MINUTE, 6_000]]) {
     it(`with touchAfterMs ${touchAfterMs} write every ${slackMs} ms, and expire at most that late`, async () => {
-      const { world, members } = await fiveMembers();
+      const { world, members } = await sharedCluster();
       await using browser = await site(members, { maxAge: MINUTE }, { touchAfterMs });
       await browser.get("/0/login");
       const [id] = Object.keys(await call(sessionStore(members[0]), "all"));
@@ -380,7 +390,7 @@ describe("sessionStore", () => {
   const data = { cookie: { originalMaxAge: MINUTE }, user: "ada" };
 
   it("lists, counts and clears sessions with long and odd ids, for its name only", async () => {
-    const { members } = await fiveMembers();
+    const { members } = await sharedCluster();
     const [a, b] = members.map((member) => sessionStore(member));
     const admins = sessionStore(members[2], { name: "admins" });
     await call(admins, "set", "id", data);
@@ -410,7 +420,7 @@ describe("sessionStore", () => {
   });
 
   it("reads and writes the format of 0.2.0, also under a hashed id", async () => {
-    const [member] = (await fiveMembers()).members;
+    const [member] = (await sharedCluster()).members;
     const [store, raw] = [sessionStore(member), member.store("express-session")];
     for (const id of ["id", "i".repeat(2_000)]) {
       const stored = (user) => {
@@ -430,7 +440,7 @@ describe("sessionStore", () => {
   });
 
   it("does not bring back a destroyed session when a slow request touches it", async () => {
-    const [a, b] = (await fiveMembers()).members.map((member) => sessionStore(member));
+    const [a, b] = (await sharedCluster()).members.map((member) => sessionStore(member));
     await call(a, "set", "id", data);
     await call(b, "destroy", "id");
     await call(a, "touch", "id", data);
@@ -438,7 +448,7 @@ describe("sessionStore", () => {
   });
 
   it("deletes a session whose cookie was expired, but not one whose stored date is stale", async () => {
-    const store = sessionStore((await fiveMembers()).members[0]);
+    const store = sessionStore((await sharedCluster()).members[0]);
     const expires = new Date(Date.now() - 1_000);
     for (const [originalMaxAge, count] of [[MINUTE, 1], [-1_000, 0], [MINUTE, 1], [null, 0]]) {
       await call(store, "set", "id", { cookie: { expires, originalMaxAge } });
@@ -447,7 +457,7 @@ describe("sessionStore", () => {
   });
 
   it("returns promises without a callback", async () => {
-    const store = sessionStore((await fiveMembers()).members[0]);
+    const store = sessionStore((await sharedCluster()).members[0]);
     session({ store, secret: "s", resave: false, saveUninitialized: false });
     await Promise.all(["a", "b", "c"].map((id) => store.set(id, data)));
     await store.compareAndSet("a", "a", { ...data, user: "bob" });
@@ -464,7 +474,7 @@ describe("sessionStore", () => {
   });
 
   it("rejects without a callback, and warns only if nobody awaits", async () => {
-    const store = sessionStore((await fiveMembers()).members[0]);
+    const store = sessionStore((await sharedCluster()).members[0]);
     const warning = once(process, "warning");
     await assertRejects(async () => await store.set("id", { ...data, count: 1n }), TypeError);
     await store.set("id", { ...data, count: 1n }).catch(() => {});
@@ -474,7 +484,7 @@ describe("sessionStore", () => {
   });
 
   it("passes errors to the callback, and turns the rest into warnings", async () => {
-    const [member] = (await fiveMembers()).members;
+    const [member] = (await sharedCluster()).members;
     const store = sessionStore(member);
     await assertRejects(() => call(store, "set", "id", { ...data, count: 1n }), TypeError);
     let calls = 0;

@@ -9,11 +9,13 @@ import { Program } from "../tests/support/program.ts";
 
 /** Without it, most of the time of a command on Node goes into taking the types out. */
 const NODE_COMPILE_CACHE = fileURLToPath(new URL("../.runtimes/compile-cache", import.meta.url));
+/** Deno otherwise reads the modules of all commands, which takes half of the time of one. */
+const DENO_RUN = ["run", "-A", "--quiet", "--unstable-lazy-dynamic-imports"];
 
 /** What starts it. */
 export function program(): readonly string[] {
   const main = fileURLToPath(new URL("./mod.ts", import.meta.url));
-  return [process.execPath, ..."Deno" in globalThis ? ["run", "-A", "--quiet"] : [], main];
+  return [process.execPath, ..."Deno" in globalThis ? DENO_RUN : [], main];
 }
 
 /** Where and with what a command runs. */

@@ -26,6 +26,8 @@ import { PostgresKeyValue } from "../coordination/postgres/mod.ts";
 import { systemClock } from "../kit/clock.ts";
 import type { ClusterOptions } from "./options.ts";
 
+const SMALL = { partitions: 6 };
+
 const namesOf = (members: Cluster["members"]) => members.map(({ name }) => name);
 const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;
 const tableOf = (one: Cluster) => one.partitions.map(({ replicas }) => namesOf(replicas));
@@ -143,7 +145,10 @@ function whoeverDecides(it: It): void {
   });
 
   it("a member that stays down is evicted", async (cluster) => {
-    const { ground, members: [a] } = await cluster(["a", "b", "c"], { evictAfterMs: 2_000 });
+    const { ground, members: [a] } = await cluster(["a", "b", "c"], {
+      ...SMALL,
+      evictAfterMs: 2_000,
+    });
     const events = eventsOf(a);
     ground.crash("c");
     await ground.after(25_000, () => {
@@ -164,6 +169,7 @@ function whoeverDecides(it: It): void {
 
   it("advertises its attributes and their updates", async (cluster) => {
     const { ground, members: [a, b] } = await cluster(["a", "b"], {
+      ...SMALL,
       services: { http: ":3000" },
       metadata: { gpu: "yes" },
       zone: "one",
@@ -178,7 +184,7 @@ function whoeverDecides(it: It): void {
   });
 
   it("a member drains itself, and holds nothing", async (cluster) => {
-    const { members: [a, b] } = await cluster(["a", "b", "c"]);
+    const { members: [a, b] } = await cluster(["a", "b", "c"], SMALL);
     await a.drain("a");
     assert(a.partitions.every(({ replicas }) => !namesOf(replicas).includes("a")));
     assertEquals([led(a), b.members.length], [0, 3]);
@@ -195,7 +201,7 @@ function whoeverDecides(it: It): void {
   });
 
   it("watch() gives the latest view, whose number grows, and ends with the member", async (cluster) => {
-    const { ground, members: [a], join } = await cluster(["a"]);
+    const { ground, members: [a], join } = await cluster(["a"], SMALL);
     const views: [version: number, members: number][] = [];
     const watching = (async () => {
       for await (const { version, members } of a.watch()) views.push([version, members.length]);
@@ -305,13 +311,13 @@ function whereMembersAgree(it: It): void {
   });
 
   it("rejects a duplicate name and the removal of a live member", async (cluster) => {
-    const { members: [a], join } = await cluster(["a", "b"]);
+    const { members: [a], join } = await cluster(["a", "b"], SMALL);
     assertEquals((await assertRejects(() => join("b"), ClusterError)).reason, "nameTaken");
     assertEquals((await assertRejects(() => a.remove("b"), ClusterError)).reason, "alive");
   });
 
   it("transfers a leadership to the named replica", async (cluster) => {
-    const { members: [a, b] } = await cluster(["a", "b"]);
+    const { members: [a, b] } = await cluster(["a", "b"], SMALL);
     const { id } = a.partitions.find(({ leader }) => leader?.self)!;
     const before = a.leadership(id)!;
     await b.pauseRebalancing(60_000);

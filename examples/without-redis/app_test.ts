@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import process from "node:process";
-import { describe, it } from "node:test";
+import { after, describe, it } from "node:test";
 import { createClient } from "../../client/mod.ts";
 import { Connection } from "../../tests/support/app/connection.ts";
 import { startCopies } from "../../tests/support/app/copies.ts";
@@ -42,8 +42,46 @@ describe(
   "the application without Redis",
   needs("net", "read", "write", "run", "env", "sys"),
   () => {
+    let shared;
+    const sharedCopies = () => shared ??= startCopies(process.execPath, { API_LIMIT: "1e9" });
+    after(async () => await (await shared)?.[Symbol.asyncDispose]());
+
+    it("works in a browser, with a tab on each of two copies", needsBrowser(), async () => {
+      const copies = await sharedCopies();
+      await using browser = await openBrowser();
+      const context = await browser.newContext();
+      const errors = [];
+      context.on("weberror", (error) => errors.push(error.error()));
+      const [one, two] = [await context.newPage(), await context.newPage()];
+      await one.goto(`http://127.0.0.1:${copies.ports[0]}`);
+      await one.fill("#user", "Ada");
+      await one.click("text=Log in");
+      await one.getByText("Ada, connected").waitFor();
+      await two.goto(`http://127.0.0.1:${copies.ports[1]}`);
+      await two.getByText("Ada, connected").waitFor();
+      const [{ name, value }] = await context.cookies();
+      for (let i = 1; i < MESSAGE_LIMIT; i++) {
+        await send(copies.ports[2], "/api/messages", `${name}=${value}`, { text: "earlier" });
+      }
+      for (
+        const [page, button, result] of [
+          [one, "Send", `Ada on port ${copies.ports[0]}: Hello`],
+          [two, "Send", "Too many requests"],
+          [one, "Count words", "5 words"],
+          [two, "Look up", "Lisbon: "],
+        ]
+      ) {
+        await page.getByRole("button", { name: button }).click();
+        await two.getByText(result).waitFor();
+      }
+      await two.click("text=Log out");
+      await two.locator("#user").waitFor();
+      assertEquals(errors, []);
+    });
+
+    // The last test on the shared copies.
     it("keeps every feature working when one of three copies is killed under load", async (t) => {
-      await using copies = await startCopies(process.execPath, { API_LIMIT: "1e9" });
+      await using copies = await sharedCopies();
       const [a, b, c] = copies.ports;
       const cookies = await Promise.all(USERS.map(async (user) => {
         using connection = new Connection(a);
@@ -80,8 +118,8 @@ describe(
       };
 
       assertEquals((await send(b, "/api/me", "")).status, 401);
-      const forecast = await send(a, "/api/forecasts/Lisbon", cookie);
-      assertEquals(await send(b, "/api/forecasts/Lisbon", cookie), forecast);
+      const forecast = await send(a, "/api/forecasts/Porto", cookie);
+      assertEquals(await send(b, "/api/forecasts/Porto", cookie), forecast);
       assertEquals(await burst(3, [a, b, c]), USERS.map(() => 3));
       await allArrive();
 
@@ -112,7 +150,7 @@ describe(
           return JSON.parse(body).words === 3;
         });
       }
-      assertEquals(await send(c, "/api/forecasts/Lisbon", cookie), forecast);
+      assertEquals(await send(c, "/api/forecasts/Porto", cookie), forecast);
       for (const [i, user] of USERS.entries()) {
         assertEquals(await send(b, "/api/me", cookies[i]), { status: 200, user });
       }
@@ -173,35 +211,6 @@ describe(
       const { ports: [c] } = cleanup.use(await startCopies(process.execPath, env, 1));
       assertEquals(await send(c, "/api/me", cookie), { status: 200, user: "ada" });
       assertEquals(await send(c, "/api/forecasts/Lisbon", cookie), forecast);
-    });
-
-    it("works in a browser, with a tab on each of two copies", needsBrowser(), async () => {
-      await using copies = await startCopies(process.execPath, { MESSAGE_LIMIT: "1" });
-      await using browser = await openBrowser();
-      const context = await browser.newContext();
-      const errors = [];
-      context.on("weberror", (error) => errors.push(error.error()));
-      const [one, two] = [await context.newPage(), await context.newPage()];
-      await one.goto(`http://127.0.0.1:${copies.ports[0]}`);
-      await one.fill("#user", "Ada");
-      await one.click("text=Log in");
-      await one.getByText("Ada, connected").waitFor();
-      await two.goto(`http://127.0.0.1:${copies.ports[1]}`);
-      await two.getByText("Ada, connected").waitFor();
-      for (
-        const [page, button, result] of [
-          [one, "Send", `Ada on port ${copies.ports[0]}: Hello`],
-          [two, "Send", "Too many requests"],
-          [one, "Count words", "5 words"],
-          [two, "Look up", "Lisbon: "],
-        ]
-      ) {
-        await page.getByRole("button", { name: button }).click();
-        await two.getByText(result).waitFor();
-      }
-      await two.click("text=Log out");
-      await two.locator("#user").waitFor();
-      assertEquals(errors, []);
     });
   },
 );

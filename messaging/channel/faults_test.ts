@@ -65,8 +65,10 @@ async function play(world, seed) {
     await world.advance(pick([0, 0, 0.2, 0.5, 5, 200, 2_000]));
   }
   world.split();
-  // By then dead members are evicted, which is the last gap that they cause.
-  await world.advance(90_000);
+  // The eviction of dead members is the last gap that they cause.
+  const hasDead = ({ cluster }) => cluster.members.length > members.length;
+  for (let i = 0; i < 70 && members.some(hasDead); i++) await world.advance(1_000);
+  await world.advance(20_000);
   const healedAt = ++now;
   for (const member of members) await publish(member);
   await world.advance(10_000);

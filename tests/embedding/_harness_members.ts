@@ -49,7 +49,7 @@ export const MEMBERS = {
   },
 
   async Cluster({ name, addr, peers, options, leaseMs }, app) {
-    const { Cluster, raft } = await import("../../mod.ts");
+    const { Cluster, raft } = await import("../../cluster/mod.ts");
     const coordination = raft({ leaseMs });
     const member = new Cluster({ ...options, coordination, name, advertiseAddr: addr });
     app.route("/cluster", member.api());
