@@ -27,6 +27,7 @@ export const scenario: Scenario = {
     {
       name: "restored-leader-truncates",
       what: "A restored leader overwrites a write whose commit its followers have not learned.",
+      trips: "is lost",
       patches: [{
         file: "store/core/replica.ts",
         search: "if (this.#isAheadOf(append))",

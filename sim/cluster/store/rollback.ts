@@ -10,6 +10,8 @@ import type { ClusterWorld } from "../world.ts";
 
 /** Volume snapshots of one backup are taken within this time. */
 const BACKUP_MS = 1_500;
+/** The share of seeds in which a leader loses only its last write. */
+const LAST_WRITE_CHANCE = 0.1;
 
 /**
  * Restores one disk, or all disks to different times. Replicas must converge and keep all later
@@ -33,7 +35,8 @@ export class Rollback implements Workload {
   constructor(world: ClusterWorld) {
     this.#world = world;
     this.#losses = new Losses(world.living);
-    this.#whenHealthy(() => this.#backUp());
+    const losesLastWrite = world.streams.named("last write")() < LAST_WRITE_CHANCE;
+    this.#whenHealthy(() => losesLastWrite ? this.#rewindLastWrite() : this.#backUp());
   }
 
   committed(state: State): void {
@@ -54,12 +57,16 @@ export class Rollback implements Workload {
 
   async run(process: Process, random: Prng): Promise<void> {
     while (!process.closing && !this.#isOver) {
-      const [key, era] = [`${++this.#serial}`, this.#era];
-      await process.cluster.store("s").set(key, key).then(() => {
-        if (era === this.#era) this.#acknowledged.add(key);
-      }, () => {});
+      await this.#write(process, `${++this.#serial}`);
       await sleep(process, random() * 300);
     }
+  }
+
+  #write({ cluster }: Process, key: string): Promise<void> {
+    const era = this.#era;
+    return cluster.store("s").set(key, key).then(() => {
+      if (era === this.#era) this.#acknowledged.add(key);
+    }, () => {});
   }
 
   async finish(): Promise<string | undefined> {
@@ -105,17 +112,50 @@ export class Rollback implements Workload {
   #whenHealthy(act: () => void): void {
     const world = this.#world;
     world.after(100 + 400 * world.random(), () => {
-      const isHealthy = world.living.size >= 3 &&
-        world.living.values().every(({ cluster, closing, sim }) =>
-          cluster.health.status === "healthy" && !closing && sim.awake
-        );
-      if (isHealthy) act();
+      if (this.#isHealthy) act();
       else this.#whenHealthy(act);
     });
   }
 
+  get #isHealthy(): boolean {
+    const { living } = this.#world;
+    return living.size >= 3 &&
+      living.values().every(({ cluster, closing, sim }) =>
+        cluster.health.status === "healthy" && !closing && sim.awake
+      );
+  }
+
+  /** Rewinds a leader before its followers learn that its last write is committed. */
+  #rewindLastWrite(): void {
+    const world = this.#world;
+    const retry = () => this.#whenHealthy(() => this.#rewindLastWrite());
+    const key = `${++this.#serial}`;
+    const leader = world.living.values().find(({ cluster }) => cluster.isLeader(key));
+    if (leader === undefined) return retry();
+    const restores = new Map([[leader.addr, world.disks!.get(leader.addr)!.snapshot()]]);
+    void this.#write(leader, key).then(() =>
+      world.after(0, () => {
+        if (!this.#isHealthy) return retry();
+        // A follower that kept running would take over.
+        for (const other of [...world.living.values()].filter((one) => one.addr !== leader.addr)) {
+          world.kill(other);
+          world.start(other);
+        }
+        this.#restoreOne(restores, 0);
+      })
+    );
+  }
+
+  /** Members that have just crashed get no snapshot, and may be voters although health is still good. */
+  get #hasLivingMajority(): boolean {
+    const living = [...this.#world.living.values()];
+    const voters = living.filter(({ strategy }) => strategy?.hasVote).length;
+    return voters > this.#latest.members.length - living.length;
+  }
+
   #backUp(): void {
     const world = this.#world;
+    if (!this.#hasLivingMajority) return this.#whenHealthy(() => this.#backUp());
     const before = this.#configuration();
     const restores = new Map<string, () => void>();
     for (const addr of world.living.keys()) {
@@ -127,7 +167,7 @@ export class Rollback implements Workload {
     world.after(BACKUP_MS, () => {
       // Snapshots that disagree on the voters may have no majority, and then need `recover`.
       if (this.#configuration() !== before) return this.#whenHealthy(() => this.#backUp());
-      if (world.chance(0.4)) this.#whenHealthy(() => this.#restoreOne(restores));
+      if (world.chance(0.4)) this.#whenHealthy(() => this.#restoreOne(restores, 0.5));
       else world.after(3_000 * world.random(), () => this.#restoreAll(restores));
     });
   }
@@ -137,7 +177,7 @@ export class Rollback implements Workload {
       .map(({ strategy }) => `${strategy?.member} ${strategy?.hasVote}`).sort().join();
   }
 
-  #restoreOne(restores: ReadonlyMap<string, () => void>): void {
+  #restoreOne(restores: ReadonlyMap<string, () => void>, drainChance: number): void {
     const world = this.#world;
     const [addr, restore] = [...restores][world.int(restores.size)]!;
     const process = world.living.get(addr);
@@ -159,7 +199,7 @@ export class Rollback implements Workload {
     // The disk may have stored writes whose acknowledgement is still in flight.
     this.#rewound = { addr, keys: Array.from({ length: this.#serial }, (_, i) => `${i + 1}`) };
     world.start(process);
-    if (process.weight > 0 && world.chance(0.5)) this.#drainAllBut(process.name);
+    if (process.weight > 0 && world.chance(drainChance)) this.#drainAllBut(process.name);
   }
 
   /** The crashed member still has its session, so the plan makes it the only replica. */
