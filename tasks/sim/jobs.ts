@@ -206,7 +206,14 @@ export async function clusterRunner(
       flags,
     };
   }
-  const run = await plantInCluster(clusterBugOf(scenario, bug), name);
+  const planted = await plantInCluster(clusterBugOf(scenario, bug), name);
+  const run: typeof runCluster = async (seed, options) => {
+    const result = await planted(seed, options);
+    if (result.violation === undefined) return result;
+    const { violation } = await runCluster(seed, { scenario });
+    if (violation === undefined) return result;
+    throw new Error(`--seed ${seed}${flags} also fails without the planted bug: ${violation}`);
+  };
   return { run, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
 }
 
