@@ -4,7 +4,8 @@
  * @module
  */
 import type { ClusterClient } from "../client/client.ts";
-import { clientInternalsOf, type ConnectRetry, connectRetryOf } from "../client/internals.ts";
+import { connectRetryOf } from "../client/connect_retry.ts";
+import { clientInternalsOf, type ConnectRetry } from "../client/internals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { internalsOf } from "../cluster/internals.ts";
 import { detached } from "../kit/context.ts";

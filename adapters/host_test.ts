@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { after, before, describe, it } from "node:test";
 import { Server } from "socket.io";
 import { Link } from "../client/data/link.ts";
-import { connectRetryOf } from "../client/internals.ts";
+import { connectRetryOf } from "../client/connect_retry.ts";
 import { createClient } from "../client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";

@@ -1,15 +1,18 @@
 import { backoffMs } from "../cluster/http/retry.ts";
 import type { ClusterClient } from "./client.ts";
-import { type ConnectRetry, isOutage } from "./internals.ts";
-import { UnusableResponseError } from "./topology.ts";
+import { type Connector, connectorOf, type ConnectRetry } from "./internals.ts";
 
-/** Whether `createClient()` may succeed later with the same options. */
-export function mayConnectLater(error: unknown): error is Error {
-  return isOutage(error) && !((error as Error).cause instanceof UnusableResponseError);
+/** The adapters create it, so that a browser's bundle has none of its code. */
+export function connectRetryOf(error: unknown): ConnectRetry | undefined {
+  const connector = connectorOf(error);
+  return connector && (connector.retry ??= connectRetry(error as Error, connector));
 }
 
 /** @param failure The error of the first attempt. */
-export function connectRetry(failure: Error, connect: () => Promise<ClusterClient>): ConnectRetry {
+export function connectRetry(
+  failure: Error,
+  { connect, mayConnectLater }: Connector,
+): ConnectRetry {
   const { promise: client, resolve, reject } = Promise.withResolvers<ClusterClient>();
   const callers = new Set<() => boolean>();
   let failures = 0;

@@ -2,7 +2,8 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { ClusterError } from "../coordination/errors.ts";
-import { connectRetry, mayConnectLater } from "./connect_retry.ts";
+import { connectRetry } from "./connect_retry.ts";
+import { mayConnectLater } from "./create.ts";
 import { UnusableResponseError } from "./topology.ts";
 
 const outage = (cause?) => new ClusterError("unreachable", "no member", { cause });
@@ -14,7 +15,7 @@ function retrying(...results) {
   const connect = () =>
     Promise[results[0] instanceof Error ? "reject" : "resolve"](results.shift());
   return {
-    retry: connectRetry(outage(), connect),
+    retry: connectRetry(outage(), { connect, mayConnectLater }),
     fire: async () => (await Promise.all(timers.splice(0).map((act) => act()))).length,
     [Symbol.dispose]: () => globalThis.setTimeout = setTimeout,
   };

@@ -7,16 +7,16 @@ import { watch } from "../kit/watch.ts";
 import { Cache } from "./cache.ts";
 import { call } from "./call.ts";
 import type { ClusterClient } from "./client.ts";
-import { connectRetry, mayConnectLater } from "./connect_retry.ts";
 import type { ClientData } from "./data/open.ts";
 import type { ClientExclusiveOptions } from "./data/types.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
-import { defineClientInternals, defineConnectRetry } from "./internals.ts";
+import { defineClientInternals, defineConnector, isOutage } from "./internals.ts";
 import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
+import { UnusableResponseError } from "./topology.ts";
 
 /**
  * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
@@ -45,10 +45,15 @@ export async function createClient(options: ClientOptions): Promise<ClusterClien
     return await connect(settings);
   } catch (error) {
     if (mayConnectLater(error)) {
-      defineConnectRetry(error, connectRetry(error, () => connect(settings)));
+      defineConnector(error, { connect: () => connect(settings), mayConnectLater });
     }
     throw error;
   }
+}
+
+/** Whether `createClient()` may succeed later with the same options. */
+export function mayConnectLater(error: unknown): error is Error {
+  return isOutage(error) && !((error as Error).cause instanceof UnusableResponseError);
 }
 
 async function connect(settings: Settings): Promise<ClusterClient> {

@@ -28,6 +28,13 @@ export interface ConnectRetry {
   runWhile(isWaiting: () => boolean): void;
 }
 
+/** Repeats a `createClient()` that met an outage. */
+export interface Connector {
+  readonly connect: () => Promise<ClusterClient>;
+  readonly mayConnectLater: (error: unknown) => error is Error;
+  retry?: ConnectRetry;
+}
+
 // Registered globally, so that all loaded copies of the package share them.
 const INTERNALS = Symbol.for("@ck/cluster/client internals");
 const RETRY = Symbol.for("@ck/cluster/client retry");
@@ -45,11 +52,11 @@ export function clientInternalsOf(client: unknown, action: string): ClientIntern
 }
 
 /** It is on the error, since an adapter may get a promise that wraps that of `createClient()`. */
-export function defineConnectRetry(error: Error, retry: ConnectRetry): void {
-  Object.defineProperty(error, RETRY, { value: retry, configurable: true });
+export function defineConnector(error: Error, connector: Connector): void {
+  Object.defineProperty(error, RETRY, { value: connector, configurable: true });
 }
 
-export function connectRetryOf(error: unknown): ConnectRetry | undefined {
+export function connectorOf(error: unknown): Connector | undefined {
   return Object(error)[RETRY];
 }
 

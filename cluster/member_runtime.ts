@@ -96,7 +96,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     const { clock, application, faults } = options;
     ({ fail: this.fail, tolerate: this.tolerate } = faults);
     this.calls = new Calls(this.fail);
-    this.watchers = new Watchers(this.fail);
+    this.watchers = new Watchers((callback) => runStep(callback, this.fail));
     this.application = application;
     const { logger, drainTimeoutMs } = options.options;
     this.observe = (act) => runStep(act, faults.monitoring);

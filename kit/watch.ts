@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { runStep } from "./faults.ts";
 import { microtask } from "./scheduling/microtask.ts";
 
 /** An observable value. */
@@ -29,9 +28,9 @@ export class Watchers {
   #ended = false;
   readonly #notify: (callback: () => void) => void;
 
-  /** @param onError Gets the errors of subscribers, which are otherwise thrown. */
-  constructor(onError?: (error: unknown) => void) {
-    this.#notify = onError ? (callback) => runStep(callback, onError) : (callback) => callback();
+  /** @param notify Calls a subscriber, and may catch its errors. */
+  constructor(notify: (callback: () => void) => void = (callback) => callback()) {
+    this.#notify = notify;
   }
 
   /** The number of subscribers. */

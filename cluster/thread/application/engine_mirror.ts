@@ -3,7 +3,7 @@ import { type MemberId, NO_STATE, type State } from "../../../coordination/core/
 import type { Endpoint, Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { failedError } from "../../../coordination/faults.ts";
-import type { Faults } from "../../../kit/faults.ts";
+import { type Faults, runStep } from "../../../kit/faults.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { ShutdownWork } from "../../../coordination/shutdown_work.ts";
 import type { Environment } from "../../../coordination/strategy.ts";
@@ -104,7 +104,7 @@ export class EngineMirror implements MemberEngine {
       environment);
     ({ logger: this.logger, coordination: this.coordination } = this.options = options.options);
     ({ fail: this.fail, tolerate: this.tolerate } = options.faults);
-    this.watchers = new Watchers(this.fail);
+    this.watchers = new Watchers((callback) => runStep(callback, this.fail));
     this.calls = new Calls(this.fail);
     this.dateMs = options.dateMs;
     this.status = status;

@@ -1,6 +1,7 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { until } from "../../../kit/scheduling/until_condition.ts";
+import { runStep } from "../../../kit/faults.ts";
 import { Watchers } from "../../../kit/watch.ts";
 import { MAX_DELAY_MS, MAX_SUBSCRIPTIONS, MAX_TURN_BYTES } from "./limits.ts";
 import { Mesh, type MeshContext } from "./mesh.ts";
@@ -49,7 +50,7 @@ export class Broker {
 
   readonly #mesh: Mesh;
   /** The calls that wait for links. */
-  readonly #watchers = new Watchers(this.#fail);
+  readonly #watchers = new Watchers((callback) => runStep(callback, this.#fail));
   #turn: Turn | undefined;
   #isLeaving = false;
 
