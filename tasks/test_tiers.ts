@@ -134,10 +134,13 @@ export function canDifferByRuntime(file: string): boolean {
 
 /** The tests of these modules exercise the runtime's own sockets, files and servers most directly. */
 const RUNTIME_LAYERS = /^(kit|raft|transport|tests\/embedding)\//;
+/** These need Bun's bundler, and skip themselves on Deno. */
+const BUNDLING = /^(client\/browser|shard\/bundle)_test/;
 
 /** Whether CI only samples a test file on Bun and Node. On both, these would take 10 minutes. */
 export function alternatesRuntimes(file: string): boolean {
-  return !isQuick(file) && kindOf(file) === "io" && !RUNTIME_LAYERS.test(file);
+  return !isQuick(file) && kindOf(file) === "io" && !RUNTIME_LAYERS.test(file) &&
+    !BUNDLING.test(file);
 }
 
 /** Top-level hooks and mocks would also apply to the other files of a batch. */
