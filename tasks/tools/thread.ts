@@ -3,6 +3,7 @@
  *
  * @module
  */
+import process from "node:process";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { readFileSync, rmSync } from "node:fs";
 import { freePorts } from "../../tests/_free_ports.ts";
@@ -15,7 +16,7 @@ const COUNT = `import { Cluster } from "@ck/cluster";
   const cluster = await Cluster.join({ thread: true, listen: "127.0.0.1:0" });
   console.log((await cluster.store("visits").increment("all")).value);
   await cluster.close();`;
-const DENO = [Deno.execPath(), "run", "-A", "--quiet"];
+const DENO = [process.execPath, "run", "-A", "--quiet"];
 
 export function withThread(code: string): string {
   const changed = code.replace(
