@@ -117,6 +117,15 @@ export class Machines {
     }
   }
 
+  /** Kills the members, and starts them again with empty disks. */
+  wipe(names: string): void {
+    this.kill(names);
+    for (const name of names) {
+      this.#disks.delete(name);
+      this.start(name);
+    }
+  }
+
   /** Partitions the named members from the rest. Without names, heals the network. */
   split(names = ""): void {
     const side = [...names].map(addrOf);

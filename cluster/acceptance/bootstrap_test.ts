@@ -179,6 +179,29 @@ describe("bootstrap", () => {
     await machines.within(4_000, () => ledBy(a) === 12);
   });
 
+  it("a majority that returns with empty disks is told to use its directories, or recover()", async () => {
+    const machines = await Machines.with("abc", { disk: true });
+    machines.wipe("bc");
+    await machines.advance(45_000);
+    for (const member of machines.all) {
+      assertSays(
+        member,
+        /original directory .* in place of b and c has an empty .* recover\(\) .* state: a$/,
+      );
+    }
+    await machines.time.during(machines.of("a").cluster.recover());
+    await machines.advance(10_000);
+    machines.assertOneCluster("abc");
+  });
+
+  it("recover() is not advised while a paused voter could complete the majority", async () => {
+    const machines = await Machines.with("abc", { disk: true });
+    machines.of("c").sim.pause(60_000);
+    machines.wipe("b");
+    await machines.advance(45_000);
+    assertSays(machines.of("a"), /responds in time: c \S+ may be overloaded/);
+  });
+
   for (const places of ["wxyz", "bcda"]) {
     it(`all come back with their disks on the machines ${places}`, async () => {
       const machines = await Machines.with("abcd", { disk: true });

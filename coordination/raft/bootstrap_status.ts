@@ -36,24 +36,28 @@ export function textOf(
     case "seeds":
       return waiting.obstacle;
     case "noMajority": {
-      const { cluster, missing, newest } = waiting;
+      const { cluster, missing, replaced, newest } = waiting;
       if (missing.length === 0) return `waits for cluster ${cluster} to elect a leader`;
       const causes = missing.flatMap(([, addr]) => rejections.get(addr) ?? []);
       if (causes.length > 0) {
         return `waits for cluster ${cluster}, which has no majority: ${causes.join("; ")}`;
       }
       const label = ([id, addr]: typeof missing[number]) => `${nameOf(id)} (${addr})`;
-      const slow = missing.filter(([, addr]) => isSlow(addr));
+      const slow = missing.filter(([id, addr]) => isSlow(addr) && !replaced.includes(id));
       if (slow.length > 0) {
         return `waits for cluster ${cluster}, as no majority responds in time: ${
           slow.map(label).join(" or ")
         } ${SLOW}`;
       }
       const voters = missing.map(label).join(" or ");
-      return `waits for cluster ${cluster}, which has no majority: start ${voters}` +
-        (dir === undefined
-          ? ""
-          : `; if they are permanently lost: recover() on one member, with the newest state: ${newest}`);
+      const start = `waits for cluster ${cluster}, which has no majority: start ${voters}`;
+      if (dir === undefined) return start;
+      const directories = replaced.length === 0
+        ? ""
+        : ` with its original directory (what now runs in place of ${
+          replaced.map(nameOf).join(" and ")
+        } has an empty or different one)`;
+      return `${start}${directories}; if they are permanently lost: recover() on one member, with the newest state: ${newest}`;
     }
     case "unknownCluster": {
       if (rejections.size > 0) return `waits for cluster ${waiting.cluster}: ${rejected}`;

@@ -4,6 +4,7 @@
  * @module
  */
 import type { ClusterSummary, Hello } from "./hello.ts";
+import type { MemberId } from "../state.ts";
 
 /** The seeds of a member at one moment. */
 export interface Seeds {
@@ -74,6 +75,8 @@ export type WaitReason =
     readonly cluster: string;
     /** Voters that do not answer; none if a majority does. */
     readonly missing: ClusterSummary["voters"];
+    /** Those of them at whose address a process without their state answers. */
+    readonly replaced: readonly MemberId[];
     /** The responding member with the newest state. */
     readonly newest: string;
   }

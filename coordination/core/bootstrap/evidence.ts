@@ -52,7 +52,10 @@ export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReas
   const absent = (group: typeof voters) => group.filter(([member]) => !here.has(member));
   const isElecting = outgoing.length === 0 && 2 * absent(voters).length < voters.length;
   const missing = isElecting ? [] : absent(voters);
-  return { type: "noMajority", cluster, missing, newest: known.name };
+  const replaced = missing.flatMap(([id, addr]) =>
+    hellos.some((one) => one.addr === addr) ? id : []
+  );
+  return { type: "noMajority", cluster, missing, replaced, newest: known.name };
 }
 
 /**
