@@ -9,6 +9,7 @@ import { runAnyPlan, runPlan } from "./run.ts";
 import { swimBugs } from "../planted/swim.ts";
 import { plant } from "../planted/load.ts";
 import { patched } from "../planted/patch.ts";
+import { searchForBug } from "../planted/search.ts";
 import { swim } from "../protocols/swim.ts";
 import { reduced } from "./shrink.ts";
 import { draw } from "./swarm.ts";
@@ -115,6 +116,14 @@ describe("planted bugs", needs("read", "write"), () => {
     }
     assertEquals(new Set(swimBugs.map(({ name }) => name)).size, swimBugs.length);
     assert(swimBugs.length >= 15);
+  });
+
+  it("are not caught by a seed that also fails without them", { timeout: 300_000 }, async () => {
+    const bug = swimBugs.find(({ name }) => name === QUICK[0]);
+    const buggy = await plant(swim, bug);
+    const search = (shipped) => searchForBug(buggy, bug, { shipped, from: 1, rounds: 1 });
+    assert(search(swim).caught);
+    assertThrows(() => search(buggy), Error, "also fails without the planted bug");
   });
 
   // `deno task sim:ci --full` covers all planted bugs.

@@ -1,9 +1,10 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { readdir, readFile } from "node:fs/promises";
 import module from "node:module";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
+import { runCluster } from "../cluster/run.ts";
 import { scenarioNamed } from "../cluster/scenario.ts";
 import { clusterBugs } from "./cluster.ts";
 import { plantInCluster } from "./load.ts";
@@ -40,14 +41,25 @@ describe("planted bugs of clusters", needs("read", "write"), () => {
   });
 
   // `deno task sim:cluster --planted` covers all planted bugs.
-  it("are detected when a leader overruns its lease", { timeout: 300_000 }, async () => {
+  it("are detected when a leader overruns its lease, but only by a seed that passes otherwise", {
+    timeout: 300_000,
+  }, async () => {
+    let runShipped = runCluster;
     const run = await plantInCluster(
       clusterBugs.find(({ name }) => name === "release-while-leading")!,
+      undefined,
+      (seed, options) => runShipped(seed, options),
     );
     const violations: (string | undefined)[] = [];
     for (let seed = 1; seed <= 5 && violations.at(-1) === undefined; seed++) {
       violations.push((await run(seed)).violation);
     }
     assert(violations.at(-1)?.includes("still acts as leader"), `${violations}`);
+    runShipped = () => Promise.resolve({ violation: "a write is lost" });
+    await assertRejects(
+      () => run(violations.length),
+      Error,
+      "also fails without the planted bug: a write is lost",
+    );
   });
 });

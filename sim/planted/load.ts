@@ -6,8 +6,8 @@
  */
 import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { GossipStrategy } from "../../gossip/strategy.ts";
-import type { runCluster } from "../cluster/run.ts";
-import { DEFAULT_SCENARIO } from "../cluster/scenario.ts";
+import { runCluster } from "../cluster/run.ts";
+import { DEFAULT_SCENARIO, scenarioNamed } from "../cluster/scenario.ts";
 import type { AnyProtocol, Settings } from "../protocol.ts";
 import { ASSERTION } from "./assertions.ts";
 import type { ClusterBug } from "./cluster.ts";
@@ -53,13 +53,16 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
 }
 
 /**
- * Plants a bug in the full-cluster simulation and returns the function that runs a seed.
+ * Plants a bug in the full-cluster simulation and returns the function that runs a seed. That function
+ * rejects if a seed also fails without the bug.
  *
+ * @param runShipped Runs a seed without the bug.
  * @throws {RangeError} When a patch no longer applies.
  */
 export async function plantInCluster(
   { name, patches, trips = "" }: ClusterBug,
   scenarioName: string = DEFAULT_SCENARIO,
+  runShipped: typeof runCluster = runCluster,
 ): Promise<typeof runCluster> {
   const all = trips.startsWith(ASSERTION) ? patches : [...patches, NO_ASSERTIONS];
   const folder = await patchedSources(`${scenarioName}-${name}`, all, {
@@ -74,7 +77,12 @@ export async function plantInCluster(
   );
   return async (seed, options) => {
     const result = await module.runCluster(seed, { ...options, scenario });
-    return result.violation?.includes(trips) ? result : { ...result, violation: undefined };
+    if (!result.violation?.includes(trips)) return { ...result, violation: undefined };
+    const { violation } = await runShipped(seed, { scenario: await scenarioNamed(scenarioName) });
+    if (violation === undefined) return result;
+    throw new Error(
+      `Seed ${seed} of '${scenarioName}' also fails without the planted bug: ${violation}`,
+    );
   };
 }
 

@@ -1,5 +1,5 @@
 import { median } from "../../kit/pure/median.ts";
-import { campaign, drawn, type Failure } from "../campaign/campaign.ts";
+import { campaign, type CampaignResult, drawn, type Failure } from "../campaign/campaign.ts";
 import type { AnyProtocol } from "../protocol.ts";
 import type { PlantedBug } from "./patch.ts";
 
@@ -8,6 +8,8 @@ const MAX_NODES = 20;
 
 /** Options of {@link searchForBug}. */
 export interface BugSearchOptions {
+  /** The protocol without the bug, with which each seed that exposes the bug must pass. */
+  readonly shipped: AnyProtocol;
   /** The first seed of the first round. */
   readonly from: number;
   /** Number of independent searches, each with different seeds. @default {5} */
@@ -42,24 +44,24 @@ export function searchForBug(
   bug: PlantedBug,
   options: BugSearchOptions,
 ): Caught {
-  const { from, rounds = 5, maxSeeds = 2000 } = options;
+  const { shipped, from, rounds = 5, maxSeeds = 2000 } = options;
   const seeds: (number | undefined)[] = [];
   const invariants = new Map<string, number>();
   let quickest: Failure | undefined;
   for (let round = 0; round < rounds; round++) {
-    const { failures: [failure], seeds: tried } = campaign({
-      protocol: buggy,
-      plans: drawn(buggy, {
-        from: from + round * maxSeeds,
-        count: maxSeeds,
-        maxNodes: MAX_NODES,
-      }),
-      stopAtFailure: true,
-      maxShrinkRuns: 0,
-      twiceEvery: 0,
-    });
+    const { failures: [failure], seeds: tried } = runUntilFailure(
+      buggy,
+      from + round * maxSeeds,
+      maxSeeds,
+    );
     seeds.push(failure === undefined ? undefined : tried);
     if (failure === undefined) continue;
+    const [unrelated] = runUntilFailure(shipped, failure.seed, 1).failures;
+    if (unrelated !== undefined) {
+      throw new Error(
+        `Seed ${failure.seed} of '${shipped.name}' also fails without the planted bug: ${unrelated.detail}`,
+      );
+    }
     if (quickest === undefined || failure.step < quickest.step) quickest = failure;
     invariants.set(failure.invariant, (invariants.get(failure.invariant) ?? 0) + 1);
   }
@@ -72,6 +74,16 @@ export function searchForBug(
     invariants,
     caught: expected && !seeds.includes(undefined),
   };
+}
+
+function runUntilFailure(protocol: AnyProtocol, from: number, count: number): CampaignResult {
+  return campaign({
+    protocol,
+    plans: drawn(protocol, { from, count, maxNodes: MAX_NODES }),
+    stopAtFailure: true,
+    maxShrinkRuns: 0,
+    twiceEvery: 0,
+  });
 }
 
 /** The column headers for {@link describeCaught}. */

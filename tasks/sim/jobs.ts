@@ -170,7 +170,7 @@ export async function perform(job: Job, log: (line: string) => void): Promise<Jo
     case "bugSearch": {
       const protocol = protocolOf(job.protocol);
       const bug = bugOf(protocol, job.bug);
-      const caught = searchForBug(await plant(protocol, bug), bug, job);
+      const caught = searchForBug(await plant(protocol, bug), bug, { ...job, shipped: protocol });
       log(describeCaught(caught));
       return { caught };
     }
@@ -206,14 +206,7 @@ export async function clusterRunner(
       flags,
     };
   }
-  const planted = await plantInCluster(clusterBugOf(scenario, bug), name);
-  const run: typeof runCluster = async (seed, options) => {
-    const result = await planted(seed, options);
-    if (result.violation === undefined) return result;
-    const { violation } = await runCluster(seed, { scenario });
-    if (violation === undefined) return result;
-    throw new Error(`--seed ${seed}${flags} also fails without the planted bug: ${violation}`);
-  };
+  const run = await plantInCluster(clusterBugOf(scenario, bug), name);
   return { run, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
 }
 
