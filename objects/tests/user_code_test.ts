@@ -1,9 +1,8 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { Client } from "../../sim/objects/client.ts";
+import { collectGarbage } from "../../tests/support/garbage.ts";
 import { never, TestCluster } from "./_harness.ts";
 
 describe("objects: faults in user code", () => {
@@ -57,8 +56,7 @@ describe("objects: faults in user code", () => {
     })).start(1);
     for (let i = 0; i < 20; i++) await (await env.k.fetch(new Request("http://localhost/"))).text();
     await env.advance(100);
-    setFlagsFromString("--expose-gc");
-    runInNewContext("gc")();
+    collectGarbage();
     assertEquals(requests.slice(0, -1).filter((request) => request.deref()).length, 0);
   });
 

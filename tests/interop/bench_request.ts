@@ -6,6 +6,7 @@
 import process from "node:process";
 import type { Operation, Peer } from "../../shard/peer.ts";
 import { type Algorithm, multiprobe, rendezvous, ring, sharder } from "../../shard/mod.ts";
+import { collectGarbage } from "../support/garbage.ts";
 import { seeded } from "./seeded.ts";
 
 /**
@@ -119,16 +120,10 @@ function timed(ms: number, once: () => number): BenchReply {
   return { ns: took * 1e6 / n, n };
 }
 
-async function kept(placed: Algorithm, nodes: number): Promise<{ bytes?: number }> {
-  const { gc, Bun } = globalThis as {
-    gc?: () => void;
-    Bun?: { gc(synchronous: boolean): void };
-  };
-  const collect = gc ?? (Bun === undefined ? undefined : () => Bun.gc(true));
-  if (collect === undefined) return {};
+async function kept(placed: Algorithm, nodes: number): Promise<{ bytes: number }> {
   const used = async () => {
     for (let i = 0; i < 3; i++) {
-      collect();
+      collectGarbage();
       await new Promise((resolve) => setTimeout(resolve, 0));
     }
     const { heapUsed, external } = process.memoryUsage();
