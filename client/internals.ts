@@ -37,7 +37,7 @@ export interface Connector {
 
 // Registered globally, so that all loaded copies of the package share them.
 const INTERNALS = Symbol.for("@ck/cluster/client internals");
-const RETRY = Symbol.for("@ck/cluster/client retry");
+const CONNECTOR = Symbol.for("@ck/cluster/client connector");
 
 export function defineClientInternals(
   client: object,
@@ -53,11 +53,11 @@ export function clientInternalsOf(client: unknown, action: string): ClientIntern
 
 /** It is on the error, since an adapter may get a promise that wraps that of `createClient()`. */
 export function defineConnector(error: Error, connector: Connector): void {
-  Object.defineProperty(error, RETRY, { value: connector, configurable: true });
+  Object.defineProperty(error, CONNECTOR, { value: connector, configurable: true });
 }
 
 export function connectorOf(error: unknown): Connector | undefined {
-  return Object(error)[RETRY];
+  return Object(error)[CONNECTOR];
 }
 
 /** Whether a client's call failed for a cause that can pass. A restarting member looks like an old one. */
