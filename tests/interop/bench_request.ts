@@ -39,8 +39,7 @@ export interface BenchRequest {
 }
 
 /**
- * The time per operation, and their number. `bytes` is one sharder's retained memory, if the
- * runtime reports it.
+ * The time per operation, and their number. `bytes` is one sharder's retained memory.
  */
 export interface BenchReply {
   readonly ns: number;

@@ -40,6 +40,14 @@ describe("StateWatchdog", () => {
     assertEquals([delayMs(() => false), delayMs((ms) => ms % 9_500 === 0)], [4_000, 4_000]);
   });
 
+  it("does not count the wait for its first renewal", () => {
+    const watchdog = new StateWatchdog(2_000, 0);
+    watchdog.check(99, 0);
+    watchdog.observe(100);
+    const timesMs = Array.from({ length: 10 }, (_, i) => 500 * (i + 1));
+    assertEquals(timesMs.find((ms) => watchdog.check(99, ms)), 4_500);
+  });
+
   it("counts little of a pause, and forgets a version that a restore has undone", () => {
     const watchdog = new StateWatchdog(2_000, 0);
     watchdog.observe(100);
