@@ -37,6 +37,17 @@ describe("objects and the memory budget", () => {
     assertEquals(await one.values(), []);
   });
 
+  it("an object stores again as soon as another has freed the memory", async () => {
+    const { world, logs } = await logsOf("a", MIB);
+    const [one, large] = [logs.get("one"), logs.get("large")];
+    await one.fill(1, 1);
+    await large.fill(2, 0.53 * MIB);
+    await world.advance(1_000);
+    await large.compact();
+    await one.fill(1, 2);
+    assertEquals(await one.values(), ["x", "xx"]);
+  });
+
   it("a turn that would take a member beyond 145 % is refused whole", async () => {
     const { logs } = await logsOf("a", MIB);
     await assertRejects(() => logs.get("one").fill(16, 100_000), ClusterError, "rejected");

@@ -49,6 +49,8 @@ export class MemoryBudget {
   level: number = 1;
   /** Called with each report that concerns BullMQ, so at least once in each heartbeat while it lasts. */
   onBullmqPressure: (() => void) | undefined;
+  /** Called when this member's pressure has changed, before the write that caused it is acknowledged. */
+  onOwnPressure: (() => void) | undefined;
   /** The memory that the process may use. */
   processLimitBytes: () => number = processLimitBytes;
   readonly #context: MemberContext;
@@ -150,6 +152,7 @@ export class MemoryBudget {
     if (pressure === this.#own || JSON.stringify(pressure) === JSON.stringify(this.#own)) return;
     this.#own = pressure;
     this.#report();
+    this.onOwnPressure?.();
   }
 
   /** Reports last for a lease, so one that is lost corrects itself. */

@@ -36,7 +36,7 @@ const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
 };
 /** The main acceptance test of each feature. */
 const THREADED_IN_CI =
-  /\/(api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|hooks|local_reads|queue|storage|store|user_code)_test/;
+  /\/(api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|full_member|hooks|local_reads|queue|storage|store|user_code)_test/;
 const ONLINE = { online: true };
 const RELEASE_TIMEOUT_FACTOR = 4;
 const RELEASE_CLUSTER_SEEDS = 100;

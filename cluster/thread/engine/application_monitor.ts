@@ -51,6 +51,7 @@ export class ApplicationMonitor implements ApplicationThread {
   attach(runtime: MemberRuntime): void {
     this.#runtime = runtime;
     runtime.data.replicas.usage.readers = this.#options.shared;
+    runtime.data.budget.onOwnPressure = () => this.#publishFull(runtime);
     runtime.calls.onStop(() => {
       this.#isClosed = true;
       this.publish();
@@ -101,17 +102,22 @@ export class ApplicationMonitor implements ApplicationThread {
     Atomics.store(shared.counters, COUNTER.clockAgrees, Number(data.expiryClock.agrees(now)));
   }
 
+  #publishFull({ state, data }: MemberRuntime): void {
+    const { shared } = this.#options;
+    for (let partition = 0; partition < state.partitions.length; partition++) {
+      Atomics.store(shared.full, partition, Number(data.isFull(partition)));
+    }
+  }
+
   #tick(runtime: MemberRuntime): void {
     const { shared, changed } = this.#options;
-    const { clock, data, state } = runtime;
+    const { clock } = runtime;
     this.#cancelTick = clock.setTimer(HEARTBEAT_MS, () => this.#tick(runtime));
     const heartbeatMs = shared.times.get(TIME.heartbeat);
     this.#offsetMs = Math.max(this.#offsetMs, heartbeatMs - clock.now());
     this.#silentMs = heartbeatMs === this.#heartbeatMs ? this.#silentMs + HEARTBEAT_MS : 0;
     this.#heartbeatMs = heartbeatMs;
-    for (let partition = 0; partition < state.partitions.length; partition++) {
-      Atomics.store(shared.full, partition, Number(data.isFull(partition)));
-    }
+    this.#publishFull(runtime);
     this.#publishLeases(runtime);
     this.#report(runtime);
     changed();
