@@ -44,7 +44,7 @@ export interface PacerOptions {
   readonly onError?: (error: unknown) => void;
 }
 
-interface Waiter {
+class Waiter {
   /** Cleared by an abort. */
   settle: ((value: never) => void) | undefined;
   readonly value: unknown;
@@ -52,6 +52,20 @@ interface Waiter {
   /** The total time of claimed jobs when it arrived. */
   readonly jobsMs: number;
   readonly abort: Abort | undefined;
+
+  constructor(
+    settle: Waiter["settle"],
+    value: unknown,
+    sinceMs: number,
+    jobsMs: number,
+    abort: Abort | undefined,
+  ) {
+    this.settle = settle;
+    this.value = value;
+    this.sinceMs = sinceMs;
+    this.jobsMs = jobsMs;
+    this.abort = abort;
+  }
 }
 
 /** Rejects a waiter as soon as its signal aborts. */
@@ -240,7 +254,7 @@ export class Pacer {
   }
 
   #waiterOf(settle: Waiter["settle"], value: unknown, sinceMs: number, abort?: Abort): Waiter {
-    return { settle, value, sinceMs, jobsMs: this.#jobsMs, abort };
+    return new Waiter(settle, value, sinceMs, this.#jobsMs, abort);
   }
 
   /** The first line that has a waiter and time for it. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { tuple } from "../../kit/pure/tuple.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -14,6 +15,7 @@ import {
   isRead,
   type Operation,
   operation,
+  OrderStamp,
   REFUSED,
   type Refused,
   type Result,
@@ -60,7 +62,7 @@ export class StoreClient {
   readonly #reads = new SendWindow((call) => this.#attempt(call));
   readonly #claims = new SendWindow((call) => this.#attempt(call));
   readonly #writes: SendWindow = new SendWindow((call) => {
-    call.request ??= [this.#id, call.sequence, this.#writes.oldest(call.partition)];
+    call.request ??= tuple(this.#id, call.sequence, this.#writes.oldest(call.partition));
     this.#attempt(call);
   });
   /** The generation of each partition's stamps, where it is above 0. */
@@ -218,13 +220,13 @@ export class StoreClient {
   }
 
   #stampOf({ partition, sequence, previous }: Call): Operation["stamp"] {
-    return {
-      client: this.#id,
-      epoch: this.#state.partitions[partition]?.leader?.epoch ?? 0,
-      generation: this.#generations.get(partition) ?? 0,
+    return new OrderStamp(
+      this.#id,
+      this.#state.partitions[partition]?.leader?.epoch ?? 0,
+      this.#generations.get(partition) ?? 0,
       sequence,
-      after: previous?.sequence ?? 0,
-    };
+      previous?.sequence ?? 0,
+    );
   }
 
   #attempt(call: Call): void {

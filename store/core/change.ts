@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { tuple } from "../../kit/pure/tuple.ts";
 import { utf8Length } from "../../kit/pure/utf8_length.ts";
 
 /** The largest encoded change. With its headers it fits the largest message that any release accepts. */
@@ -35,18 +36,36 @@ export interface Mark {
 }
 
 /** An atomic change. It holds results, never operations, so that replaying it over a newer snapshot is safe. */
-export interface Change extends Mark {
+export class Change implements Mark {
+  readonly position: number;
+  readonly epoch: number;
   /** Logical time: it grows with the leaders' monotonic clocks, and ages deduplication records alike on all replicas. */
   readonly timeMs: number;
   readonly writes: readonly Write[];
   readonly request: RequestId | undefined;
   /** What a retry of the request returns. `undefined`: the value of the first write. */
   readonly result: string | null | undefined;
+
+  constructor(
+    position: number,
+    epoch: number,
+    timeMs: number,
+    writes: readonly Write[],
+    request: RequestId | undefined,
+    result: string | null | undefined,
+  ) {
+    this.position = position;
+    this.epoch = epoch;
+    this.timeMs = timeMs;
+    this.writes = writes;
+    this.request = request;
+    this.result = result;
+  }
 }
 
 /** Creates a write that may expire. */
 export function writeOf(key: string, text: Write[1], expiresAtMs: number): Write {
-  return expiresAtMs === Infinity ? [key, text] : [key, text, expiresAtMs];
+  return expiresAtMs === Infinity ? tuple(key, text) : tuple(key, text, expiresAtMs);
 }
 
 /** What a retry of the change's request returns. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { tuple } from "../../kit/pure/tuple.ts";
 import { utf8Length } from "../../kit/pure/utf8_length.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { KEEP_VALUE, type Write, writeOf } from "./change.ts";
@@ -94,7 +95,7 @@ function evaluateClear(tail: LogTail, operation: Operation, now: Now): Outcome {
 function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
   const { type, key, text, argument, ttlMs } = operation;
   const expiresAtMs = ttlMs === 0 ? Infinity : now.wallMs + ttlMs;
-  if (type === "set") return { writes: [writeOf(key, text, expiresAtMs)], result: null };
+  if (type === "set") return { writes: tuple(writeOf(key, text, expiresAtMs)), result: null };
   const old = current(tail, key, now);
   const exists = old.text !== null;
   const keptExpiryMs = exists ? old.expiresAtMs : expiresAtMs;

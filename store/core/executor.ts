@@ -24,11 +24,17 @@ import { intervalOf } from "../../coordination/core/timing.ts";
 const MAX_LOGGED_READ_LENGTH = 16 * 1024;
 
 /** A client's operation. `caller` is opaque: it comes back with the response. */
-export interface ClientRequest<Caller> {
-  readonly type: "request";
+export class ClientRequest<Caller> {
+  readonly type = "request";
   readonly operation: Operation;
   readonly caller: Caller;
   readonly receivedMs: number;
+
+  constructor(operation: Operation, caller: Caller, receivedMs: number) {
+    this.operation = operation;
+    this.caller = caller;
+    this.receivedMs = receivedMs;
+  }
 }
 
 /** What the leader's member allows at this moment. */

@@ -59,11 +59,17 @@ export type LeaderInput<Caller> =
   /** `flush` ends a turn of the event loop in which `needsFlush` became true, or the wait of a batch. `tick` is due at the deadline. */
   | { readonly type: "flush" | "tick" | "heartbeat" | "close" };
 
-interface Respond<Caller> {
-  readonly type: "respond";
+class Respond<Caller> {
+  readonly type = "respond";
   readonly caller: Caller;
   readonly result: Result;
   readonly afterIndex: number;
+
+  constructor(caller: Caller, result: Result, afterIndex: number) {
+    this.caller = caller;
+    this.result = result;
+    this.afterIndex = afterIndex;
+  }
 }
 
 /** What the driver must do, in order. After `sync` it reports `synced`. */
@@ -296,7 +302,7 @@ export class Leader<Caller> {
   };
 
   readonly #respond = (caller: Caller, result: Result, afterIndex: number): void => {
-    const effect: Respond<Caller> = { type: "respond", caller, result, afterIndex };
+    const effect = new Respond(caller, result, afterIndex);
     if (afterIndex <= this.#replica.log.commitIndex) return this.#emit(effect);
     const waiting = this.#waiting;
     let at = waiting.size;

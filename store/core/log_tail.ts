@@ -1,5 +1,5 @@
 import { assert } from "../../kit/pure/assert.ts";
-import { type Change, expiresAtMsOf, KEEP_VALUE, type RequestId } from "./change.ts";
+import { Change, expiresAtMsOf, KEEP_VALUE, type RequestId } from "./change.ts";
 import { isNamed } from "./deduplication.ts";
 import { CLAIMS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
@@ -104,14 +104,8 @@ export class LogTail {
   ): Change {
     assert(this.replica.epoch === this.#epoch, "a fenced leader appends nothing");
     const position = this.replica.log.lastIndex + 1;
-    const change = {
-      position,
-      epoch: this.#epoch,
-      timeMs: this.logicalTimeMs(nowMs),
-      writes,
-      request,
-      result,
-    };
+    const timeMs = this.logicalTimeMs(nowMs);
+    const change = new Change(position, this.#epoch, timeMs, writes, request, result);
     this.replica.put(change);
     return change;
   }

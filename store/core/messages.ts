@@ -27,8 +27,8 @@ export interface Assignment {
 }
 
 /** Carries changes. Without any, it is a heartbeat that announces the commit index. */
-export interface Append {
-  readonly type: "append";
+export class Append {
+  readonly type = "append";
   readonly to: ReplicaId;
   /** Whether the leader counts the receiver as in sync. */
   readonly inSync: boolean;
@@ -37,7 +37,23 @@ export interface Append {
   readonly changes: readonly Change[];
   readonly commitIndex: number;
   /** To in-sync followers: where the log on the leader's disk ended, while no peer has confirmed it. */
-  readonly loadedEnd?: Mark;
+  declare readonly loadedEnd?: Mark;
+
+  constructor(
+    to: ReplicaId,
+    inSync: boolean,
+    epoch: number,
+    previous: Mark,
+    changes: readonly Change[],
+    commitIndex: number,
+  ) {
+    this.to = to;
+    this.inSync = inSync;
+    this.epoch = epoch;
+    this.previous = previous;
+    this.changes = changes;
+    this.commitIndex = commitIndex;
+  }
 }
 
 /** Identifies a snapshot transfer; later ones are larger. */

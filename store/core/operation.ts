@@ -55,7 +55,7 @@ export const FOR_CLEAR = 1;
 export const AWAIT_COMMIT = 1;
 
 /** The place of an attempt among its member's writes to a partition, from protocol 3 on. */
-export interface OrderStamp {
+export class OrderStamp {
   readonly client: string;
   /** The epoch of the leader that may execute it. */
   readonly epoch: number;
@@ -64,10 +64,18 @@ export interface OrderStamp {
   readonly sequence: number;
   /** The sequence number of the previous unfinished write of the same key, or 0. */
   readonly after: number;
+
+  constructor(client: string, epoch: number, generation: number, sequence: number, after: number) {
+    this.client = client;
+    this.epoch = epoch;
+    this.generation = generation;
+    this.sequence = sequence;
+    this.after = after;
+  }
 }
 
 /** One shape serves all operations, which keeps the hot path monomorphic. */
-export interface Operation {
+export class Operation {
   readonly type: typeof OPERATIONS[number];
   readonly key: string;
   readonly text: string | null;
@@ -81,7 +89,23 @@ export interface Operation {
   /** The client sets it before each attempt of an ordered write. */
   stamp: OrderStamp | undefined;
   /** Whether this write has not been sent before. The client sets it from protocol 6 on. */
-  isFirstAttempt: boolean;
+  isFirstAttempt: boolean = false;
+
+  constructor(
+    type: Operation["type"],
+    key: string,
+    text: string | null,
+    argument: number,
+    ttlMs: number,
+    leaderOnly: boolean,
+  ) {
+    this.type = type;
+    this.key = key;
+    this.text = text;
+    this.argument = argument;
+    this.ttlMs = ttlMs;
+    this.leaderOnly = leaderOnly;
+  }
 }
 
 /** Whether an operation only reads. */
@@ -98,17 +122,7 @@ export function operation(
   ttlMs: number = 0,
   leaderOnly: boolean = false,
 ): Operation {
-  return {
-    type,
-    key,
-    text,
-    argument,
-    ttlMs,
-    leaderOnly,
-    request: undefined,
-    stamp: undefined,
-    isFirstAttempt: false,
-  };
+  return new Operation(type, key, text, argument, ttlMs, leaderOnly);
 }
 
 /** The state of a key. In response to `swap`: another write came first. */
@@ -121,12 +135,20 @@ export interface Value {
 }
 
 /** The write is committed, at or before this mark. The mark is zero if it is not known. */
-export interface Done extends Mark {
-  readonly type: "done";
+export class Done implements Mark {
+  readonly position: number;
+  readonly epoch: number;
+  readonly type = "done";
   /** `undefined`: the value of the operation was written. */
   readonly result: string | null | undefined;
   /** The write changed nothing and left no record, so this result says nothing about a retry. */
-  readonly isUnlogged?: true;
+  declare readonly isUnlogged?: true;
+
+  constructor(result: Done["result"], position: number, epoch: number) {
+    this.result = result;
+    this.position = position;
+    this.epoch = epoch;
+  }
 }
 
 /** The result of `scan`. */
@@ -198,7 +220,7 @@ export function valueOfRead({ result }: Done): Value {
 
 /** Creates a {@link Done}. */
 export function done(result: Done["result"], position: number = 0, epoch: number = 0): Done {
-  return { type: "done", result, position, epoch };
+  return new Done(result, position, epoch);
 }
 
 /** Creates the {@link Done} of a write that was not logged. */

@@ -2,7 +2,7 @@ import { assert } from "../../kit/pure/assert.ts";
 import { compareMarks, type Mark } from "./change.ts";
 import {
   type Ack,
-  type Append,
+  Append,
   type Assignment,
   type ReplicaId,
   type ReplicaResponse,
@@ -164,15 +164,14 @@ export class Replicator {
     const sentIndex = follower.sentIndex ?? this.#initialCommitIndex;
     // If the log no longer reaches back, the response tells what the follower has.
     const from = log.reaches(sentIndex) ? sentIndex : log.commitIndex;
-    const append: Append = {
-      type: "append",
-      to: follower.id,
+    const append = new Append(
+      follower.id,
       inSync,
-      epoch: this.assignment.epoch,
-      previous: log.markAt(from),
-      changes: log.after(from, MAX_APPEND_BYTES),
-      commitIndex: log.commitIndex,
-    };
+      this.assignment.epoch,
+      log.markAt(from),
+      log.after(from, MAX_APPEND_BYTES),
+      log.commitIndex,
+    );
     const isCompared = loadedEnd !== undefined && inSync && this.assignment.comparesLogs;
     this.#emit(isCompared ? { ...append, loadedEnd } : append);
   }

@@ -1,3 +1,5 @@
+import { ClientRequest } from "../core/executor.ts";
+import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { nameOf } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -154,7 +156,7 @@ export class PartitionLeader implements PartitionData {
     }
     if (operation.leaderOnly) this.#host.batches.guardHandoffs();
     const now = this.#now();
-    this.step({ type: "request", operation, caller, receivedMs: now.monotonicMs }, now);
+    this.step(new ClientRequest(operation, caller, now.monotonicMs), now);
   }
 
   /** Applies the partition's current assignment. */
@@ -285,7 +287,7 @@ export class PartitionLeader implements PartitionData {
     const { version } = this.core.replicator.assignment;
     this.#host.peers.replicate(
       addr,
-      { partition: this.#partition, version, body },
+      new Envelope(this.#partition, version, body),
       body.type === "append" && body.inSync ? callback : this.#measured(callback),
     );
   }

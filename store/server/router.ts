@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
 import { namespaceOf } from "../core/keys.ts";
@@ -92,7 +93,7 @@ export class Router {
       return this.#execute(partition, body, callback);
     }
     const version = this.#host.assignments.state.partitions[partition]!.version;
-    this.#host.peers.execute(leader.addr, { partition, version, body }, callback);
+    this.#host.peers.execute(leader.addr, new Envelope(partition, version, body), callback);
   }
 
   /** Refuses further replication requests. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { tuple } from "../../kit/pure/tuple.ts";
 import type { Codec } from "../../transport/rpc/encoding.ts";
 import { KEEP_VALUE, type Write } from "../core/change.ts";
 import type { SnapshotEntry } from "../core/messages.ts";
@@ -19,13 +20,13 @@ export const writesCodec: Codec<readonly Write[]> = {
     }
   },
   read(reader) {
-    const writes = new Array<Write>(reader.count());
+    const writes = Array<Write>(reader.count()); // with `new`, V8 could pretenure it
     for (let i = 0; i < writes.length; i++) {
       const key = reader.string();
       const read = reader.optionalString();
       const text = read === undefined ? KEEP_VALUE : read;
       const expiresAtMs = reader.uint();
-      writes[i] = expiresAtMs === 0 ? [key, text] : [key, text, expiresAtMs];
+      writes[i] = expiresAtMs === 0 ? tuple(key, text) : tuple(key, text, expiresAtMs);
     }
     return writes;
   },

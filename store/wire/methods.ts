@@ -13,11 +13,17 @@ import { operationCodec, resultCodec } from "./operation_codec.ts";
 import { replicaRequestCodec, replicaResponseCodec } from "./replication_codec.ts";
 
 /** A request about one partition. */
-export interface Envelope<T> {
+export class Envelope<T> {
   readonly partition: number;
   /** The assignment version that the sender knows. A receiver that lags waits briefly for it. */
   readonly version: number;
   readonly body: T;
+
+  constructor(partition: number, version: number, body: T) {
+    this.partition = partition;
+    this.version = version;
+    this.body = body;
+  }
 }
 
 function enveloped<T>(codec: Codec<T>): Codec<Envelope<T>> {
@@ -27,11 +33,7 @@ function enveloped<T>(codec: Codec<T>): Codec<Envelope<T>> {
       writer.float(version);
       codec.write(writer, body);
     },
-    read: (reader) => ({
-      partition: reader.uint(),
-      version: reader.float(),
-      body: codec.read(reader),
-    }),
+    read: (reader) => new Envelope(reader.uint(), reader.float(), codec.read(reader)),
   };
 }
 

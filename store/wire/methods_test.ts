@@ -156,7 +156,7 @@ function decode(codec, bytes, step = bytes.length) {
   for (let at = 0; at < bytes.length; at += step) {
     reader.push(bytes.subarray(at, at + step), () => messages.push(codec.read(reader)));
   }
-  return messages;
+  return structuredClone(messages); // as plain objects
 }
 
 describe("the store's wire format", () => {

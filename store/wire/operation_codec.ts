@@ -1,3 +1,4 @@
+import { tuple } from "../../kit/pure/tuple.ts";
 import type { Codec } from "../../transport/rpc/encoding.ts";
 import type { RequestId } from "../core/change.ts";
 import { isNamed } from "../core/deduplication.ts";
@@ -6,7 +7,7 @@ import {
   type Operation,
   operation,
   OPERATIONS,
-  type OrderStamp,
+  OrderStamp,
   type Page,
   REFUSALS,
   REFUSED,
@@ -34,7 +35,7 @@ export const requestIdCodec: Codec<RequestId | undefined> = {
   read(reader) {
     const tag = reader.uint();
     if (tag === 0) return undefined;
-    return tag === 1 ? [reader.string(), 1, 1] : [reader.symbol(), tag - 2, reader.uint()];
+    return tag === 1 ? [reader.string(), 1, 1] : tuple(reader.symbol(), tag - 2, reader.uint());
   },
 };
 
@@ -46,13 +47,14 @@ const stampCodec: Codec<OrderStamp> = {
     writer.uint(sequence);
     writer.uint(after);
   },
-  read: (reader) => ({
-    client: reader.symbol(),
-    epoch: reader.float(),
-    generation: reader.uint(),
-    sequence: reader.uint(),
-    after: reader.uint(),
-  }),
+  read: (reader) =>
+    new OrderStamp(
+      reader.symbol(),
+      reader.float(),
+      reader.uint(),
+      reader.uint(),
+      reader.uint(),
+    ),
 };
 
 export const operationCodec: Codec<Operation | undefined> = {

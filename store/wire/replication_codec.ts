@@ -4,7 +4,7 @@
  * @module
  */
 import type { Codec, Reader, Writer } from "../../transport/rpc/encoding.ts";
-import type { Change } from "../core/change.ts";
+import { Change } from "../core/change.ts";
 import type { Append, ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import { entriesCodec, writesCodec } from "./entry_codec.ts";
 import { requestIdCodec } from "./operation_codec.ts";
@@ -97,14 +97,14 @@ function readAppend(reader: Reader, inSync: boolean): Append {
   const previous = { position: reader.uint(), epoch: epoch - reader.uint() };
   const changes = new Array<Change>(reader.count());
   for (let i = 0; i < changes.length; i++) {
-    changes[i] = {
-      position: previous.position + i + 1,
-      epoch: epoch - reader.uint(),
-      timeMs: reader.uint(),
-      writes: writesCodec.read(reader),
-      request: requestIdCodec.read(reader),
-      result: reader.optionalString(),
-    };
+    changes[i] = new Change(
+      previous.position + i + 1,
+      epoch - reader.uint(),
+      reader.uint(),
+      writesCodec.read(reader),
+      requestIdCodec.read(reader),
+      reader.optionalString(),
+    );
   }
   return { type: "append", to, inSync, epoch, previous, changes, commitIndex: reader.uint() };
 }
