@@ -136,9 +136,9 @@ export interface Value {
 
 /** The write is committed, at or before this mark. The mark is zero if it is not known. */
 export class Done implements Mark {
+  readonly type = "done";
   readonly position: number;
   readonly epoch: number;
-  readonly type = "done";
   /** `undefined`: the value of the operation was written. */
   readonly result: string | null | undefined;
   /** The write changed nothing and left no record, so this result says nothing about a retry. */
