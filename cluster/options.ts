@@ -79,7 +79,7 @@ export interface ClusterOptions extends MemberOptions {
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
-   * @default {6}
+   * @default {7}
    */
   readonly maxProtocol?: number;
   /**

@@ -98,8 +98,8 @@ describe("raft({ dir })", needs("net", "read", "write", "env", "sys"), () => {
       await again.close();
 
       const state = JSON.parse(await readFile(`${dir}/member.json`, "utf8"));
-      await writeFile(`${dir}/member.json`, JSON.stringify({ ...state, format: 7 }));
-      await assertRejects(() => join({ coordination }), Error, "format must be at most 6");
+      await writeFile(`${dir}/member.json`, JSON.stringify({ ...state, format: 8 }));
+      await assertRejects(() => join({ coordination }), Error, "format must be at most 7");
       await writeFile(`${dir}/member.json`, "{");
       await assertRejects(() => join({ coordination }), Error, "damaged");
     } finally {
