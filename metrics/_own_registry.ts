@@ -1,10 +1,10 @@
 /**
- * A node's default registry. It loads prom-client only when the metrics are first read.
+ * A node's default registry.
  *
  * @module
  */
-import type { Metric, MetricObject, MetricObjectWithValues, MetricValue } from "prom-client";
-import type { Registry } from "./registry.ts";
+import { joinFamilies, renderFamily } from "./_exposition.ts";
+import type { Metric, MetricDescription, MetricReading, Registry } from "./registry.ts";
 
 type ContentType = Registry["contentType"];
 
@@ -30,20 +30,20 @@ export class OwnRegistry implements Registry {
     this.#defaultLabels = labels;
   }
 
-  registerMetric<T extends string>(metric: Metric<T>): void {
-    const { name } = metric as unknown as MetricObject;
+  registerMetric(metric: Metric): void {
+    const { name } = metric as unknown as MetricDescription;
     if ((this.#metrics.get(name) ?? metric) !== metric) {
       throw new Error(`A metric with the name ${name} has already been registered.`);
     }
-    this.#metrics.set(name, metric as unknown as Metric);
+    this.#metrics.set(name, metric);
   }
 
-  getSingleMetric<T extends string>(name: string): Metric<T> | undefined {
-    return this.#metrics.get(name) as unknown as Metric<T> | undefined;
+  getSingleMetric(name: string): Metric | undefined {
+    return this.#metrics.get(name);
   }
 
-  getMetricsAsArray(): MetricObject[] {
-    return [...this.#metrics.values()] as unknown as MetricObject[];
+  getMetricsAsArray(): MetricDescription[] {
+    return [...this.#metrics.values()] as unknown as MetricDescription[];
   }
 
   removeSingleMetric(name: string): void {
@@ -81,29 +81,30 @@ export class OwnRegistry implements Registry {
   }
 
   async metrics(): Promise<string> {
-    return await (await this.#loaded(this.#metrics.values())).metrics();
+    const families = await this.getMetricsAsJSON();
+    const type = this.#contentType;
+    return joinFamilies(families.map((family) => renderFamily(family, type)), type);
   }
 
-  async getMetricsAsJSON(): Promise<MetricObjectWithValues<MetricValue<string>>[]> {
-    return await (await this.#loaded(this.#metrics.values())).getMetricsAsJSON();
+  getMetricsAsJSON(): Promise<MetricReading[]> {
+    return Promise.all([...this.#metrics].map(([name, metric]) => this.#read(name, metric)));
   }
 
   async getSingleMetricAsString(name: string): Promise<string> {
     const metric = this.#metrics.get(name);
     if (metric === undefined) throw new TypeError(`Cannot read a metric as there is none: ${name}`);
-    const loaded = await this.#loaded([metric]);
-    // In OpenMetrics, the first read removes `_total` from a counter's name.
-    return await loaded.getSingleMetricAsString(loaded.getMetricsAsArray()[0]!.name);
+    return renderFamily(await this.#read(name, metric), this.#contentType);
   }
 
-  /** A registry of prom-client that holds `metrics`. */
-  async #loaded(metrics: Iterable<Metric>): Promise<Registry> {
-    // Not the package's index, whose require() of built-in modules fails in an ESM bundle.
-    const { default: Loaded } = await import("prom-client/lib/registry.js");
-    const registry = new (Loaded as unknown as new () => Registry)();
-    registry.setContentType(this.#contentType);
-    registry.setDefaultLabels(this.#defaultLabels);
-    for (const metric of metrics) registry.registerMetric(metric);
-    return registry;
+  /** Uses the registered name, as prom-client renames a counter that it renders as OpenMetrics. */
+  async #read(name: string, metric: Metric): Promise<MetricReading> {
+    const { values = [], ...description } = await metric.get();
+    const defaults = Object.entries(this.#defaultLabels);
+    const labelled = values.map((sample) => {
+      const labels = { ...sample.labels };
+      for (const [label, value] of defaults) labels[label] ??= value;
+      return { ...sample, labels };
+    });
+    return { ...description, name, values: labelled };
   }
 }

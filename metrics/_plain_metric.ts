@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Metric } from "prom-client";
+import type { Metric } from "./registry.ts";
 
 /** One line of a metric. */
 export interface Line {

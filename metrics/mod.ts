@@ -11,7 +11,7 @@ export type { GossipEvent } from "./_counts.ts";
 export type { TransportReading } from "./_transport_metrics.ts";
 export type { KeyValueSource } from "./_key_value_metrics.ts";
 export { raftMetrics, type RaftMetricsOptions, type RaftReading } from "../raft/raft_metrics.ts";
-export type { Registry } from "./registry.ts";
+export type { Metric, MetricDescription, MetricReading, Registry } from "./registry.ts";
 export { metricsRoutes, type MetricsRoutesOptions } from "./routes.ts";
 export type { Hono } from "./routes.ts";
 export type { ReadFailed } from "./_failed_reads.ts";

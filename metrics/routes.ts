@@ -4,6 +4,7 @@
  * @module
  */
 import { Hono as App } from "hono";
+import { joinFamilies } from "./_exposition.ts";
 import { FailedReads, type ReadFailed } from "./_failed_reads.ts";
 import type { Registry } from "./registry.ts";
 
@@ -59,6 +60,5 @@ async function oneByOne(registry: Registry, failures: FailedReads): Promise<stri
     if (result.status === "fulfilled") texts.push(result.value);
     else failures.add(names[i]!, result.reason);
   }
-  const open = registry.contentType.startsWith("application/openmetrics-text");
-  return open ? `${texts.join("\n")}\n# EOF\n` : `${texts.join("\n\n")}\n`;
+  return joinFamilies(texts, registry.contentType);
 }

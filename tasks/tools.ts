@@ -4,7 +4,7 @@
  * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`, `sandboxes`, `next-bullmq`, `old-bullmq`,
  * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
  * `bullmq-parity` and `bullmq-copy` (which need `redis-server`),
- * `nest-throttler`, `better-auth`, `flexible`, `saves`, `oldest`, `websockets`,
+ * `nest-throttler`, `better-auth`, `flexible`, `saves`, `deno-compile`, `oldest`, `websockets`,
  * `manual-examples`, `manual-deno`, `manual-bun` and `manual-node`; the default is all.
  * It downloads over 1,000 packages and takes minutes, so CI runs only `oldest` and `websockets`.
  *

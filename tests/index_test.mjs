@@ -237,6 +237,7 @@ import "../messaging/queue/core/suspects_test.ts";
 import "../messaging/queue/engine/encoding_test.ts";
 import "../messaging/queue/engine/trace_test.ts";
 import "../messaging/queue/engine/watches_test.ts";
+import "../metrics/_own_registry_test.ts";
 import "../metrics/docs_test.ts";
 import "../metrics/event_loop_lag_test.ts";
 import "../metrics/node_metrics_test.ts";

@@ -105,6 +105,21 @@ describe("a cluster's histograms", () => {
   });
 });
 
+describe("a scrape", { skip }, () => {
+  it("is parsed by promtool, with any characters in a label", async () => {
+    await using member = await Cluster.join({ name: "a", coordination: memory() });
+    await member.store('"東\\京"').set("key", 1);
+    const input = await (await member.metricsRoutes().request("/metrics")).text();
+    assert(input.includes('store="\\"東\\\\京\\""'), input);
+    const { stderr } = spawnSync("promtool", ["check", "metrics"], { input });
+    // The linter runs only after a successful parse. This gauge keeps its name from ClusterKit.
+    assertEquals(
+      `${stderr}`,
+      'clusterkit_nodes_total non-counter metrics should not have "_total" suffix\n',
+    );
+  });
+});
+
 describe("alert rules and dashboards", { skip }, () => {
   it("are what promtool takes", () => {
     const queries = ["cluster", "node"]

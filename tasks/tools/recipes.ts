@@ -14,7 +14,7 @@ import { manualExamples, manualPrograms } from "./manual.ts";
 import { oldest, OLDEST_PACKAGES, websockets } from "./platforms.ts";
 import type { Project } from "./project.ts";
 import { next, nitro, pm2, tutorial } from "./servers.ts";
-import { threadBundles, threadPrograms, threadSources } from "./thread.ts";
+import { denoCompile, threadBundles, threadPrograms, threadSources } from "./thread.ts";
 import { nuxt, saves, sveltekit } from "./vite.ts";
 
 const NEXT = [
@@ -55,6 +55,7 @@ export const RECIPES: Readonly<
   next: [next, ...NEXT],
   "thread-next": [(project) => next(project, true), ...NEXT],
   "thread-programs": [threadPrograms],
+  "deno-compile": [denoCompile],
   "thread-bundles": [threadBundles, "esbuild@0.28"],
   "thread-sources": [threadSources],
   sandboxes: [sandboxes, "bullmq@6"],

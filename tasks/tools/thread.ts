@@ -78,6 +78,17 @@ export async function threadBundles(project: Project): Promise<void> {
   );
 }
 
+/** The output is not run, so Deno itself stands in for the runtime that it would download. */
+export async function denoCompile(project: Project): Promise<void> {
+  const deno = process.execPath;
+  const env = { DENORT_BIN: deno };
+  project.write("app.mts", codeBlock("../README.md", "visits"));
+  await project.run([deno, "compile", "-A", "app.mts"], 0, env);
+  project.copy(PAGE, "app.js", "engine.js");
+  const command = codeBlock(PAGE, "deno compile").replace("deno", deno);
+  assertMatch(await project.run(["sh", "-ec", command], 0, env), /── engine\.js/);
+}
+
 /** A linked clone, JSR's npm form, and remote modules, which is how Deno loads JSR. */
 export async function threadSources(project: Project): Promise<void> {
   const { folder } = project;
