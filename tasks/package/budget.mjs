@@ -2,24 +2,23 @@
 /**
  * Checks that each export of the built package costs about as much as its sources, both in a
  * minified bundle and when imported. It runs on Bun, whose bundler did not make the build, and
- * keeps more unused code than the one that did.
+ * keeps more unused code than the one that did. It also checks that the toolkit's exports stay independent.
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { root } from "./imports.mjs";
 import { exports, externals } from "./manifest.mjs";
+import { directoriesOf, limitsOf } from "./limits.mjs";
 
 /** The limit on a bundle from the build, as a multiple of the bundle from the sources. */
 const MAX_RATIO = 1.2;
-/** Limits on the code that an import loads, as a share of the main entry's. */
-const MAX_LOADED_SHARES = [[/^\.\/adapters\//, 0.15], [/^\.\/(membership|raft)$/, 0.7]];
 /** Single names, whose bundles must drop the rest of their export. */
 const NAMES = [[".", "Node"], [".", "ring"], ["./membership", "Node"], ["./raft", "RaftNode"]];
 
-const transpiler = new Bun.Transpiler();
+const transpiler = new Bun.Transpiler({ loader: "ts" });
 
 async function bundleBytes(path, name) {
   const entry = `${root}entry.mjs`;
@@ -34,18 +33,34 @@ async function bundleBytes(path, name) {
   return outputs[0].size;
 }
 
-/** The size of a built file and of the package's files that it imports statically. */
-function loadedBytes(path) {
+/** A file and the package's files that it imports at run time; with `isLazy`, by `import()` too. */
+function loadedFiles(path, isLazy = false) {
   const files = new Set([join(root, path)]);
-  let bytes = 0;
   for (const file of files) {
-    const code = readFileSync(file);
-    bytes += code.length;
-    for (const { kind, path } of transpiler.scanImports(code)) {
-      if (kind === "import-statement" && path.startsWith(".")) files.add(join(dirname(file), path));
+    for (const { kind, path } of transpiler.scanImports(readFileSync(file))) {
+      if (!isLazy && kind !== "import-statement") continue;
+      if (path.startsWith(".")) files.add(join(dirname(file), path));
     }
   }
-  return bytes;
+  return [...files];
+}
+
+const loadedBytes = (path) => loadedFiles(path).reduce((sum, file) => sum + statSync(file).size, 0);
+
+/** The library's sources of a built file. One that only re-exports has no source map. */
+function sourcesOf(file) {
+  if (!existsSync(`${file}.map`)) return [];
+  return JSON.parse(readFileSync(`${file}.map`, "utf8")).sources
+    .filter((source) => !/\/(node_modules|tasks\/links)\//.test(source))
+    .map((source) => join(dirname(file), source));
+}
+
+/** The directories that a built export loads, at once or later, although its sources do not. */
+function strayDirectories({ source, default: built }) {
+  return new Set([false, true].flatMap((isLazy) => {
+    const loaded = directoriesOf(loadedFiles(built, isLazy).flatMap(sourcesOf));
+    return [...loaded.difference(directoriesOf(loadedFiles(source, isLazy)))];
+  }));
 }
 
 const kilobytes = (bytes) => (bytes / 1_000).toFixed(1);
@@ -65,12 +80,15 @@ for (const [path, name] of [...Object.keys(exports).map((path) => [path]), ...NA
   if (built > MAX_RATIO * source) {
     failures.push(`${label} bundles to ${ratio} times its sources, and the limit is ${MAX_RATIO}`);
   }
-  for (const [pattern, share] of MAX_LOADED_SHARES) {
-    if (!pattern.test(label) || loaded <= share * mainBytes) continue;
+  const { maxLoadedShare, isIndependent } = limitsOf(label);
+  const maxBytes = maxLoadedShare * mainBytes;
+  if (loaded > maxBytes) {
     failures.push(
-      `${label} loads ${kilobytes(loaded)} kB, and the limit is ${kilobytes(share * mainBytes)}`,
+      `${label} loads ${kilobytes(loaded)} kB, and the limit is ${kilobytes(maxBytes)}`,
     );
   }
+  const stray = isIndependent ? [...strayDirectories(exports[path])].join(", ") : "";
+  if (stray !== "") failures.push(`${label} loads ${stray}, which its sources do not import`);
 }
 for (const failure of failures) console.error(failure);
 if (failures.length > 0) process.exitCode = 1;

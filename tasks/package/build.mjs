@@ -15,6 +15,7 @@ import { bundledPackages, licences } from "./licences.mjs";
 import { bin, bundled, exports, isExternal } from "./manifest.mjs";
 import { llmsText, manualFiles } from "./manual.mjs";
 import { reduceImports } from "./reduce_imports.mjs";
+import { limitsOf } from "./limits.mjs";
 
 const entries = Object.values(exports).map(({ source }) => source.slice(2));
 
@@ -57,7 +58,9 @@ async function chunkGroups() {
   const build = await bundler("esm");
   const { output } = await build.generate({ comments: false });
   await build.close();
-  return planChunks(output, "mod.js").map((ids) => ({
+  const limits = Object.entries(exports)
+    .map(([name, files]) => [files.default.replace("./dist/", ""), limitsOf(name)]);
+  return planChunks(output, "mod.js", new Map(limits)).map((ids) => ({
     name: parse(ids.at(-1)).name,
     test: new RegExp(`^(${ids.map((id) => id.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("|")})$`),
   }));

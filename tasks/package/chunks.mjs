@@ -4,19 +4,24 @@
  *
  * An exact split, where no export loads a module that it does not need, gives the main entry about
  * 100 files, and Node's module loader spends time and memory on every import between them. Its
- * chunks are therefore merged, cheapest pair first, while every export stays within a budget.
+ * chunks are therefore merged, cheapest pair first, while every export stays within a budget and no
+ * export of the toolkit gains a directory.
  *
  * @module
  */
+import { directoriesOf } from "./limits.mjs";
 
 /** The factor by which merging may increase the code that an export loads or can reach. */
 const MAX_GROWTH = 1.2;
 /** A further allowance, with which the smallest exports can share one chunk of helpers. */
 const SPARE_BYTES = 12_000;
+/** The part of a size limit that merging may fill, as the sizes before merging are estimates. */
+const USABLE_SHARE = 0.9;
 
 /**
  * @typedef {object} Chunk
  * @property {string[]} moduleIds
+ * @property {string[]} directories Those of its modules.
  * @property {number} bytes Infinite for an external module, so that no export gains one.
  * @property {Chunk[]} imports
  * @property {Chunk[]} dynamicImports
@@ -37,12 +42,15 @@ function closure(starts, edgesOf) {
 function graphOf(output) {
   const graph = new Map();
   const named = (name) => {
-    if (!graph.has(name)) graph.set(name, { bytes: Infinity, imports: [], dynamicImports: [] });
+    if (!graph.has(name)) {
+      graph.set(name, { bytes: Infinity, directories: [], imports: [], dynamicImports: [] });
+    }
     return graph.get(name);
   };
   for (const { fileName, moduleIds, code, imports, dynamicImports } of output) {
     Object.assign(named(fileName), {
       moduleIds: [...moduleIds],
+      directories: [...directoriesOf(moduleIds)],
       bytes: code.length,
       imports: imports.map(named),
       dynamicImports: dynamicImports.map(named),
@@ -51,19 +59,30 @@ function graphOf(output) {
   return graph;
 }
 
+function budgetOf(entry, edgesOf, isIndependent, limitBytes = Infinity) {
+  const exact = [...closure([entry], edgesOf)];
+  const own = new Set(exact.flatMap(({ directories }) => directories));
+  return {
+    entry,
+    edgesOf,
+    maxBytes: Math.min(MAX_GROWTH * ownBytesOf(exact) + SPARE_BYTES, USABLE_SHARE * limitBytes),
+    permits: ({ directories }) => !isIndependent || directories.every((name) => own.has(name)),
+  };
+}
+
 /** For each candidate and budget, the share of the remaining budget that importing it would use. */
 function importCosts(candidates, budgets) {
-  const states = budgets.map(({ entry, edgesOf, maxBytes }) => {
+  const states = budgets.map(({ entry, edgesOf, maxBytes, permits }) => {
     const present = closure([entry], edgesOf);
-    return { edgesOf, present, spareBytes: maxBytes - ownBytesOf(present) };
+    return { edgesOf, present, permits, spareBytes: Math.max(1, maxBytes - ownBytesOf(present)) };
   });
   return candidates.map((chunk) => {
     const needed = new Map([loads, reaches].map((edges) => [edges, [...closure([chunk], edges)]]));
-    return states.map(({ edgesOf, present, spareBytes }) =>
-      present.has(chunk)
-        ? 0
-        : bytesOf(needed.get(edgesOf).filter((one) => !present.has(one))) / spareBytes
-    );
+    return states.map(({ edgesOf, present, permits, spareBytes }) => {
+      if (present.has(chunk)) return 0;
+      const added = needed.get(edgesOf).filter((one) => !present.has(one));
+      return added.every(permits) ? bytesOf(added) / spareBytes : Infinity;
+    });
   });
 }
 
@@ -89,6 +108,7 @@ function cheapestPair(candidates, budgets) {
 function merge(graph, target, source) {
   target.bytes += source.bytes;
   target.moduleIds.push(...source.moduleIds);
+  target.directories.push(...source.directories);
   for (const edges of ["imports", "dynamicImports"]) {
     target[edges].push(...source[edges]);
     for (const chunk of graph.values()) {
@@ -103,16 +123,17 @@ function merge(graph, target, source) {
  *
  * @param {readonly import("rolldown").OutputChunk[]} output an exact split
  * @param {string} main the main entry's file name
+ * @param {Map<string, import("./limits.mjs").Limits>} limits by the file name of each entry
  * @returns {string[][]} the module ids of each chunk
  */
-export function planChunks(output, main) {
+export function planChunks(output, main, limits) {
   const graph = graphOf(output);
   const entries = output.filter((one) => one.isEntry).map((one) => graph.get(one.fileName));
-  const budgets = entries.flatMap((entry) =>
-    [loads, reaches].map((edgesOf) => (
-      { entry, edgesOf, maxBytes: MAX_GROWTH * ownBytesOf(closure([entry], edgesOf)) + SPARE_BYTES }
-    ))
-  );
+  const mainBytes = ownBytesOf(closure([graph.get(main)], loads));
+  const budgets = [...limits].flatMap(([name, { isIndependent, maxLoadedShare }]) => [
+    budgetOf(graph.get(name), loads, isIndependent, maxLoadedShare * mainBytes),
+    budgetOf(graph.get(name), reaches, isIndependent),
+  ]);
   const candidates = [...closure([graph.get(main)], loads)]
     .filter((chunk) => chunk.bytes < Infinity && !entries.includes(chunk));
   for (let pair; (pair = cheapestPair(candidates, budgets)) !== undefined;) {
