@@ -118,6 +118,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       sessionChanged: () => runStep(() => lifecycle.sessionChanged(), this.fail),
       unreachable: () => this.monitor.unreachable,
       fullMembers: () => this.data.budget.fullMembers,
+      memoryReport: () => this.data.budget.memoryReport,
       suspect: (member) => this.monitor.suspect(member),
       fault: () => application?.fault,
       isOverloaded: () => this.pacer.hasBacklog,

@@ -26,6 +26,7 @@ export interface MemberRuntimeOptions extends Environment {
       | "sessionChanged"
       | "unreachable"
       | "fullMembers"
+      | "memoryReport"
       | "suspect"
       | "fault"
       | "isOverloaded"

@@ -13,6 +13,7 @@ import type { Transport } from "../transport/transport.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { Instant } from "./core/sessions/lease.ts";
+import type { MemoryReport } from "./core/replicas/partition_sizes.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
 import type { PartitionStorage } from "./core/persistence/partition_storage.ts";
@@ -62,6 +63,8 @@ export interface StrategyOptions extends Environment, Faults {
   readonly unreachable?: () => readonly MemberId[];
   /** The members whose memory budget is full. */
   readonly fullMembers?: () => readonly MemberId[];
+  /** This member's budget, and the sizes of the partitions that it leads. */
+  readonly memoryReport?: () => MemoryReport;
   /** Makes a member count as unreachable unless it responds to a large probe. */
   readonly suspect?: (member: MemberId) => void;
   /** Handles another member's {@link Strategy.request}. */

@@ -6,6 +6,7 @@
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Hello } from "../core/bootstrap/hello.ts";
 import type { Verdict } from "../core/controller_term.ts";
+import type { MemoryReport } from "../core/replicas/partition_sizes.ts";
 import type { MemberId, Profile } from "../core/state.ts";
 
 /** Sent by a new member or a new incarnation. */
@@ -32,6 +33,8 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly staleVersion?: number;
   /** The longer lease that a slow member asks for. Controllers of releases before 0.5.0 ignore it. */
   readonly extendedLeaseMs?: number;
+  /** Only clusters with zones send it. Controllers before protocol 7 ignore it. */
+  readonly memory?: MemoryReport;
   /** The member's Raft term when it sent this, which may spare the controller a round of heartbeats. */
   readonly term?: number;
   readonly profile: Profile;

@@ -1,4 +1,5 @@
 import type { TurnClock } from "../../kit/scheduling/turn_clock.ts";
+import { hasZones } from "../core/replicas/zone_shares.ts";
 import { type Instant, SessionLease } from "../core/sessions/lease.ts";
 import { FailoverBound } from "../core/sessions/lease_extensions.ts";
 import { LeasePolicy, type LeaseState } from "../core/sessions/lease_policy.ts";
@@ -138,6 +139,8 @@ export class SessionRenewal {
     const leaseStartMs = this.lease.timeOf(sentAt);
     const { cluster, term } = group;
     const unreachable = this.#options.unreachable?.() ?? [];
+    const isZoned = this.#options.profile().zone !== undefined || hasZones(identity.state);
+    const memory = isZoned ? this.#options.memoryReport?.() : undefined;
     const { version } = identity.state;
     if (this.#options.isOverloaded?.()) this.policy.overloaded(sentMs);
     const isStale = this.#stateWatchdog.check(version, sentMs, this.state === "slow");
@@ -149,6 +152,7 @@ export class SessionRenewal {
       ...this.policy.request(this.holdsLease, sentMs),
       ...(term !== undefined && { term }),
       ...(unreachable.length > 0 && { unreachable }),
+      ...(memory !== undefined && { memory }),
       ...(isStale && { staleVersion: version }),
     });
     if (group !== identity.group || this.#abandoned || response === undefined) return;

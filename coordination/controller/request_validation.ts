@@ -5,6 +5,7 @@
  */
 import { isProtocolRange } from "../core/levels.ts";
 import { isQueuePolicy } from "../core/reducer/queues.ts";
+import { MAX_QUOTAS } from "../core/replicas/partition_sizes.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Check = (value: unknown) => boolean;
@@ -21,7 +22,8 @@ const within = (min: number, max: number): Check => (value) =>
   typeof value === "number" && value >= min && value <= max;
 const isReplicas: Check = (value) => isCount(value) && within(1, 7)(value);
 const optional = (check: Check): Check => (value) => value === undefined || check(value);
-const listOf = (check: Check): Check => (value) => Array.isArray(value) && value.every(check);
+const listOf = (check: Check, maxLength = Infinity): Check => (value) =>
+  Array.isArray(value) && value.length <= maxLength && value.every(check);
 const pairOf = (first: Check, second: Check): Check => (value) =>
   Array.isArray(value) && first(value[0]) && second(value[1]);
 const absent: Check = (value) => value === undefined;
@@ -120,6 +122,13 @@ const isCommand = byType({
   }),
 });
 
+const isSizeLimit = within(1, Number.MAX_VALUE);
+const isMemoryReport = shape({
+  budgetBytes: isSizeLimit,
+  quotas: listOf(pairOf(isString, isSizeLimit), MAX_QUOTAS),
+  sizes: listOf((row) => pairOf(isCount, Number.isFinite)(row) && listOf(Number.isFinite)(row)),
+});
+
 const REQUESTER = {
   member: isMember,
   profile: isProfile,
@@ -135,6 +144,7 @@ export const isControllerRequest: Check = byType({
     cluster: isString,
     processId: isString,
     unreachable: members,
+    memory: optional(isMemoryReport),
     staleVersion: optional(isCount),
     extendedLeaseMs: optional(within(1, 60_000)),
     term: optional(isCount),

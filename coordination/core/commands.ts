@@ -203,6 +203,13 @@ export interface SetQuarantine {
   readonly quarantine?: Quarantine;
 }
 
+/** Sets a zone's entry in `State.zoneLimits`, or removes it if `limit` is absent. Needs level 7. */
+export interface LimitZone {
+  readonly type: "limitZone";
+  readonly zone: string;
+  readonly limit?: number;
+}
+
 /** Makes all later versions, and so epochs and fencing tokens, exceed a number. Needs level 2. */
 export interface Advance {
   readonly type: "advance";
@@ -257,6 +264,7 @@ export type Command =
   | Batch
   | BeginStores
   | SetQuarantine
+  | LimitZone
   | BeginPersistence
   | MarkPersisted
   | ConfigureQueue

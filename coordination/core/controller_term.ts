@@ -11,6 +11,8 @@ import { Quarantines } from "./health/quarantines.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
 import { isEvictable } from "./replicas/recovery.ts";
 import type { ReplicaRetention } from "./replicas/replica_retention.ts";
+import type { MemoryReport } from "./replicas/partition_sizes.ts";
+import { ZoneLimits } from "./replicas/zone_limits.ts";
 import { ExpiryTracker } from "./sessions/session_expiry.ts";
 import {
   incarnationOf,
@@ -58,6 +60,7 @@ interface Requester {
 interface Renewal extends Requester {
   readonly processId: string;
   readonly unreachable?: readonly MemberId[];
+  readonly memory?: MemoryReport;
   readonly staleVersion?: number;
   readonly extendedLeaseMs?: number;
 }
@@ -69,6 +72,7 @@ export class ControllerTerm {
   readonly #down: ExpiryTracker<string>;
   readonly #revocations: ExpiryTracker<string>;
   readonly #rebalancer: Rebalancer;
+  readonly #zoneLimits = new ZoneLimits();
   readonly #quarantines: Quarantines;
   readonly #extensions: LeaseExtensions;
   /** When each contender first asked for a name that has a session. */
@@ -130,6 +134,8 @@ export class ControllerTerm {
     if (nowMs < (this.#exited.get(requester.processId) ?? -Infinity)) return { type: "wait" };
     // A member that receives no state could not hand off, so its session must expire.
     if ((requester.staleVersion ?? Infinity) < state.version) return { type: "wait" };
+    // The budget of a new member must be known before its session opens and it gets a share.
+    if (requester.memory) this.#zoneLimits.sizes.record(state, record, requester.memory);
     if (record.session === undefined) return otherSettings(state, requester);
     if (record.session.processId !== requester.processId) {
       return this.#nameConflict(record, requester.processId, nowMs);
@@ -241,7 +247,12 @@ export class ControllerTerm {
     const name = state.members.find((member) => this.#established.has(member))?.name;
     if (name !== undefined) return { type: "update", name, profile: { onProbation: false } };
     return (hasFeature(state, "quarantines") ? this.#quarantines.next(state, nowMs) : undefined) ??
-      this.#rebalancer.next(state, nowMs, wallMs);
+      this.#limitZone(state, nowMs) ?? this.#rebalancer.next(state, nowMs, wallMs);
+  }
+
+  #limitZone(state: State, nowMs: number): Command | undefined {
+    if (!hasFeature(state, "zoneLimits")) return undefined;
+    return this.#zoneLimits.next(state, nowMs, () => this.#rebalancer.planOf(state));
   }
 
   /** For a member that renews its session, but does not receive the state. */

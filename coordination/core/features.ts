@@ -110,6 +110,9 @@ const LEVELS = {
   memberPrefixRequests: 6,
   /** A write's first attempt is marked, and need not be logged if it changes nothing. */
   unloggedAttempts: 6,
+
+  /** The `limitZone` command, which moves replicas out of a zone that lacks the memory for them. */
+  zoneLimits: 7,
 } as const;
 
 /** The name of a feature. */

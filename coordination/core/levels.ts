@@ -40,6 +40,7 @@ const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = Object.free
   persisted: "databasePersistence",
   revoked: "readLeases",
   configureQueue: "queuePolicies",
+  limitZone: "zoneLimits",
 });
 
 /** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */

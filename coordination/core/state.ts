@@ -230,6 +230,11 @@ export interface State {
    * Leaders chosen by operators. Balancing keeps them until a session opens or a pause is ended.
    */
   readonly pinned?: readonly (readonly [partition: number, member: MemberId])[];
+  /**
+   * The zones that lack the memory for their share, each with the replicas that its members take
+   * per unit of weight. The empty name stands for the members without a zone. Needs level 7.
+   */
+  readonly zoneLimits?: readonly (readonly [zone: string, limit: number])[];
   /** Bounded deduplication table: each process's last write of a setting. */
   readonly deduplication?: readonly (readonly [writer: string, sequence: number])[];
   /** Bounded, oldest first. */

@@ -1,4 +1,4 @@
-/** How many replicas of a partition each zone holds: the most even split that its size allows. */
+/** How many replicas of a partition each zone holds. */
 export interface ZoneSplit {
   /** Minimum per zone. */
   readonly min: readonly number[];
@@ -17,9 +17,23 @@ export interface ZoneSplit {
  */
 export function splitOverZones(members: readonly number[], replicaCount: number): ZoneSplit {
   const at = (level: number) => members.map((count) => Math.min(count, level));
-  const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0);
   let level = 0;
   while (level < replicaCount && sum(at(level + 1)) <= replicaCount) level++;
   const min = at(level);
   return { min, max: at(level + 1), spare: replicaCount - sum(min) };
+}
+
+/** The most even split that gives each zone its total number of replicas. */
+export function splitByTotals(
+  totals: readonly number[],
+  partitions: number,
+  replicaCount: number,
+): ZoneSplit {
+  const min = totals.map((total) => Math.floor(total / partitions));
+  const max = totals.map((total) => Math.ceil(total / partitions));
+  return { min, max, spare: replicaCount - sum(min) };
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0);
 }

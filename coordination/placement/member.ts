@@ -15,6 +15,13 @@ export interface PlacementMember {
    * @default {true}
    */
   readonly live?: boolean | undefined;
+  /**
+   * The replicas that it takes for the sake of the spread over zones. It still gets its share by
+   * weight, and those that keep each partition in two zones.
+   *
+   * @default {Infinity}
+   */
+  readonly maxReplicas?: number | undefined;
 }
 
 /** A partition's current replicas. Names of non-members are ignored. */
@@ -31,6 +38,7 @@ export interface ResolvedMember {
   readonly zone: string | undefined;
   readonly weight: number;
   readonly live: boolean;
+  readonly maxReplicas?: number | undefined;
 }
 
 /**
@@ -40,13 +48,13 @@ export interface ResolvedMember {
  */
 export function sortMembers(action: string, members: Iterable<PlacementMember>): ResolvedMember[] {
   const byName = new Map<string, ResolvedMember>();
-  for (const { name, zone, weight = 1, live = true } of members) {
+  for (const { name, zone, weight = 1, live = true, maxReplicas } of members) {
     if (!(weight >= 0 && weight <= 1_000)) {
       throw new RangeError(
         misuse(action, `the weight of '${name}' must be from 0 to 1,000`, weight),
       );
     }
-    byName.set(name, { name, zone, weight, live });
+    byName.set(name, { name, zone, weight, live, maxReplicas });
   }
   return [...byName.values()].sort((a, b) => compareNames(a.name, b.name));
 }

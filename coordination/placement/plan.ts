@@ -43,7 +43,7 @@ export interface Plan {
  * order.
  *
  * Goals, by priority:
- * 1. A partition's replicas are on different members, in as many zones as possible.
+ * 1. A partition's replicas are on different members, in as many zones as `maxReplicas` allows.
  * 2. Each member has its weighted share of replicas and of leaders, rounded down or up.
  * 3. As few replicas as possible move, then as few leaders as possible change.
  *

@@ -52,6 +52,15 @@ export class Entries {
       .reduce((sum, table) => sum + bytesOf(table), this.#indexBytes);
   }
 
+  bytesOf(namespace: string): number {
+    const table = this.tables.get(namespace);
+    return table === undefined ? 0 : bytesOf(table);
+  }
+
+  bytesOfQueue(queue: string): number {
+    return this.#queueBytes.bytesOf(queue);
+  }
+
   /** No entry expires before this wall time. */
   get earliestExpiryMs(): number {
     let earliestMs = Infinity;

@@ -28,6 +28,10 @@ export class QueueBytes {
     counter.shared.bytes += bytes;
   }
 
+  bytesOf(queue: string): number {
+    return this.#counters.get(queue)?.bytes ?? 0;
+  }
+
   clear(): void {
     for (const counter of this.#counters.values()) this.#close(counter);
     this.#last = undefined;

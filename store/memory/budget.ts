@@ -1,4 +1,6 @@
 import { hasFeature } from "../../coordination/core/features.ts";
+import type { MemoryReport } from "../../coordination/core/replicas/partition_sizes.ts";
+import { burdenedMembers, limitedZones } from "../../coordination/core/replicas/zone_shares.ts";
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { flag, listOf, number, record, text } from "../../kit/pure/shapes.ts";
@@ -10,9 +12,12 @@ import { defaultMaxCacheBytes, defaultMaxDataBytes, processLimitBytes } from "./
 import {
   fullMemberReason,
   fullStoreReason,
+  limitedZoneReason,
   nearlyFullReason,
+  remedyFor,
   waitingReplicasReason,
 } from "./health.ts";
+import { Relief, sizesOf } from "./zones.ts";
 
 const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
@@ -55,6 +60,7 @@ export class MemoryBudget {
   processLimitBytes: () => number = processLimitBytes;
   readonly #context: MemberContext;
   readonly #configuredBytes: number | undefined;
+  readonly #relief = new Relief();
   #policies: State["stores"];
   #own = NO_PRESSURE;
   /** The sizes of the snapshots that are being received. */
@@ -85,26 +91,38 @@ export class MemoryBudget {
     return this.fullMembers.some((id) => id !== this.#context.local.member);
   }
 
+  /** The input of the controller's limits for small zones. */
+  get memoryReport(): MemoryReport {
+    const { state, local } = this.#context;
+    const budgetBytes = this.#configuredBytes ?? defaultMaxDataBytes();
+    return { budgetBytes, ...sizesOf(state, local.member, this.replicas) };
+  }
+
   /** What an operator should know, with the remedy. */
   get healthReasons(): readonly string[] {
     const { usage, usage: { pinnedBytes }, maxBytes } = this.replicas;
+    const { state, local } = this.#context;
+    const remedyOn = (member: MemberId) =>
+      remedyFor(burdenedMembers(state).find(({ name }) => name === nameOf(member))?.zone);
     const reasons = [...this.pressures].flatMap(([member, pressure]) =>
       pressure.full.map((namespace) =>
         namespace === ALL_DATA
-          ? fullMemberReason(nameOf(member), pressure)
+          ? fullMemberReason(nameOf(member), pressure, remedyOn(member))
           : fullStoreReason(nameOf(member), namespace)
       )
     );
     if (pinnedBytes >= WARNING_SHARE * maxBytes && pinnedBytes < maxBytes) {
       const isBullmq = usage.bytesOf(BULLMQ_NAMESPACE) > BULLMQ_SHARE * maxBytes;
       const bullmq = isBullmq ? bullmqPressureOf(usage, maxBytes) : undefined;
-      reasons.push(nearlyFullReason(pinnedBytes, maxBytes, bullmq));
+      reasons.push(nearlyFullReason(pinnedBytes, maxBytes, bullmq, remedyOn(local.member)));
     }
     const nowMs = this.#context.clock.now();
     if (nowMs < this.#refusedUntilMs) {
-      reasons.push(waitingReplicasReason(nowMs < this.#repairRefusedUntilMs));
+      reasons.push(
+        waitingReplicasReason(nowMs < this.#repairRefusedUntilMs, remedyOn(local.member)),
+      );
     }
-    return reasons;
+    return [...reasons, ...limitedZones(state).map(limitedZoneReason)];
   }
 
   update({ stores }: State, level: number): void {
@@ -146,9 +164,10 @@ export class MemoryBudget {
     const large = full[0] === ALL_DATA && hasFeature(this, "memoryReserve")
       ? largeConsumers(usage, maxBytes)
       : undefined;
+    const expectsRelief = this.#expectsRelief(full.length > 0) || undefined;
     const pressure = full.length + throttled.length === 0 && bullmq === undefined
       ? NO_PRESSURE
-      : { full, throttled, large, bullmq };
+      : { full, throttled, large, bullmq, expectsRelief };
     if (pressure === this.#own || JSON.stringify(pressure) === JSON.stringify(this.#own)) return;
     this.#own = pressure;
     this.#report();
@@ -163,12 +182,12 @@ export class MemoryBudget {
     }
   }
 
-  record(member: MemberId, { full, throttled, large, bullmq }: Pressure): void {
+  record(member: MemberId, { full, throttled, large, bullmq, expectsRelief }: Pressure): void {
     const { clock, local } = this.#context;
     if (!IS_BULLMQ_PRESSURE(bullmq)) bullmq = undefined;
     if (full.length + throttled.length === 0 && !bullmq) return void this.pressures.delete(member);
     const untilMs = clock.now() + local.leaseMs;
-    this.pressures.set(member, { full, throttled, large, bullmq, untilMs });
+    this.pressures.set(member, { full, throttled, large, bullmq, expectsRelief, untilMs });
     if (bullmq !== undefined) this.onBullmqPressure?.();
   }
 
@@ -203,6 +222,13 @@ export class MemoryBudget {
   admitsLoad(bytes: number): boolean {
     this.#applyDefault();
     return this.#fitsRepair(this.replicas.usage.pinnedBytes + bytes);
+  }
+
+  #expectsRelief(isFull: boolean): boolean {
+    const { state, local, clock, wallMs } = this.#context;
+    if (isFull) return this.#relief.isExpected(state, local.member, clock.now(), wallMs());
+    this.#relief.reset();
+    return false;
   }
 
   #fitsRepair(totalBytes: number): boolean {

@@ -3,7 +3,7 @@ import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
 import { isNamed } from "../core/deduplication.ts";
 import type { Limits } from "../core/executor.ts";
-import { groupOf, isGrouped, namespaceOf } from "../core/keys.ts";
+import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../core/keys.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { fitsReserve } from "../core/reserve.ts";
@@ -77,9 +77,12 @@ export class PartitionLimits implements Limits {
       full.includes(namespace) || (full.includes(ALL_DATA) && !fitsReserve(key, large));
     const throttles = ({ throttled }: Pressure) =>
       throttled.includes(namespace) || throttled.includes(ALL_DATA);
-    if (refuses(own)) return REFUSED.full;
+    const canWait = !isGrouped(key) || QUEUE_NAMESPACES.includes(namespace);
+    const fails = (pressure: Pressure) => refuses(pressure) && !(canWait && pressure.expectsRelief);
+    if (fails(own)) return REFUSED.full;
     const { reports } = this;
-    if (reports.some(refuses)) return REFUSED.followerFull;
+    if (reports.some(fails)) return REFUSED.followerFull;
+    if (reports.some(refuses)) return REFUSED.busy;
     return !isGrouped(key) && reports.some(throttles) ? REFUSED.busy : undefined;
   }
 }

@@ -62,6 +62,8 @@ export interface Pressure {
   readonly large?: readonly string[] | undefined;
   /** For BullMQ's queues it replaces `large`, which counts them as one. Releases up to 0.5.0 ignore it. */
   readonly bullmq?: BullmqPressure | undefined;
+  /** From protocol level 7: replicas are about to move to other zones, so writes can wait for room. */
+  readonly expectsRelief?: true | undefined;
 }
 
 /** From a member to all leaders, when its pressure changes and for as long as it lasts. */

@@ -127,6 +127,12 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
     }
     case "quarantine":
       return setQuarantine(draft, command) ?? done;
+    case "limitZone": {
+      const { zone, limit } = command;
+      const others = draft.before.zoneLimits?.filter(([name]) => name !== zone) ?? [];
+      draft.set({ zoneLimits: limit === undefined ? others : [...others, [zone, limit]] });
+      return done;
+    }
     case "pause":
       draft.set({
         pausedUntilMs: command.atMs + command.forMs,

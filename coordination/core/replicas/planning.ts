@@ -95,6 +95,20 @@ function withoutFailedProbation({ members }: State, replicas: number): readonly 
   );
 }
 
+/** The limit of a zone in replicas per unit of weight, or `Infinity`. */
+export function zoneLimitOf({ zoneLimits }: State, zone: string = ""): number {
+  return zoneLimits?.find(([name]) => name === zone)?.[1] ?? Infinity;
+}
+
+/** The members as the planner sees them. */
+export function plannedMembers(state: State): readonly PlacementMember[] {
+  const replicas = replicationFactor(state);
+  return placementMembers(withoutFailedProbation(state, replicas)).map((member) => ({
+    ...member,
+    maxReplicas: member.weight && member.weight * zoneLimitOf(state, member.zone),
+  }));
+}
+
 export function planOf(state: State): Plan {
   const replicas = replicationFactor(state);
   const minReplicas = Math.min(
@@ -104,7 +118,7 @@ export function planOf(state: State): Plan {
   const hosts = state.members.filter(canHostReplicas);
   const eligible = new Set(hosts.map(({ id }) => id));
   const planned = plan({
-    members: placementMembers(withoutFailedProbation(state, replicas)),
+    members: plannedMembers(state),
     partitions: state.partitions.length,
     replicas,
     minReplicas,
@@ -174,7 +188,7 @@ export function running({ members, partitions }: State): readonly Transfer[] {
 /** Whether two states need the same placement decisions, as when only settings changed or partitions got their first write. */
 export function samePlacement(a: State, b: State): boolean {
   return a.members === b.members && a.pinned === b.pinned && a.rebalance === b.rebalance &&
-    a.pausedUntilMs === b.pausedUntilMs &&
+    a.pausedUntilMs === b.pausedUntilMs && a.zoneLimits === b.zoneLimits &&
     changedPartitions(a.partitions, b.partitions).every((partition) => {
       const [old, now] = [a.partitions[partition]!, b.partitions[partition]!];
       return old.storeGeneration === undefined && old.inSync === now.inSync &&

@@ -144,7 +144,7 @@ export class Rebalancer {
   /** The moves that the current plan needs. */
   planned(state: State): readonly Move[] {
     const ids = idsByName(state.members);
-    const { repairs, moves } = this.#planOf(state);
+    const { repairs, moves } = this.planOf(state);
     return [...repairs, ...moves].map((transfer) => moveOf(transfer, ids));
   }
 
@@ -160,10 +160,12 @@ export class Rebalancer {
     return placed.length === 0 ? undefined : { ...assign(wallMs, []), placed };
   }
 
-  #planOf(state: State): Plan {
+  /** The target assignment for a state. */
+  planOf(state: State): Plan {
     if (
       this.#plan?.state.members !== state.members ||
-      this.#plan.state.partitions !== state.partitions
+      this.#plan.state.partitions !== state.partitions ||
+      this.#plan.state.zoneLimits !== state.zoneLimits
     ) {
       this.#plan = { state, value: planOf(state) };
     }
@@ -173,7 +175,7 @@ export class Rebalancer {
   #moved(state: State, mayBalance: boolean, nowMs: number, wallMs: number): Assign | undefined {
     const holders = state.members.filter(canHostReplicas);
     if (holders.length === 0) return void this.retention.admit(state, new Map());
-    const { replicas, repairs, moves, surplus, lost } = this.#planOf(state);
+    const { replicas, repairs, moves, surplus, lost } = this.planOf(state);
     const ids = idsByName(state.members);
     const members = new Map(state.members.map((member) => [member.id, member]));
     // Moves off a draining member are never delayed.
