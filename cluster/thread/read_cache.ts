@@ -15,7 +15,7 @@ import {
 } from "../../store/client/endpoint.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { ReadPacer } from "../../store/client/read_pacer.ts";
-import { MAX_SKEW_MS } from "../../store/server/expiry_clock.ts";
+import { MAX_SKEW_MS } from "../../store/core/clock_vote.ts";
 import { COUNTER, type SharedMemory, stripeOf, STRIPES, TIME } from "./shared_memory.ts";
 
 const MAX_BYTES = 8 * 1024 * 1024;

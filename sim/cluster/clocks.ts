@@ -1,4 +1,12 @@
-import type { Process } from "./process.ts";
+import { type Process, runtimeOf } from "./process.ts";
+
+/** Applies the remedy that health names, if a member has found a wrong clock. */
+export function repairClocks(processes: Iterable<Process>): void {
+  const awake = [...processes].filter(({ sim }) => sim.awake);
+  if (awake.some((process) => runtimeOf(process)?.data.expiryClock.problem)) {
+    synchronizeClocks(awake);
+  }
+}
 
 /** Steps the wall clock of each target forward to the latest among `processes`, if it lags by more than the tolerance. */
 export function synchronizeClocks(

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { repairClocks } from "./clocks.ts";
 import { injectFault } from "./faults.ts";
 import type { Scenario, Workload } from "./scenario.ts";
 import { scenario as members } from "./scenarios/members.ts";
@@ -61,7 +62,11 @@ async function runPhases(world: ClusterWorld, faultsMs: number): Promise<void> {
   world.endFaults();
   await until(world, () => [...world.living.values()].every(({ closing }) => !closing));
   world.startAll();
-  if (!await until(world, () => world.excused || world.unsettled() === undefined)) {
+  const hasRecovered = () => {
+    repairClocks(world.living.values());
+    return world.excused || world.unsettled() === undefined;
+  };
+  if (!await until(world, hasRecovered)) {
     throw new Error(`the cluster did not recover: ${world.unsettled()}`);
   }
   if (world.excused) return world.report("excused: no seed or no majority had the latest state");

@@ -123,8 +123,13 @@ export class StoreEndpoint {
       settings.from === "leader" || state.restore !== undefined ||
       requests.hasPendingWrites(partition, key)
     ) return undefined;
-    const value = this.#readReplica(store, partition, key, settings, nowMs);
+    let value = this.#readReplica(store, partition, key, settings, nowMs);
     if (value === undefined) return undefined;
+    if (settings.from === "nearest" && value.expiresAtMs < Infinity) {
+      const { expiryMs } = data.expiryClock.now(false);
+      if (expiryMs === -Infinity) return undefined;
+      if (value.expiresAtMs <= expiryMs) value = ABSENT;
+    }
     const counters = data.stats.of(store);
     counters.reads.count++;
     counters.localReads++;
@@ -271,26 +276,37 @@ export class StoreEndpoint {
     const counters = data.stats.of(store);
     const stats = this.#count(counters.reads);
     const isLed = data.assignments.leaderOf(partition)?.id === local.member;
+    let mayHaveExpired = false;
     const readLocally = from === "leader" ? undefined : () => {
       const value = this.#readReplica(store, partition, key, settings, clock.now());
       if (value !== undefined && !isLed) counters.localReads++;
+      mayHaveExpired = from === "nearest" && value !== undefined && value.expiresAtMs < Infinity;
       return value;
     };
     const get = operation("get", key, null, awaitsPendingWrites ? AWAIT_COMMIT : 0);
-    const result = requests.run(
+    let result = requests.run(
       partition,
       get,
       { signal, stats, isOrdered: true, readLocally },
       (served) => {
-        if ((served as Value).text !== null) counters.hits++;
+        if ((served as Value).text !== null && !mayHaveExpired) counters.hits++;
         return served as Value;
       },
     );
+    if (from === "nearest") {
+      result = result.then(async (value) => {
+        if (!mayHaveExpired) return value;
+        if (value.expiresAtMs <= await data.expiryClock.checkedWallMs()) return ABSENT;
+        counters.hits++;
+        return value;
+      });
+    }
     if (isLed) counters.localReads++;
     const turn = isLed ? requests.pacer.admit(nowMs) : undefined;
     return turn === undefined ? result : result.finally(() => turn);
   }
 
+  /** For `nearest`, the value may have expired. */
   #readReplica(
     store: string,
     partition: number,
@@ -307,8 +323,6 @@ export class StoreEndpoint {
     if (value === ABSENT) return settings.awaitsPendingWrites ? undefined : value;
     if (store !== this.#lastStore) this.#lastNamespace = storeNamespace(this.#lastStore = store);
     if (data.replicas.usage.isEvictable(this.#lastNamespace)) data.evictor.noteRead(partition, key);
-    const isExpired = isNearest && value.expiresAtMs < Infinity &&
-      value.expiresAtMs <= data.expiryClock.wallMs;
-    return isExpired ? ABSENT : value;
+    return value;
   }
 }

@@ -92,7 +92,8 @@ export async function* localEntries(
         const settled = () => (find()?.log.commitIndex ?? -1) >= pendingIndex ? find() : undefined;
         const value = (settled() ?? await poll(partition, settled))?.entries.peek(key);
         if (typeof value?.text !== "string") continue;
-        if (value.expiresAtMs === Infinity || value.expiresAtMs > data.expiryClock.wallMs) {
+        const { expiresAtMs } = value;
+        if (expiresAtMs === Infinity || expiresAtMs > await data.expiryClock.checkedWallMs()) {
           yield [key, value.text];
         }
       }

@@ -7,7 +7,7 @@
 import { peersV1 } from "../../compat/store/peers.ts";
 import type { ReplicaQuery, ReplicaReport } from "../../coordination/controller/replica_query.ts";
 import { hasFeature, levelFor } from "../../coordination/core/features.ts";
-import { nameOf, type State } from "../../coordination/core/state.ts";
+import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { type Callback, NoResponseError } from "../../transport/rpc/method.ts";
@@ -73,8 +73,6 @@ export class DataPlane implements LeadersHost, RouterHost {
   /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
   level: number = 1;
   isBusy: boolean = false;
-  /** {@link ExpiryClock.skewMs} at the last heartbeat. */
-  clockSkewMs: number = 0;
   /** By namespace. Each is called when {@link leaderOf} has changed, or a request needs its procedure. */
   readonly procedureLoaders: Map<string, (partition: number, isCalled: boolean) => void> =
     new Map();
@@ -147,6 +145,11 @@ export class DataPlane implements LeadersHost, RouterHost {
     return hasFeature(this, "binaryRpc") ? this.#peers : this.#peersV1;
   }
 
+  /** {@link ExpiryClock.skewMs}, in whole milliseconds. */
+  get clockSkewMs(): number {
+    return Math.round(this.expiryClock.skewMs);
+  }
+
   /** Why the member is degraded. */
   get healthReasons(): readonly string[] {
     const own = this.assignments.member(this.context.local.member);
@@ -215,6 +218,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.replicas.usage.readers?.invalidateAll();
     const previous = this.assignments.state;
     this.assignments.update(state);
+    this.expiryClock.update(state);
     this.#raiseLevel(levelOf(state));
     this.database?.update(state);
     for (let partition = 0; partition < state.partitions.length; partition++) {
@@ -324,14 +328,12 @@ export class DataPlane implements LeadersHost, RouterHost {
   /** Only members that use expiry compare their clocks. */
   #checkClock(): void {
     const { local, monitor } = this.context;
-    const skewMs = this.clockSkewMs = Math.round(this.expiryClock.skewMs);
+    const { problem } = this.expiryClock;
     const usesTtl = this.#hasSentTtl ||
       this.replicas.all.values().some(({ replica }) => replica.entries.earliestExpiryMs < Infinity);
     this.#hasSentTtl = false;
-    if (usesTtl || skewMs !== 0) this.expiryClock.check();
-    if (skewMs === 0) return;
-    const by = `${Math.round(Math.abs(skewMs) / 1_000)} s ${skewMs > 0 ? "ahead of" : "behind"}`;
-    const problem = `the clock of ${nameOf(local.member)} is ${by} most members': synchronize it`;
+    if (usesTtl || problem !== undefined) this.expiryClock.check();
+    if (problem === undefined) return;
     monitor.raise("clock", problem, local.leaseMs);
   }
 }

@@ -1,63 +1,135 @@
 // @ts-nocheck: test code
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { ExpiryClock } from "./expiry_clock.ts";
-import { timingOf } from "../../coordination/core/timing.ts";
+import { Machines } from "../../cluster/acceptance/_harness.ts";
+import { queue } from "../../messaging/mod.ts";
+import { runtimeOf } from "../wal/_harness.ts";
+import { WALL_TIME } from "../wire/methods.ts";
 
-describe("the expiry clock", () => {
-  it("reads its peers again early only while it is wrong, and keeps the vote of one that is down", async () => {
-    let [ownMs, requests] = [0, 0];
-    const members = [..."ab"].map((id) => ({ id, addr: id, session: 1 }));
-    const clock = new ExpiryClock({
-      wallMs: () => ownMs,
-      clock: { now: () => 0, setTimer: () => () => {} },
-      local: { member: "self", leaseMs: 1_000, timing: timingOf(1_000) },
-      state: { members },
-      rpc: { respond() {}, request: () => (requests++, Promise.resolve(0)) },
-    });
-    const checked = () => new Promise((resolve) => clock.afterCheck(resolve));
-    await checked();
-    clock.check();
-    assertEquals([requests, clock.hasWaiting], [2, false]);
-    ownMs = 8_000;
-    await checked();
-    assertEquals([requests, clock.agrees({ monotonicMs: 0, wallMs: ownMs })], [4, false]);
-    members[1].session = undefined;
-    await checked();
-    assertEquals(clock.skewMs, 8_000);
-    members.pop();
-    await checked();
-    assertEquals(clock.skewMs, 0);
-  });
+const HOUR_MS = 3_600_000;
+const KEYS = Array.from({ length: 12 }, (_, i) => `key ${i}`);
 
-  for (
-    const [own, peers, expected] of [
-      [0, [60, 70], 60],
-      [90, [60, 70], 70],
-      [0, [0, 60], 0],
-      [55, [60, 60], 55],
-      [65, [60, 60], 65],
-      [90, [10, 20, 70], 20],
-      [0, [10, 20, 70], 10],
-      [90, [10, 20, 30, 90], 30],
-      [90, [60], 90],
-      [0, [60], 0],
-      [0, [0, 60, 70, 80], 60],
-      [0, [0, 60, 70], 0],
-    ]
-  ) {
-    it(`stamps and expires entries by ${expected} s at ${own} s, among peers at ${peers.join(", ")} s`, async () => {
-      const clock = new ExpiryClock({
-        wallMs: () => 1_000 * own,
-        clock: { now: () => 0, setTimer: () => () => {} },
-        local: { member: "self", leaseMs: 1_000, timing: timingOf(1_000) },
-        state: { members: peers.map((_, i) => ({ id: `${i}`, addr: `${i}`, session: 1 })) },
-        rpc: { respond() {}, request: (addr) => Promise.resolve(1_000 * peers[addr]) },
-      });
-      assertEquals(clock.now(true).expiryMs, -Infinity);
-      await new Promise((resolve) => clock.afterCheck(resolve));
-      const { wallMs, expiryMs } = clock.now(true);
-      assertEquals([wallMs, expiryMs], [1_000 * expected, 1_000 * expected]);
+/** The clock of `b` is off by `errorMs`. Calls are made on `a`. */
+async function clusterOf(names, errorMs, options = {}) {
+  const world = await Machines.with(names, { partitions: 3, ...options });
+  world.of("b").sim.setWall(errorMs);
+  await world.advance(2_000);
+  const store = (name = "s") => world.of("a").cluster.store(name);
+  const each = (call) => world.time.during(Promise.all(KEYS.map(call)));
+  return {
+    world,
+    store,
+    write: (name) => each((key) => store(name).set(key, 1, { ttlMs: HOUR_MS / 2 })),
+    count: async (read = (key) => store().get(key)) => (await each(read)).filter(Boolean).length,
+    reasons: () => world.of("a").cluster.health.reasons.join(),
+    suspend: () => world.all.forEach(({ sim }) => sim.setWall(8 * HOUR_MS)),
+    async stop(name, how = "close") {
+      await world.time.during(world.of(name).cluster[how]());
+      world.kill(name);
+    },
+  };
+}
+
+describe("a wrong clock", () => {
+  for (const errorMs of [HOUR_MS, -HOUR_MS]) {
+    it(`stays outvoted at ${errorMs} ms while another member restarts`, async () => {
+      const { world, store, write, count, stop } = await clusterOf("abc", errorMs);
+      await write();
+      await stop("c");
+      await world.advance(11_000);
+      await write("later");
+      world.start("c");
+      await world.advance(3_000);
+      assertEquals([await count(), await count((key) => store("later").get(key))], [12, 12]);
     });
   }
+
+  for (const how of ["close"]) {
+    it(`expires nothing early in a boot after the ${how}() of the third member, and health warns`, async () => {
+      const { world, write, count, stop, reasons } = await clusterOf("abc", 0, { disk: true });
+      await write();
+      await stop("c", how);
+      world.kill("ab");
+      world.start("a");
+      world.start("b").sim.setWall(HOUR_MS);
+      await world.advance(8_000);
+      assertEquals(await count(), 12);
+      assertMatch(
+        reasons(),
+        /clock of b is 3600 s ahead of another member's, and without a majority/,
+      );
+    });
+  }
+
+  it("is trusted in a cluster that never had three members", async () => {
+    const { world, store, write, count, reasons } = await clusterOf("ab", 0);
+    await write();
+    world.of("b").sim.setWall(HOUR_MS);
+    await world.advance(3_000);
+    assert(await count((key) => store().get(key)) < 12);
+    assertEquals(reasons(), "");
+  });
+
+  it("runs no delayed task early, although no entry has a TTL", async () => {
+    const { world, count } = await clusterOf("abc", 0);
+    const tasks = queue(world.of("a").cluster, "q");
+    await count((key) => tasks.add(key, { delayMs: 60_000 }));
+    world.of("b").sim.setWall(HOUR_MS);
+    await world.advance(4_000);
+    assertEquals((await world.time.during(tasks.stats())).delayed, 12);
+  });
+});
+
+describe("after a suspend of all members", () => {
+  for (const [errorMs, thread] of [[0, false], [HOUR_MS, false], [0, true]]) {
+    it(`the first calls use the new time, with a clock off by ${errorMs} ms and thread: ${thread}`, async () => {
+      const { world, store, write, count, suspend } = await clusterOf("abc", errorMs, { thread });
+      const tasks = queue(world.of("a").cluster, "q");
+      await write();
+      await count();
+      suspend();
+      const found = await world.time.during(Promise.all([
+        count((key) => store().get(key, { from: "nearest" })),
+        count(),
+        Array.fromAsync(store().entries()).then(({ length }) => length),
+        Array.fromAsync(store().list()).then(({ length }) => length),
+        count((key) => store().take(key)),
+        write("later"),
+        count((key) => tasks.add(key, { delayMs: 60_000 })),
+      ]));
+      assertEquals(found.slice(0, 5), [0, 0, 0, 0, 0]);
+      await world.advance(3_000);
+      assertEquals(await count((key) => store("later").get(key)), 12);
+      assertEquals((await world.time.during(tasks.stats())).delayed, 12);
+    });
+  }
+
+  it("the member that wakes first asks again once it has a lease", async () => {
+    const { world, store, write, count, suspend } = await clusterOf("abc", 0);
+    await write();
+    suspend();
+    for (const name of "bc") world.of(name).sim.pause(4_000, { suspended: true });
+    await write("later");
+    await world.advance(3_000);
+    assertEquals(await count((key) => store("later").get(key)), 12);
+  });
+
+  it("the old samples decide after a lease if no peer tells its time", async () => {
+    const { world, write, count, suspend } = await clusterOf("abc", 0);
+    await write();
+    for (const { cluster } of world.all) runtimeOf(cluster).rpc.respond(WALL_TIME, () => "noon");
+    suspend();
+    const startMs = world.time.nowMs;
+    assertEquals(await count(), 12);
+    assert(world.time.nowMs - startMs < 4_000);
+  });
+
+  it("an isolated member still serves nearest reads", async () => {
+    const { world, store, write, count, suspend } = await clusterOf("abc", 0);
+    await write();
+    await world.advance(1_000);
+    world.split("a");
+    suspend();
+    assertEquals(await count((key) => store().get(key, { from: "nearest" })), 12);
+  });
 });

@@ -8,11 +8,12 @@
 import type { Instant } from "../../coordination/core/sessions/lease.ts";
 import { memberOf, NO_STATE, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
+import { MAX_SKEW_MS } from "../core/clock_vote.ts";
 import type { Survey, Value } from "../core/operation.ts";
 import { Prefix } from "../core/prefix.ts";
 import type { Replica } from "../core/replica.ts";
 import { encodePartitions, survey } from "../core/survey.ts";
-import { type ExpiryClock, MAX_SKEW_MS } from "./expiry_clock.ts";
+import type { ExpiryClock } from "./expiry_clock.ts";
 import type { Replicas } from "./replicas.ts";
 
 /** Serves a read from this member's replica when that is known to be current. */

@@ -147,16 +147,18 @@ export class PartitionLeader implements PartitionData {
   }
 
   execute(operation: Operation, caller: Caller): void {
-    if (
-      !this.#host.expiryClock.isChecked &&
-      (operation.ttlMs > 0 || this.#host.expiryClock.hasWaiting ||
-        this.replica.entries.earliestExpiryMs < Infinity)
-    ) {
+    const now = this.#now();
+    if (now.expiryMs === -Infinity && now.holdsLease && this.#needsTime(operation)) {
       return this.#host.expiryClock.afterCheck(() => this.execute(operation, caller));
     }
     if (operation.leaderOnly) this.#host.batches.guardHandoffs();
-    const now = this.#now();
     this.step(new ClientRequest(operation, caller, now.monotonicMs), now);
+  }
+
+  /** Once one operation waits for the clock, all do, which keeps their order. */
+  #needsTime({ type, ttlMs }: Operation): boolean {
+    return ttlMs > 0 || type === "call" || type === "query" || this.#host.expiryClock.isAwaited ||
+      this.replica.entries.earliestExpiryMs < Infinity;
   }
 
   /** Applies the partition's current assignment. */
@@ -189,6 +191,10 @@ export class PartitionLeader implements PartitionData {
   }
 
   step(input: LeaderInput<Caller>, now: LeaderTime = this.#now()): void {
+    // A tick under the lease would execute the operations that are queued for a key.
+    if (input.type === "tick" && this.#host.expiryClock.isAwaited) {
+      now = { ...now, holdsLease: false };
+    }
     try {
       this.#step(input, now);
     } catch (error) {

@@ -289,7 +289,11 @@ class Leader implements QueueLeader {
   }
 
   readonly #promote = (): void => {
-    const wallMs = this.#wallMs;
+    if (this.#closed.signal.aborted) return;
+    const { expiryClock } = this.#context.data;
+    const { expiryMs: wallMs } = expiryClock.now(false);
+    if (wallMs === -Infinity) return expiryClock.afterCheck(this.#promote);
+    expiryClock.check();
     this.#timerDueMs = Infinity;
     for (const led of this.#led.values()) {
       for (const index of led.queues?.indexes.values() ?? []) {

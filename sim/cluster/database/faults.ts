@@ -1,4 +1,4 @@
-import { synchronizeClocks } from "../clocks.ts";
+import { repairClocks } from "../clocks.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -55,9 +55,7 @@ export class DatabaseFaults implements Workload {
   endFaults(): void {
     const { time, living } = this.world;
     time.at(time.nowMs + 5 * TIMES.leaseMs, () => this.endFaults());
-    const awake = [...living.values()].filter(({ sim }) => sim.awake);
-    if (!awake.some(({ cluster }) => /synchronize it/.test(cluster.health.reasons.join()))) return;
-    synchronizeClocks(awake);
+    repairClocks(living.values());
   }
 
   unsettled(): string | undefined {

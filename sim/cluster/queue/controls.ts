@@ -1,7 +1,7 @@
 import { hasFeature } from "../../../coordination/core/features.ts";
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { synchronizeClocks } from "../clocks.ts";
+import { repairClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import { PARTITIONS, type Process, runtimeOf, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -64,12 +64,9 @@ export class ControlsWorkload implements Workload {
     this.#repairClocks();
   }
 
-  /** Results and rates expire, so health reports a skewed clock. This applies the remedy that it names. */
+  /** Results and rates expire, so health reports a skewed clock. */
   #repairClocks(): void {
-    const living = [...this.#world.living.values()].filter(({ sim }) => sim.awake);
-    if (living.some((process) => runtimeOf(process)?.data.expiryClock.skewMs)) {
-      synchronizeClocks(living);
-    }
+    repairClocks(this.#world.living.values());
     this.#world.time.at(this.#world.time.nowMs + 5_000, () => this.#repairClocks());
   }
 

@@ -4,7 +4,7 @@ import { announceExit } from "../../../coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import type { Survey, Value } from "../../../store/core/operation.ts";
-import { MAX_SKEW_MS } from "../../../store/server/expiry_clock.ts";
+import { MAX_SKEW_MS } from "../../../store/core/clock_vote.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import type { EtcdModel } from "../etcd_model.ts";
 import { Losses } from "../losses.ts";

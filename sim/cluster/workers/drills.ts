@@ -6,6 +6,7 @@
  */
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
+import { repairClocks } from "../clocks.ts";
 import { keyIn, type Process, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 import { SimClient } from "./client.ts";
@@ -115,7 +116,10 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
       world.end(world.living.get(slot.addr)!, "close");
       while (world.living.has(slot.addr)) await drill.wait(100);
       world.start(slot);
-      do await drill.wait(250); while (world.unsettled() !== undefined);
+      do {
+        await drill.wait(250);
+        repairClocks(world.living.values());
+      } while (world.unsettled() !== undefined);
     }
     await drill.wait(Math.max(0, untilMs - world.time.nowMs));
     return await drill.succeedsOnce();
