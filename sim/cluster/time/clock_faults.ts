@@ -1,0 +1,93 @@
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { type Process, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld, Slot } from "../world.ts";
+
+export const HOUR_MS = 3_600_000;
+const EPOCH_MS = Date.UTC(2030, 0, 1);
+const ERRORS_MS = [HOUR_MS, HOUR_MS, 60_000, -60_000, -HOUR_MS];
+
+/**
+ * Gives a minority of the machines wrong wall clocks, from their boot or by a step, and suspends all
+ * machines together. It owns the wall clocks, so `setWall` has no effect.
+ */
+export class ClockFaults implements Workload {
+  /** The real time that all machines have slept, for which no virtual time passes. */
+  sleptMs: number = 0;
+  readonly #world: ClusterWorld;
+  readonly #random: Prng;
+  /** By address, since a machine's clock outlasts its processes. */
+  readonly #errorsMs = new Map<string, number>();
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#random = world.streams.named("clocks");
+    if (this.#random() < 0.5) this.#step();
+    this.#schedule();
+  }
+
+  /** The time that a right clock shows. */
+  get trueMs(): number {
+    return EPOCH_MS + this.#world.time.nowMs + this.sleptMs;
+  }
+
+  /** How far a machine's clock is ahead. */
+  errorMsOf({ addr }: Slot): number {
+    return this.#errorsMs.get(addr) ?? 0;
+  }
+
+  attach(process: Process): void {
+    process.sim.wallMs = () => this.trueMs + this.errorMsOf(process);
+  }
+
+  endFaults(): void {
+    for (const slot of this.#world.slots) this.#repair(slot);
+  }
+
+  /** Steps a clock, unless its process is paused: a step back would hide a suspend from its lease. */
+  set(slot: Slot, errorMs: number): void {
+    const world = this.#world, process = world.living.get(slot.addr);
+    if (process?.sim.awake === false) return;
+    world.report(`offsets the clock of ${slot.name} by ${errorMs}`);
+    if (process && errorMs < this.errorMsOf(slot)) process.clockSetBackMs = world.time.nowMs;
+    this.#errorsMs.set(slot.addr, errorMs);
+  }
+
+  /** Suspends all machines. They resume together, or one by one. */
+  suspendAll(): void {
+    const forMs = this.#pick([90_000, 8 * HOUR_MS]);
+    const spreadMs = this.#pick([0, 0, 3 * TIMES.leaseMs]);
+    this.#world.report(`hibernates all for ${forMs}, and wakes them within ${spreadMs}`);
+    for (const process of this.#world.living.values()) {
+      this.#world.pause(process, 1 + spreadMs * this.#random(), true);
+    }
+    this.sleptMs += forMs;
+  }
+
+  #schedule(): void {
+    this.#world.after(1_000 + 6_000 * this.#random(), () => {
+      if (this.#random() < 0.3) this.suspendAll();
+      else this.#step();
+      this.#schedule();
+    });
+  }
+
+  #step(): void {
+    const { slots } = this.#world;
+    const wrong = slots.filter((slot) => this.errorMsOf(slot) !== 0);
+    if (wrong.length < (slots.length < 5 ? 1 : 2)) {
+      this.set(this.#pick(slots), this.#pick(ERRORS_MS));
+    } else this.set(this.#pick(wrong), 0);
+  }
+
+  #repair(slot: Slot): void {
+    if (this.errorMsOf(slot) === 0) return;
+    const { time } = this.#world;
+    this.set(slot, 0);
+    if (this.errorMsOf(slot) !== 0) time.at(time.nowMs + 100, () => this.#repair(slot));
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.#random() * items.length)]!;
+  }
+}

@@ -1,0 +1,71 @@
+import { TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld, Slot } from "../world.ts";
+import { type ClockFaults, HOUR_MS } from "./clock_faults.ts";
+
+const { leaseMs, evictAfterMs } = TIMES;
+
+/** Deploys during the random faults. Afterwards it tries a deploy, a late boot or a suspend beside a wrong clock. */
+export class ClockDrills implements Workload {
+  readonly finishMs: number = 240_000;
+  readonly #world: ClusterWorld;
+  readonly #clocks: ClockFaults;
+
+  constructor(world: ClusterWorld, clocks: ClockFaults) {
+    this.#world = world;
+    this.#clocks = clocks;
+    const startMs = world.int(20_000);
+    world.slots.forEach((slot, i) =>
+      world.after(startMs + 2 * leaseMs * i, () => this.#roll(slot))
+    );
+  }
+
+  async finish(): Promise<undefined> {
+    const world = this.#world;
+    const wrong = world.slots[1]!;
+    await this.#wait(3 * leaseMs);
+    this.#clocks.set(wrong, world.chance(0.6) ? HOUR_MS : -HOUR_MS);
+    await this.#wait(2 * leaseMs);
+    if (world.chance(0.4)) this.#clocks.suspendAll();
+    else await this.#restartAmongThree();
+    await this.#wait(4 * leaseMs);
+    this.#clocks.endFaults();
+    while (world.unsettled() !== undefined) await this.#wait(leaseMs);
+  }
+
+  #roll(slot: Slot): void {
+    const world = this.#world, process = world.living.get(slot.addr);
+    if (process === undefined) return;
+    world.report(`deploys ${slot.name}`);
+    world.end(process, "close");
+    world.after(1.5 * leaseMs, () => world.living.has(slot.addr) || world.start(slot));
+  }
+
+  /** One member stays away. With disks, the other two may boot without it. */
+  async #restartAmongThree(): Promise<void> {
+    const world = this.#world;
+    for (const slot of world.slots.slice(3)) await this.#stop(slot, "leave");
+    await this.#stop(world.slots[2]!, "close");
+    await this.#wait(1.5 * evictAfterMs * world.random());
+    if (world.disks !== undefined) {
+      world.report("boots without one member");
+      for (const process of [...world.living.values()]) world.kill(process);
+      await this.#wait(leaseMs);
+      for (const slot of world.slots.slice(0, 2)) world.start(slot);
+      await this.#wait(4 * leaseMs);
+    }
+    world.startAll();
+  }
+
+  async #stop({ addr, name }: Slot, how: "close" | "leave"): Promise<void> {
+    const world = this.#world;
+    world.report(`${how}s ${name}`);
+    world.end(world.living.get(addr)!, how);
+    while (world.living.has(addr)) await this.#wait(100);
+  }
+
+  #wait(ms: number): Promise<void> {
+    const { time } = this.#world;
+    return new Promise((resolve) => void time.at(time.nowMs + ms, resolve));
+  }
+}

@@ -1,0 +1,82 @@
+import { memberNamed, type State } from "../../../coordination/core/state.ts";
+import { type Process, TIMES } from "../process.ts";
+import type { ClusterWorld } from "../world.ts";
+import type { ClockFaults } from "./clock_faults.ts";
+
+const INTERVAL_MS = 20;
+/** A member needs this long to reconnect, or to compare its clock. */
+const SETTLE_MS = 2 * TIMES.leaseMs;
+
+interface Knowledge {
+  /** The last time at which it did not reach a majority of right clocks. */
+  minorityMs: number;
+  /** `ClockFaults.sleptMs` at its start, or when it last had that majority for long enough. */
+  sleptMs: number;
+  status: "new" | "informed" | "misled";
+}
+
+/** Finds the periods in which a member may be wrong about the time. It does not look at the members' votes. */
+export class TimeGuarantee {
+  /** The last virtual time at which such a member held a lease. */
+  lapsedMs: number = -Infinity;
+  readonly #world: ClusterWorld;
+  readonly #clocks: ClockFaults;
+  readonly #knowledge = new WeakMap<Process, Knowledge>();
+  /** The last time at which each pair of addresses was partitioned. */
+  readonly #cutMs = new Map<string, number>();
+  /** The first version with three members, by cluster. */
+  readonly #grownVersions = new Map<string, number>();
+
+  constructor(world: ClusterWorld, clocks: ClockFaults) {
+    this.#world = world;
+    this.#clocks = clocks;
+    this.#tick();
+  }
+
+  committed({ cluster, members, version }: State): void {
+    if (members.length < 3 || this.#grownVersions.has(cluster)) return;
+    this.#grownVersions.set(cluster, version);
+  }
+
+  #tick(): void {
+    const world = this.#world, { time, slots } = world;
+    for (const { addr: a } of slots) {
+      for (const { addr: b } of slots) {
+        if (!world.reaches(a, b) || !world.reaches(b, a)) this.#cutMs.set(a + b, time.nowMs);
+      }
+    }
+    for (const process of world.living.values()) this.#judge(process);
+    time.at(time.nowMs + INTERVAL_MS, () => this.#tick());
+  }
+
+  #judge(process: Process): void {
+    const { time: { nowMs }, living } = this.#world;
+    const { state, sim, strategy, addr } = process;
+    const { sleptMs } = this.#clocks;
+    const known = this.#knowledge.get(process) ?? { minorityMs: nowMs, sleptMs, status: "new" };
+    this.#knowledge.set(process, known);
+    if (state === undefined || !sim.awake || !strategy?.holdsLease) {
+      known.minorityMs = nowMs;
+      return;
+    }
+    const peers = [...living.values()]
+      .filter((one) => one !== process && memberNamed(state, one.name)?.session);
+    const reached = peers.filter((one) =>
+      one.sim.awake && nowMs - (this.#cutMs.get(addr + one.addr) ?? -Infinity) > SETTLE_MS
+    );
+    const errorMsOf = (one: Process) => this.#clocks.errorMsOf(one);
+    const errorsMs = [process, ...peers].map(errorMsOf).filter((ms) => ms !== 0);
+    const right = [process, ...reached].filter((one) => errorMsOf(one) === 0).length;
+    const half = Math.max(3, state.members.length) / 2;
+    const hadThree = state.version >= (this.#grownVersions.get(state.cluster) ?? Infinity);
+    const hasData = state.partitions.some(({ storeGeneration }) => storeGeneration !== undefined);
+    if (right <= half || !hadThree || !hasData) known.minorityMs = nowMs;
+    if (nowMs - known.minorityMs > SETTLE_MS) Object.assign(known, { sleptMs, status: "informed" });
+
+    const isEarliestRight = right > 0 && errorsMs.every((ms) => ms > 0);
+    const needsNoMajority = known.sleptMs === sleptMs && errorsMs.length < half &&
+      (known.status === "informed" || isEarliestRight);
+    if (hadThree ? right <= half && !needsNoMajority : errorsMs.length > 0) known.status = "misled";
+    if (known.status === "misled") this.lapsedMs = nowMs;
+  }
+}
