@@ -50,7 +50,7 @@ const LONG: readonly RegExp[] = [
   /^cluster\/(thread\/blocked|http\/api|monitoring\/metrics\/\w+|backup\/format)_test/,
   /^(cluster\/acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
   /^store\/(invalidation|operations|table\/table|wire\/methods)_test/,
-  /^store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|snapshot_transfer))_test/,
+  /^store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|expiry_clock|snapshot_transfer))_test/,
   /^coordination\/(core\/bootstrap\/bootstrap|external\/secret_verifier)_test/,
   /^(raft\/snapshot\/(order|file_snapshot_store)|transport\/memory\/memory_conn)_test/,
   /^gossip\/(swim\/tests\/core_(exchanges|hostile)|scuttlebutt\/tests\/exchange)_test/,

@@ -346,6 +346,7 @@ import "../store/core/database/database_test.ts";
 import "../store/core/prefix_index_test.ts";
 import "../store/core/tests/catch_up_test.ts";
 import "../store/core/tests/chunk_window_test.ts";
+import "../store/core/tests/clock_vote_test.ts";
 import "../store/core/tests/deduplication_test.ts";
 import "../store/core/tests/executor_test.ts";
 import "../store/core/tests/leader_test.ts";
@@ -366,7 +367,6 @@ import "../store/local_reads_test.ts";
 import "../store/memory/cgroup_test.ts";
 import "../store/prefixes_test.ts";
 import "../store/server/drain_test.ts";
-import "../store/server/expiry_clock_test.ts";
 import "../store/server/follower_test.ts";
 import "../store/server/leaving_test.ts";
 import "../store/server/nearby_join_test.ts";
@@ -613,6 +613,7 @@ for (
     "store/operations_test.ts",
     "store/processes_test.ts",
     "store/server/distant_join_test.ts",
+    "store/server/expiry_clock_test.ts",
     "store/server/snapshot_transfer_test.ts",
     "store/table/table_test.ts",
     "store/wal/batch_body_test.ts",
