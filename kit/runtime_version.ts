@@ -5,6 +5,22 @@ export const OLDEST_RUNTIMES: Readonly<Record<"Deno" | "Bun" | "Node", string>> 
   Node: "22.3",
 });
 
+/** The first version of Deno on which every feature works. */
+export const RECOMMENDED_DENO = "2.8.1";
+
+/** The first and last version of Deno whose `node:` modules break each feature. */
+const BROKEN_ON_DENO = {
+  // `checkPrivateKey()` is missing.
+  "a TLS certificate": ["0.0.0", "2.7.2"],
+  // `listen()` throws "Invalid port".
+  "a TLS server": ["0.0.0", "2.7.11"],
+  // Every client counts as authorized, and its certificate cannot be read.
+  "mutual TLS": ["0.0.0", "2.7.13"],
+  "etcd()": ["0.0.0", "2.7.12"],
+  "kubernetesPeers()": ["0.0.0", "2.7.12"],
+  "PostgreSQL over TLS": ["2.7.12", "2.7.12"],
+} as const;
+
 type Versions = Readonly<Record<string, string | undefined>>;
 
 /** @param action Such as `create a member`. @throws {Error} On a runtime that is too old. */
@@ -22,7 +38,22 @@ export function assertSupportedRuntime(
   );
 }
 
+/** @param action Such as `listen`. @throws {Error} On a version of Deno that breaks the feature. */
+export function assertDenoSupports(
+  action: string,
+  feature: keyof typeof BROKEN_ON_DENO,
+  version: string | undefined = globalThis.process?.versions?.["deno"],
+): void {
+  if (version === undefined) return;
+  const [first, last] = BROKEN_ON_DENO[feature];
+  if (rankOf(version) < rankOf(first) || rankOf(version) > rankOf(last)) return;
+  throw new Error(
+    `Cannot ${action} as ${feature} does not work on Deno ${version}: upgrade to Deno ${RECOMMENDED_DENO} or later`,
+  );
+}
+
 function rankOf(version: string): number {
-  const [major, minor] = version.split(".");
-  return 1_000 * Number(major) + Number(minor);
+  // A canary's version ends with its commit, as in `2.8.0+1a2b3c4`.
+  const [major, minor, patch = 0] = version.split(".").map((part) => parseInt(part));
+  return 1_000_000 * major! + 1_000 * minor! + patch;
 }

@@ -23,6 +23,7 @@ import type { ClientTlsOptions } from "../transport/http2/options.ts";
 import type { Listener, ServerTlsOptions } from "../transport/server/listen.ts";
 import { type MigrationHandler, migrationHandler } from "./handler.ts";
 import { ACTION, checkOptions, type MigrationOptions } from "./context.ts";
+import { assertDenoSupports } from "../kit/runtime_version.ts";
 
 /** Options of {@link serveMigration}. */
 export interface ServeMigrationOptions extends MigrationOptions {
@@ -123,10 +124,11 @@ function http2Server(handler: MigrationHandler, tls: ServerTlsOptions | undefine
   http2.on("session", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
   const serve = (socket: Socket) => http2.emit("connection", socket);
   if (tls === undefined) return createServer(serve);
+  assertDenoSupports("listen", tls.requestClientCert ? "mutual TLS" : "a TLS server");
   const certificates = new ServerCertificates(tls);
   const server = createTlsServer(
     { ALPNProtocols: ["h2"], ...credentialsOf(certificates.current), ...clientCertOptions(tls) },
-    (socket) => isAdmitted(socket, tls) && serve(socket),
+    (socket) => isAdmitted(socket, tls, certificates.current) && serve(socket),
   );
   server.on(
     "tlsClientError",

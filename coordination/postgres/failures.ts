@@ -20,6 +20,7 @@ export class ConfigurationError extends Error {}
 
 // Matched against the SQLSTATE and the message, since PgBouncer reports most errors as 08P01.
 const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meaning: string])[] = [
+  [/does not work on Deno/, "refused", "cannot be dialled by this runtime"],
   [
     /Requires env access/,
     "refused",

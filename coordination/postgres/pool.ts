@@ -44,6 +44,8 @@ export interface PgClient extends Omit<PostgresClient, "release"> {
   readonly connection?: {
     readonly stream: { destroy(): void; once(event: "finish", listener: () => void): unknown };
   };
+  /** The TLS settings, from the options, the URL or `PGSSLMODE`. */
+  readonly ssl?: unknown;
   connect(): Promise<unknown>;
   end(): Promise<void>;
 }

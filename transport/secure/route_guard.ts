@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { TLSSocket } from "node:tls";
 import { isLoopback, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { isNodeEnv, remoteAddrOf } from "../http2/http_version.ts";
 import type { Transport } from "../transport.ts";
@@ -70,8 +71,10 @@ export class RouteGuard {
 }
 
 function hasVerifiedClient(request: Request, env: unknown): boolean {
-  return verifiedRequests.has(request) ||
-    isNodeEnv(env) && Reflect.get(env.incoming.socket ?? {}, "authorized") === true;
+  if (verifiedRequests.has(request)) return true;
+  const socket = isNodeEnv(env) ? env.incoming.socket as TLSSocket | undefined : undefined;
+  // Up to Deno 2.8.0, `authorized` is true without a certificate.
+  return socket?.authorized === true && socket.getPeerCertificate()?.raw !== undefined;
 }
 
 /** A default nginx shows only by `connection: close`, and a default HAProxy by the public host. */

@@ -13,6 +13,7 @@ import { deferringUpgrades, websocket } from "../websocket/bun.ts";
 import { DenoSockets } from "../websocket/deno_sockets.ts";
 import { verifiedRequests } from "../secure/route_guard.ts";
 import { defaultLogger, notify } from "../../kit/logger.ts";
+import { assertDenoSupports } from "../../kit/runtime_version.ts";
 
 export type { Listener, ListenOptions, ServerTlsOptions } from "./listen_types.ts";
 
@@ -63,6 +64,7 @@ interface BunServe {
  * ```
  *
  * @throws {Error} When the address cannot be listened on; `cause` is the runtime's own error.
+ * Also when this version of Deno cannot serve `tls`.
  * @throws {TypeError} When an option is unknown, `fetch` is not a function, or a key or certificate
  * is missing or invalid.
  * @throws {RangeError} When a limit is out of range.
@@ -123,6 +125,8 @@ function check(options: ListenOptions): void {
   assertKnown("listen", options, KNOWN);
   assertLimits(options);
   checkWebsocket(options);
+  const { tls } = options;
+  if (tls) assertDenoSupports("listen", tls.requestClientCert ? "mutual TLS" : "a TLS server");
   const kind = typeof options.fetch;
   if (kind === "function") return;
   throw new TypeError(

@@ -196,7 +196,9 @@ function secure(handle: RequestListener, tls: ServerTlsOptions): Http2SecureServ
     const begin = server.listeners("secureConnection");
     server.removeAllListeners("secureConnection");
     server.on("secureConnection", (socket) => {
-      if (isAdmitted(socket, tls)) { for (const each of begin) each.call(server, socket); }
+      if (isAdmitted(socket, tls, certificates.current)) {
+        for (const each of begin) each.call(server, socket);
+      }
     });
   }
   if (tls.certificates !== undefined) {

@@ -33,7 +33,7 @@ async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     ...credentialsOf(certificates.current),
     ...clientCertOptions(tls),
-  }, (socket) => void (isAdmitted(socket, tls) && accept(socket)));
+  }, (socket) => void (isAdmitted(socket, tls, certificates.current) && accept(socket)));
   server.on("tlsClientError", (error: Error) => {
     reportHandshake(tls, withLocalFault(error, certificates.current.cert));
   });

@@ -52,9 +52,13 @@ export function clientCertOptions(tls: ServerTlsOptions): Record<string, boolean
 }
 
 /** Whether a client is authorized. Otherwise closes the socket and reports the failure. */
-export function isAdmitted(socket: TLSSocket, tls: ServerTlsOptions): boolean {
+export function isAdmitted(
+  socket: TLSSocket,
+  tls: ServerTlsOptions,
+  { ca }: TlsCredentials,
+): boolean {
   if (!tls.requestClientCert) return true;
-  const refusal = refusalOf(socket);
+  const refusal = refusalOf(socket, ca);
   if (refusal === undefined) return true;
   socket.on("error", () => {});
   socket.destroy();

@@ -7,6 +7,7 @@
 import type { TLSSocket } from "node:tls";
 import { hostPort } from "../../kit/pure/ip.ts";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
+import { isTrusted, rememberVerified } from "./resumed_session.ts";
 
 /** Extended key usages (RFC 5280 §4.2.1.12), DER. */
 const USAGES = {
@@ -46,22 +47,37 @@ export function diagnose(
   return { name, fault: fits ? undefined : `is not valid for ${role}s (extendedKeyUsage)` };
 }
 
-/** Returns the reason for rejecting a mutual TLS client, or `undefined` if it is authorized. */
-export function refusalOf(socket: TLSSocket): Error | undefined {
-  if (socket.authorized) return undefined;
+/**
+ * Returns the reason for rejecting a mutual TLS client, or `undefined` if it is authorized.
+ *
+ * @param ca The authorities that the server trusts now.
+ */
+export function refusalOf(socket: TLSSocket, ca: string | undefined): Error | undefined {
   const from = hostPort(socket.remoteAddress ?? "unknown", socket.remotePort ?? 0);
   const raw = socket.getPeerCertificate()?.raw as Uint8Array | undefined;
+  // Up to Deno 2.8.0, `authorized` is true without a certificate.
   if (raw === undefined) {
     return Object.assign(new Error(`Cannot admit ${from} as it presented no certificate`), {
       code: "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE",
     });
   }
-  const code = String(socket.authorizationError);
+  if (isVerified(socket, raw, ca)) return undefined;
   const { name, fault } = diagnoseUntrusted(raw);
+  const code = String(socket.authorizationError ?? "CERT_UNTRUSTED");
   const reason = fault ?? `is not signed by a CA in 'tls.ca' (${code})`;
   return Object.assign(new Error(`Cannot admit ${from} as its certificate ${name} ${reason}`), {
     code,
   });
+}
+
+function isVerified(socket: TLSSocket, raw: Uint8Array, ca: string | undefined): boolean {
+  if (!socket.authorized || !("Deno" in globalThis)) return socket.authorized;
+  if (socket.isSessionReused()) {
+    return diagnoseUntrusted(raw).fault === undefined &&
+      isTrusted(socket.getPeerCertificate(true), ca);
+  }
+  rememberVerified(raw, ca);
+  return true;
 }
 
 /** The likely reason why a server disconnected after the handshake without an alert. */

@@ -9,6 +9,7 @@ import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { reportHandshake } from "../server/guard.ts";
 import type { ServerTlsOptions } from "../server/listen_types.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../http2/options.ts";
+import { assertDenoSupports } from "../../kit/runtime_version.ts";
 
 type Kinds<Options> = { readonly [Option in keyof Required<Options>]: string };
 
@@ -162,6 +163,7 @@ function check(where: string, { ca, cert, key }: TlsCredentials): void {
     "a private key",
     () => nodeCrypto().createPrivateKey(key),
   );
+  assertDenoSupports(`use '${where}.cert'`, "a TLS certificate");
   if (!chain[0]!.checkPrivateKey(privateKey)) {
     throw new ValidationError(
       `'${where}.key' must be the key of the first certificate in '${where}.cert'`,
@@ -170,12 +172,15 @@ function check(where: string, { ca, cert, key }: TlsCredentials): void {
 }
 
 function certificates(option: string, pem: string): readonly X509Certificate[] {
-  return parsed(option, "certificates", () => {
-    const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-    if (blocks === null) throw new Error("no certificate was found");
-    const { X509Certificate } = nodeCrypto();
-    return blocks.map((block) => new X509Certificate(block));
-  });
+  return parsed(option, "certificates", () => parseCertificates(pem));
+}
+
+/** @throws {Error} When the string holds no certificate, or a malformed one. */
+export function parseCertificates(pem: string): readonly X509Certificate[] {
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+  if (blocks === null) throw new Error("no certificate was found");
+  const { X509Certificate } = nodeCrypto();
+  return blocks.map((block) => new X509Certificate(block));
 }
 
 /** The text itself is never quoted: it may be a key. */
