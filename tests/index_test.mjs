@@ -432,6 +432,7 @@ import "../transport/shared_test.ts";
 import "../transport/tls/certificate_fault_test.ts";
 import "../transport/tls/certificate_files_test.ts";
 import "../transport/tls/credentials_test.ts";
+import "../transport/tls/resumed_session_test.ts";
 import "../transport/websocket/heartbeat_test.ts";
 import "../transport/websocket/own_sockets_test.ts";
 import "../transport/websocket/tls_test.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import type { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
