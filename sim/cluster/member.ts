@@ -69,7 +69,7 @@ export function memberIn(
     partitions: PARTITIONS,
     evictAfterMs: TIMES.evictAfterMs,
     drainTimeoutMs: TIMES.drainTimeoutMs,
-    ...Object.assign({}, ...world.workloads.map((one) => one.options?.(process, random))),
+    ...Object.assign({}, ...world.workloads.map((one) => one.options?.(process, random, slot))),
     logger: {
       debug: write("debug"),
       info: write("info"),

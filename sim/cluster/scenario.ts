@@ -9,14 +9,14 @@ import type { Strategy, StrategyOptions } from "../../coordination/strategy.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";
-import type { ClusterWorld } from "./world.ts";
+import type { ClusterWorld, Slot } from "./world.ts";
 import type { SimulatedHost } from "../../coordination/coordination.ts";
 import type { SimProcess } from "../../coordination/memory/process.ts";
 
 /** An application on all members of one world, with its checks. A returned string is a violation. */
 export interface Workload {
   /** Returns extra options for a member. Call `process()` only after the member is created. */
-  options?(process: () => Process, random: Prng): Partial<ClusterOptions>;
+  options?(process: () => Process, random: Prng, slot: Slot): Partial<ClusterOptions>;
   /** Gives a member `thread: true`. `sim` is then its engine. */
   thread?(sim: SimProcess, random: Prng): SimulatedHost["thread"];
   /** Gives the members the leases of those that are mounted on Deno. */
@@ -37,6 +37,8 @@ export interface Workload {
   checkInvariants?(): string | undefined;
   /** Called when the fault phase ends. */
   endFaults?(): void;
+  /** The reasons for which a member may be degraded in a cluster that has converged. */
+  readonly expectedReasons?: RegExp;
   /** Describes unfinished work, which is a violation only if it never finishes. */
   unsettled?(): string | undefined;
   /** Runs the final checks on a healthy cluster, while virtual time advances. */
@@ -49,6 +51,8 @@ export interface Workload {
 export interface Scenario {
   /** Creates the workloads of one seed. */
   workloads(world: ClusterWorld): readonly Workload[];
+  /** The smallest number of machines, up to 10. @default {3} */
+  readonly minMembers?: number;
   /** The fraction of seeds in which members have disks. @default {0.35} */
   readonly diskChance?: number;
   /** The duration of the random faults, in virtual milliseconds. @default {12000} */

@@ -53,7 +53,7 @@ export class ClusterWorld {
       const maxMs = 1 + 49 * this.random();
       this.network.latencyMs = () => maxMs * (0.1 + 0.9 * latency());
     } else this.network.latencyMs = () => 0.25; // messages sent together arrive together
-    const size = this.chance(0.05) ? 10 : 3 + this.int(4);
+    const size = this.chance(0.05) ? 10 : Math.max(scenario.minMembers ?? 0, 3 + this.int(4));
     const withIdle = this.chance(0.2);
     this.slots = Array.from({ length: size }, (_, i) => ({
       name: "abcdefghij"[i]!,
@@ -147,7 +147,9 @@ export class ClusterWorld {
 
   /** Why the cluster or a workload has not converged. */
   unsettled(): string | undefined {
-    return unsettled([...this.living.values()]) ??
+    const isExpected = (reason: string) =>
+      this.workloads.some(({ expectedReasons }) => expectedReasons?.test(reason));
+    return unsettled([...this.living.values()], isExpected) ??
       this.workloads.map((one) => one.unsettled?.()).find((violation) => violation !== undefined);
   }
 
