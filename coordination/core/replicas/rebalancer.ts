@@ -22,6 +22,7 @@ import { heldReplicas } from "./probation.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
 import type { MemberId, MemberRecord, Move, PartitionRecord, State } from "../state.ts";
 import { TransferWindow } from "./transfer_window.ts";
+import { exceedsZoneLimit } from "./zone_shares.ts";
 import { awaitsLoads, dueLoads } from "../persistence/loads.ts";
 
 /** Default of the option `rebalanceDelayMs`. */
@@ -113,6 +114,8 @@ export class Rebalancer {
       this.#changedMs = -Infinity;
       this.#backoff.clear();
     }
+    // The member would fill up during the delay.
+    if (nowMs < this.deadline && exceedsZoneLimit(state)) this.#changedMs = -Infinity;
     const mayBalance = nowMs >= this.deadline && !(wallMs < (state.pausedUntilMs ?? 0));
     if (this.#idle?.mayBalance === mayBalance && samePlacement(this.#idle.state, state)) {
       this.#idle = { state, mayBalance };

@@ -34,9 +34,14 @@ export function hasZones({ members }: State): boolean {
 
 /** The zones that a limit keeps below their share. */
 export function limitedZones(state: State): readonly string[] {
-  if (!state.zoneLimits?.length) return [];
-  const limited = burdenedMembers(state).filter(({ spread, planned }) => exceeds(spread, planned));
-  return [...new Set(limited.map(({ zone }) => zone))];
+  return [...new Set(limitedMembers(state).map(({ zone }) => zone))];
+}
+
+/** Whether a member holds more replicas than the limit of its zone allows. */
+export function exceedsZoneLimit(state: State): boolean {
+  return limitedMembers(state).some(({ name, planned }) =>
+    replicaCountOf(state, name) > Math.ceil(planned)
+  );
 }
 
 /** The number of in-sync and lagging replicas on a member. */
@@ -44,6 +49,11 @@ export function replicaCountOf({ partitions }: State, name: string): number {
   const isOwn = ({ member }: { readonly member: string }) => nameOf(member) === name;
   return partitions.filter(({ inSync, lagging }) => inSync.some(isOwn) || lagging.some(isOwn))
     .length;
+}
+
+function limitedMembers(state: State): readonly BurdenedMember[] {
+  if (!state.zoneLimits?.length) return [];
+  return burdenedMembers(state).filter(({ spread, planned }) => exceeds(spread, planned));
 }
 
 function findBurdened(state: State): readonly BurdenedMember[] {
