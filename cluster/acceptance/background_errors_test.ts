@@ -108,19 +108,26 @@ describe("an error in a promise that nothing awaits", () => {
     assertEquals(runs, 1);
   });
 
-  it("keeps the member if tasks cannot be loaded, as its successor would read the same", async () => {
-    await using a = await member();
-    using _ = inject(a.engine.data, "lead");
-    queue(a.cluster, "mail").add(1).catch(ignore);
-    await assertTolerated(a, "loading tasks");
-  });
-
-  it("keeps the member if alarms cannot be loaded", async () => {
-    await using a = await member();
-    using _ = inject(Alarms.prototype, "load");
-    useObject(a);
-    await assertTolerated(a, "loading alarms");
-  });
+  const loads = {
+    "loading tasks": [({ data }) => [data, "lead"], (cluster) => queue(cluster, "mail").add(1)],
+    "loading alarms": [
+      () => [Alarms.prototype, "load"],
+      (cluster) =>
+        objects(cluster, "counter", ({ storage }) => ({ set: () => storage.set("n", 1) })).get("k")
+          .set(),
+    ],
+  };
+  for (const [what, [methodOf, use]] of Object.entries(loads)) {
+    it(`repeats ${what}, and the waiting call succeeds`, async () => {
+      await using a = await member();
+      using _ = inject(...methodOf(a.engine));
+      const call = use(a.cluster);
+      await assertTolerated(a, what);
+      await call;
+      await a.advance(35_000);
+      assertEquals(a.cluster.health.status, "healthy");
+    });
+  }
 
   it("closes only the WebSocket whose event it interrupts", async () => {
     await using a = await member();

@@ -1,11 +1,13 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
+import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 
 const LOADS: ServiceKey<Loads> = { name: "loads" };
 
 /** Entries that a member reads or indexes in one turn of the event loop, over all its partitions. */
 const ENTRIES_PER_TURN = 4_096;
+const FAILED_LOAD_PAUSE_MS = 5_000;
 
 interface Load {
   readonly slices: Iterator<number>;
@@ -17,6 +19,30 @@ interface Load {
 /** The member's one instance, which tasks and alarms share. */
 export function loadsOf(context: Pick<MemberContext, "services" | "defer">): Loads {
   return context.services.get(LOADS, () => new Loads(context.defer));
+}
+
+/** Options of {@link startLoad}. */
+export interface StartLoadOptions {
+  /** The subject in the log and in health, such as `loading tasks`. */
+  readonly what: string;
+  readonly load: () => Promise<void>;
+  readonly isWanted: () => boolean;
+  /** Ends the pause before a retry. By then the load must be unwanted. */
+  readonly signal: AbortSignal;
+}
+
+/** Repeats a load until it succeeds. Failing the member would not help, as its successor would read the same records. */
+export function startLoad(
+  context: Pick<MemberContext, "clock" | "tolerate" | "fail">,
+  options: StartLoadOptions,
+): void {
+  const { what, load, isWanted, signal } = options;
+  load().catch(async (error) => {
+    if (!isWanted()) return;
+    context.tolerate(what, error);
+    await pauseAtMost(context.clock, FAILED_LOAD_PAUSE_MS, signal);
+    if (isWanted()) startLoad(context, options);
+  }).catch(context.fail);
 }
 
 /**

@@ -16,6 +16,8 @@ import type { OwnerServices } from "./services.ts";
 import type { SocketQuery } from "./socket_query.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import { OwnedData } from "./owned_data.ts";
+import { startLoad } from "../../jobs/engine/loads.ts";
+import { runStep } from "../../kit/faults.ts";
 
 /** The age of a request does not count its time on the network. */
 const AGE_SLACK_MS = 100;
@@ -47,6 +49,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   readonly #options: OwnedPartitionOptions;
   readonly #services: OwnerServices;
   readonly #slots = new Map<string, Slot>();
+  readonly #ended = new AbortController();
   #isOpeningData = false;
   #recheck: (() => void) | undefined;
 
@@ -124,15 +127,15 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     data.open().then(async (isOpen) => {
       const alarms = isOpen ? await data.entries(ALARMS_GROUP) : undefined;
       if (alarms === undefined) return this.drop();
-      try {
-        await this.#services.loads.run(this.alarms.load(alarms), () => this.phase !== "ended");
-      } catch (error) {
-        // The next owner would read the same records.
-        return this.#options.engine.tolerate("loading alarms", error);
-      }
-      if (this.phase === "ended") return;
-      this.data = data;
-      this.#advance();
+      const isWanted = () => this.phase !== "ended";
+      const load = async () => {
+        await this.#services.loads.run(this.alarms.load(alarms), isWanted);
+        if (!isWanted()) return;
+        this.data = data;
+        runStep(() => this.#advance(), this.#services.fail);
+      };
+      const { signal } = this.#ended;
+      startLoad(this.#options.engine, { what: "loading alarms", load, isWanted, signal });
     }).catch(this.#services.fail);
   }
 
@@ -199,6 +202,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
 
   #end(isClean: boolean): void {
     this.phase = "ended";
+    this.#ended.abort();
     this.alarms.stop();
     for (const slot of this.slots) {
       slot.refuse("moving", () => true);

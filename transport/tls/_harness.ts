@@ -26,6 +26,12 @@ export function tlsClient(
   key = "node-key",
 ): (server: { readonly port: number }) => Promise<boolean> {
   const own = cert === undefined ? {} : { cert: pem(cert), key: pem(key) };
+  if ("Deno" in globalThis) {
+    // There, only `fetch` resumes sessions.
+    const client = Deno.createHttpClient({ caCerts: [pem("ca")], http2: false, ...own });
+    const init = { client, method: "HEAD", headers: { connection: "close" } };
+    return ({ port }) => fetch(`https://127.0.0.1:${port}/`, init).then(() => true, () => false);
+  }
   let session: Buffer | undefined;
   return ({ port }) =>
     new Promise((resolve) => {

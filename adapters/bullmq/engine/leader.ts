@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { loadsOf } from "../../../jobs/engine/loads.ts";
+import { loadsOf, startLoad } from "../../../jobs/engine/loads.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
@@ -23,7 +23,6 @@ import type { Wait, Wakeup } from "./method.ts";
 import { Waiters } from "./waiters.ts";
 
 const RETRY_MS = 50;
-const FAILED_LOAD_PAUSE_MS = 5_000;
 const MAX_SINGLE_SENDERS = 1_024;
 
 interface Loaded {
@@ -98,13 +97,12 @@ export class BullmqLeader {
   readonly #isCurrent = (): boolean => !this.store.core.isClosed && !this.#closed.signal.aborted;
 
   #startLoad(): void {
-    const { clock, tolerate, fail } = this.#context;
-    this.#load().catch(async (error) => {
-      if (!this.#isCurrent()) return;
-      tolerate("loading BullMQ's jobs", error);
-      await pauseAtMost(clock, FAILED_LOAD_PAUSE_MS, this.#closed.signal);
-      if (this.#isCurrent()) this.#startLoad();
-    }).catch(fail);
+    startLoad(this.#context, {
+      what: "loading BullMQ's jobs",
+      load: () => this.#load(),
+      isWanted: this.#isCurrent,
+      signal: this.#closed.signal,
+    });
   }
 
   /** Until this ends the partition refuses batches, so its committed entries show the end of its log. */

@@ -15,7 +15,12 @@ const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meanin
     "is full, so nothing in the cluster can change: run etcdctl compact, defrag and alarm disarm",
   ],
   [/user name is empty/, "login", "wants a user: give 'username' and 'password'"],
-  [/invalid auth token|auth store is old/, "login", "does not accept the token that it gave"],
+  // A token is outdated by any change of users or roles. etcd 3.4 calls that an old header.
+  [
+    /invalid auth token|(auth store|revision in header) is old/,
+    "login",
+    "does not accept the token that it gave",
+  ],
   [/authentication failed/, "refused", "refuses the user: correct 'username' or 'password'"],
   [/permission denied/, "refused", "denies access: grant the user's role readwrite on 'prefix'"],
   [

@@ -124,6 +124,19 @@ describe("EtcdGateway", needsEtcd(), () => {
     }
   });
 
+  it("logs in again when an early etcd 3.4 finds the token's revision old", async () => {
+    let logins = 0;
+    using early = await impostor(({ url, headers }, response) => {
+      if (url.endsWith("authenticate")) response.end(`{"header":{},"token":"${++logins}"}`);
+      else if (url.endsWith("range") || headers.authorization === "2") {
+        response.end('{"header":{},"succeeded":true}');
+      } else response.writeHead(500).end('{"message":"auth: revision in header is old","code":2}');
+    });
+    const user = gateway([early.url], { username: "app", password: "secret" });
+    await read(user);
+    assert(await user.swap({ key: "/a", value: Uint8Array.of(1), changes: [] }, never()));
+  });
+
   it("logs in, again when the token is gone, and says what is wrong with a user", async () => {
     await using etcd = await startEtcd({ flags: ["--bcrypt-cost=4"] });
     const as = (password: string) => gateway(etcd.endpoints, { username: "app", password });

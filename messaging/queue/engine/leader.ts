@@ -15,7 +15,7 @@ import type { Procedure } from "../../../store/core/procedure.ts";
 import { MAX_SHARE } from "../../../store/core/reserve.ts";
 import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
-import { type Loads, loadsOf } from "../../../jobs/engine/loads.ts";
+import { type Loads, loadsOf, startLoad } from "../../../jobs/engine/loads.ts";
 import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";
 import { loadTasks } from "../core/load.ts";
 import { abortedResultOf, smallerReports } from "../core/oversized.ts";
@@ -32,6 +32,7 @@ import { isOutage } from "./responses.ts";
 import { sendCommand } from "./send.ts";
 import { traceOf, withoutMessage } from "./trace.ts";
 import { Watches } from "./watches.ts";
+import { runStep } from "../../../kit/faults.ts";
 
 /** Timers do not follow the wall clock, so due times are checked at least this often. */
 const MAX_TIMER_MS = 1_000;
@@ -135,8 +136,13 @@ class Leader implements QueueLeader {
     this.#led.set(partition, led);
     // After an abort, the same leader may have commands that are not committed yet.
     const lastIndex = before?.leader === leader ? leader.replica.log.lastIndex : 0;
-    detached(() => this.#load(led, lastIndex)).catch((error) =>
-      this.#context.tolerate("loading tasks", error)
+    detached(() =>
+      startLoad(this.#context, {
+        what: "loading tasks",
+        load: () => this.#load(led, lastIndex),
+        isWanted: () => this.#isCurrent(led),
+        signal: this.#closed.signal,
+      })
     );
   }
 
@@ -164,9 +170,13 @@ class Leader implements QueueLeader {
     await this.#loads.run(loadTasks(leader.replica.entries, queues), () => this.#isCurrent(led));
     if (!this.#isCurrent(led)) return;
     led.queues = queues;
-    leader.core.executor.procedures.set(namespaceOf(TASKS), this.#procedureOf(led, queues));
     for (const queue of queues.indexes.keys()) this.#publish(led, queue);
-    this.#recovery.add(partition, queues, () => this.#isCurrent(led));
+    leader.core.executor.procedures.set(namespaceOf(TASKS), this.#procedureOf(led, queues));
+    // Commands can run by now, so an error must not repeat the load.
+    runStep(
+      () => this.#recovery.add(partition, queues, () => this.#isCurrent(led)),
+      (error) => context.tolerate("recovering tasks", error),
+    );
   }
 
   #procedureOf(led: Led, queues: PartitionQueues): Procedure {
