@@ -2,7 +2,6 @@ import { type Clock, systemClock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 
 const SLOW_STEP_MS = 10_000;
-const TICK_MS = 1_000;
 
 /** Options of {@link startStep}. */
 export interface StartStepOptions {
@@ -12,8 +11,7 @@ export interface StartStepOptions {
 }
 
 /**
- * Runs one step of a member's start, and logs it once if it takes over 10 s. Its timer also wakes the
- * event loop every second, in case Deno's module loader has lost a wake-up.
+ * Runs one step of a member's start, and logs it once if it takes over 10 s.
  *
  * @param step Completes "the start has been …".
  */
@@ -23,14 +21,10 @@ export async function startStep<T>(
   run: () => T | Promise<T>,
   { isReported = () => false, clock = systemClock() }: StartStepOptions = {},
 ): Promise<T> {
-  let warnAtMs = clock.now() + SLOW_STEP_MS;
-  const tick = (): void => {
-    cancel = clock.setTimer(TICK_MS, tick);
-    if (clock.now() < warnAtMs || isReported()) return;
-    warnAtMs = Infinity;
+  const cancel = clock.setTimer(SLOW_STEP_MS, () => {
+    if (isReported()) return;
     logger.warn(`the start has been ${step} for over ${SLOW_STEP_MS / 1_000} s, and continues`);
-  };
-  let cancel = clock.setTimer(TICK_MS, tick);
+  });
   try {
     return await run();
   } finally {

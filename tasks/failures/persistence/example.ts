@@ -2,10 +2,13 @@ import { assertEquals } from "@std/assert";
 import type { TestPostgres } from "../../../coordination/postgres/_harness.ts";
 import { freePorts } from "../../../tests/_free_ports.ts";
 import { eventually, Program } from "../../../tests/support/program.ts";
-import { diagnose } from "./diagnosis.ts";
+import { cacheCopy } from "../../../tests/support/app/copies.ts";
+
+const COPY = new URL("../../../tests/support/app/copy.ts", import.meta.url);
 
 /** Kills three copies of `examples/without-redis` under load. Two new ones must serve every session and task. */
 export async function killExample({ bouncerUrl }: TestPostgres): Promise<string> {
+  await cacheCopy(Deno.execPath(), COPY, "cluster");
   const ports = await freePorts(5);
   const programs: Program[] = [];
   const start = (port: number) => {
@@ -16,9 +19,7 @@ export async function killExample({ bouncerUrl }: TestPostgres): Promise<string>
       PORT: `${port}`,
       CK_LISTEN: "127.0.0.1:0",
     };
-    programs.push(
-      Program.of(new URL("../../../tests/support/app/copy.ts", import.meta.url), { env }),
-    );
+    programs.push(Program.of(COPY, { env }));
     return programs.at(-1)!.call("usage");
   };
   const killAll = () => Promise.all(programs.map((program) => program.end()));
@@ -51,8 +52,8 @@ export async function killExample({ bouncerUrl }: TestPostgres): Promise<string>
     }
     return `the new copies served all ${sessions.size} sessions and ${reports.size} tasks`;
   } catch (cause) {
-    const diagnoses = await Promise.all(programs.map(diagnose));
-    throw new Error(diagnoses.map((text, at) => `copy ${at + 1}: ${text}`).join("\n\n"), { cause });
+    const outputs = programs.map(({ output }, at) => `copy ${at + 1}: ${output.slice(-2_000)}`);
+    throw new Error(outputs.join("\n\n"), { cause });
   } finally {
     await killAll();
   }

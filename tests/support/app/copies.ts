@@ -3,13 +3,24 @@
  *
  * @module
  */
+import { basename } from "node:path";
 import { freePorts } from "../../_free_ports.ts";
 import { eventually, Program } from "../program.ts";
+
+const COPY = "tests/support/app/copy.ts";
 
 /** Running copies. Disposing kills them. */
 export interface Copies extends AsyncDisposable {
   readonly programs: readonly Program[];
   readonly ports: readonly number[];
+}
+
+/** Fills Deno's cache for a copy. With a cold one, Deno can deadlock in Express's `require()`. */
+export async function cacheCopy(runtime: string, copy: URL, backend: string): Promise<void> {
+  if (!basename(runtime).startsWith("deno")) return;
+  const server = new URL(`../../../examples/without-redis/with-${backend}.ts`, copy);
+  const { code, output } = await new Program([runtime, "cache", copy, server]).ended;
+  if (code !== 0) throw new Error(`Cannot start a copy as 'deno cache' failed:\n${output}`);
 }
 
 /**
@@ -24,7 +35,7 @@ export async function startCopies(
   settings: Readonly<Record<string, string>>,
   count: number = 3,
   project?: URL,
-  program: string = "tests/support/app/copy.ts",
+  program: string = COPY,
 ): Promise<Copies> {
   const free = await freePorts(2 * count);
   const [ports, addrs] = [
@@ -37,9 +48,11 @@ export async function startCopies(
     ? "client"
     : "cluster";
   const shared = { BACKEND, NODE_ENV: "production", SESSION_SECRET: crypto.randomUUID() };
+  const module = new URL(program, project ?? new URL("../../../", import.meta.url));
+  if (program === COPY) await cacheCopy(runtime, module, BACKEND);
   const programs = ports.map((port, at) =>
     Program.of(
-      new URL(program, project ?? new URL("../../../", import.meta.url)),
+      module,
       {
         runtime,
         isInstalled: project !== undefined,
