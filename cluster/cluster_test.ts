@@ -4,6 +4,8 @@ import { describe, it } from "node:test";
 import { Cluster } from "./cluster.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { memory, type MemoryCoordination } from "../coordination/memory/memory.ts";
+import { md5 } from "../shard/hash/md5.ts";
+import { fnv1a, xxh64 } from "../shard/mod.ts";
 import type { ClusterOptions } from "./options.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
@@ -192,6 +194,18 @@ describe("Cluster", () => {
     await a!.updateSelf({ metadata: { gpu: "busy" } });
     await coordination.advance(1_000);
     assertEquals([seen().metadata, seen().zone], [{ gpu: "busy" }, "one"]);
+  });
+
+  it("takes the exported hashes like their names, and no other of the same name", async () => {
+    for (const hash of [xxh64, md5]) {
+      const options = { coordination: memory(), logger: silent };
+      await using a = await Cluster.join({ ...options, name: "a", hash });
+      await using b = await Cluster.join({ ...options, name: "b", hash: hash.name });
+      assertEquals([a.config.hash, b.members.length], [hash.name, 2]);
+      for (const other of [fnv1a, { ...fnv1a, name: hash.name }, { name: hash.name }, null]) {
+        await assertRejects(() => Cluster.join({ ...options, hash: other }), TypeError, "'hash'");
+      }
+    }
   });
 
   it("rejects a name in use, another partition count and another secret, without side effects", async () => {

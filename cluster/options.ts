@@ -10,6 +10,8 @@ import { memberVariable } from "../kit/environment.ts";
 import { isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import { defaultLogger, harmless, type Logger, SILENT } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
+import type { HashFamily } from "../shard/hash/family.ts";
+import { hashNameOf } from "./start/hash_option.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { backendOf, type Coordination } from "../coordination/coordination.ts";
@@ -50,8 +52,13 @@ export interface ClusterOptions extends MemberOptions {
   readonly minClusterSize?: number;
   /** The partition count, fixed at bootstrap. A member with another count is rejected. 1 to 4,096. @default {64} or the cluster's value */
   readonly partitions?: number;
-  /** The key hash, fixed at bootstrap. `md5` matches the Go ClusterKit and its clients. @default {"xxh64"} or the cluster's value */
-  readonly hash?: "xxh64" | "md5";
+  /**
+   * The key hash, fixed at bootstrap: the exported `xxh64` or `md5`, or its name. `md5` matches the Go
+   * ClusterKit and its clients. Any other hash throws a `TypeError`.
+   *
+   * @default {"xxh64"} or the cluster's value
+   */
+  readonly hash?: "xxh64" | "md5" | HashFamily;
   /** Replicas per partition, including the leader. Where members differ, the largest number counts. 1 to 7. @default {3} */
   readonly replicas?: number;
   /** The minimum number of replicas on live members. Replicas above it stay assigned to members that are down. @default {2} or `replicas`; 1 with `persist` */
@@ -196,7 +203,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       fail("advertiseAddr", rule, options.advertiseAddr);
     }
   }
-  const { discovery, minClusterSize, hash, tls, logger } = options;
+  const { discovery, minClusterSize, tls, logger } = options;
   if (discovery !== undefined && typeof discovery?.discover !== "function") {
     fail("discovery", "must have the method discover", discovery);
   }
@@ -206,9 +213,6 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       "must be given together with 'discovery': how many start together",
       undefined,
     );
-  }
-  if (hash !== undefined && hash !== "xxh64" && hash !== "md5") {
-    fail("hash", "must be xxh64 or md5", hash);
   }
   const hooks = hooksOf(options, backend);
   const provide = providerOf(options);
@@ -257,7 +261,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     partitions: options.partitions === undefined
       ? undefined
       : integer("partitions", options.partitions, 1, 4_096),
-    hash,
+    hash: hashNameOf(options.hash),
     replicas,
     minReplicas: integer(
       "minReplicas",

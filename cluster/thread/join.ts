@@ -105,7 +105,7 @@ function configOf(
   maxBlockMs: number,
 ): EngineConfig {
   const { hooks, provide, discovery, tls } = resolved;
-  const { name, clusterName, secret, acceptedSecrets, encryption } = resolved;
+  const { name, clusterName, secret, acceptedSecrets, encryption, hash } = resolved;
   const local = [
     "coordination",
     "hooks",
@@ -122,6 +122,7 @@ function configOf(
     plain: {
       ...Object.fromEntries(Object.entries(options).filter(([name]) => !local.includes(name))),
       ...{ name, clusterName, secret, acceptedSecrets, encryption },
+      ...(hash !== undefined && { hash }),
       ...(options.logger === false && { logger: false }),
     },
     hooks: (["partitionAssigned", "partitionUnassigned", "leaderElected"] as const).filter((name) =>
