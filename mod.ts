@@ -1,9 +1,10 @@
 /**
- * Lets the copies of your Deno, Bun or Node server share data, jobs and locks, without Redis.
+ * A clustering toolkit for Deno, Bun and Node: membership, sharding and Raft as separate modules,
+ * and shared data, jobs and locks built on them, without Redis.
  *
- * Each copy calls {@link Cluster.join}. The copies keep three replicas of each key in their own
- * memory, so any one of three may crash. Those on one machine find each other. On several machines,
- * set `CK_SEEDS` and `CK_SECRET`.
+ * To share data, each copy of your server calls {@link Cluster.join}. The copies keep three replicas
+ * of each key in their own memory, so any one of three may crash. Those on one machine find each
+ * other. On several machines, set `CK_SEEDS` and `CK_SECRET`.
  *
  * @example A Hono server whose copies share a counter
  * ```ts

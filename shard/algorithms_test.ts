@@ -7,10 +7,26 @@ import {
   assertThrows,
 } from "@std/assert";
 import { describe, it } from "node:test";
+import { crc32 } from "node:zlib";
 import { exponential } from "./internal/_weighted.ts";
-import { jump, maglev, multiprobe, rendezvous, ring } from "./mod.ts";
+import { fnv1a, jump, maglev, multiprobe, rendezvous, ring } from "./mod.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `node-${i}`);
+
+describe("multiprobe() with a poor hash", () => {
+  it("is as uneven as the manual says", () => {
+    const keys = Array.from({ length: 5_000 }, (_, i) => `user:${i}`);
+    const sharesOf = (hash) => {
+      const placement = multiprobe({ hash }).place(names(20));
+      return [...Map.groupBy(keys, (key) => placement.owners(key, 1)[0]).values()]
+        .map(({ length }) => 20 * length / keys.length);
+    };
+    const crc = { name: "crc32", hash: (bytes) => BigInt(crc32(bytes)) };
+    assertEquals(sharesOf(fnv1a).length, 4);
+    assert(Math.max(...sharesOf(crc)) > 3);
+    assertLessOrEqual(Math.max(...sharesOf({ ...crc, bits: 32 })), 1.3);
+  });
+});
 
 describe("ring()", () => {
   it("ring() rejects tokens and cache sizes out of range", () => {

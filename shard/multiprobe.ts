@@ -14,6 +14,9 @@ import type { HashOptions } from "./rendezvous.ts";
  * a ring with many tokens, in less memory. Further owners are the next nodes in token order, so a
  * departing node's load falls to one other node.
  *
+ * The hash must spread names over all its bits. `fnv1a` does not, and leaves most nodes without
+ * keys. A 32-bit hash needs `bits: 32`.
+ *
  * @example Usage
  * ```ts
  * import { multiprobe } from "@ck/cluster/shard";

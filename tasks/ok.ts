@@ -47,6 +47,9 @@ async function typesAgree(): Promise<boolean> {
     page.startsWith("docs/guides/") && code.startsWith("import { Cluster") &&
     code.includes("Cluster.join(")
   );
+  // Like `jsr:@hono/hono`, Hono 5 is a second copy, whose types differ from those of the package's.
+  const { page, code } = programs.find(({ page }) => page.endsWith("/embedding.md"))!;
+  programs.push({ page, code: code.replace('"hono"', '"npm:hono@5"') });
   using examples = writeExamples([
     ...docExamples(),
     ...programs.map(({ page, code }, i) => ({

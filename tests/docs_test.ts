@@ -246,6 +246,20 @@ const PROGRAMS = [
       ),
   },
   {
+    page: "docs/guides/embedding.md",
+    name: "a member in another copy of Hono is joined, and serves its API",
+    on: "Deno",
+    blocks: ["Deno.serve(", "cluster.api()"],
+    test: (code, api) =>
+      run(
+        `${code.replace('"hono"', '"npm:hono@5"').replace("const requests", `${api}$&`)}
+      await Cluster.join({ name: "second", listen: "127.0.0.1:0", seeds: ["127.0.0.1:3000"] });
+      console.log(${get("3000/cluster", '{ headers: { accept: "text/html" } }')});
+      console.log(${get("3000/cluster/status")});`,
+        /<!doctype html[^]*"second"/i,
+      ),
+  },
+  {
     page: "docs/reference/embedding.md",
     name: "a node in Express is joined",
     blocks: ["express()"],
@@ -446,6 +460,41 @@ describe("programs in the manual", PROCESSES, () => {
       console.log("every result was printed");`,
       /every result was printed/,
       180_000,
+    );
+  });
+
+  it("docs/modules/own-parts.md: a snapshot of many chunks restores every script", async () => {
+    const { code } = codeBlocks().find(({ code }) => code.includes("class Notes"));
+    using directory = temporaryFolder();
+    await prints(
+      `${code}
+      import { isDeepStrictEqual } from "node:util";
+      import { FileLogStore, FileSnapshotStore } from "@ck/cluster/raft";
+      const directory = ${JSON.stringify(directory.path)};
+      const open = (stateMachine) => RaftNode.open({
+        ...self, clusterName: "notes", bootstrap: [self], stateMachine, forwardProposals: true,
+        transport: memoryNetwork().transport(self.address),
+        log: new FileLogStore({ directory, cluster: "notes", nodeId: "a" }),
+        snapshots: new FileSnapshotStore({ directory: directory + "/snap" }),
+      });
+      let splitCharacters = 0;
+      async function* counted(chunks) {
+        for await (const chunk of chunks) {
+          if (chunk[0] >> 6 === 2) splitCharacters++;
+          yield chunk;
+        }
+      }
+      const [before, after] = [new Notes(), new Notes()];
+      after.restore = (chunks) => Notes.prototype.restore.call(after, counted(chunks));
+      const first = await open(before);
+      const value = "東京Київالقاهرةदिल्ली🗼".repeat(4_000);
+      for (let key = 0; key < 40; key++) await first.propose(encode({ key, value }));
+      await first.snapshot();
+      await first.close();
+      const { result } = await (await open(after)).propose(Uint8Array.of(0xff));
+      const isSame = isDeepStrictEqual(before.values, after.values);
+      console.log("restored", after.values.size, isSame, splitCharacters > 2, result);`,
+      /restored 40 true true false/,
     );
   });
 

@@ -23,6 +23,17 @@ describe("the manual's pages", needs("read"), () => {
     assertEquals([...matches(launcher), ...matches(/(npm|(?<!add )jsr):@ck\/cluster/g)], []);
   });
 
+  it("decode no chunk of a stream alone, which would damage a split character", () => {
+    assertEquals(matches(/decode\(chunk\)/g), []);
+  });
+
+  it("list every option of Node", () => {
+    const [body] = /interface NodeOptions [^]*?^}/m.exec(text("membership/options.ts"));
+    const [table] = /^## Options[^]*?^## /m.exec(text("docs/modules/membership.md"));
+    const names = body.match(/(?<=^ {2}readonly )\w+/gm);
+    assertEquals(names.filter((name) => !table.includes(`\`${name}\``)), []);
+  });
+
   it("cite no issue numbers", () => {
     assertEquals(
       matches(/\bissues? #?\d+|\/(issues|pull)\/\d+|(\/[\w.-]+|[ (])#\d+(?![\w-])/gi),

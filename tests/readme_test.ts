@@ -20,8 +20,9 @@ const pagesIn = (folder: string): string[] =>
   });
 
 describe("the manual", needs("read"), () => {
-  it("begins with a README of at most 150 lines that names a newcomer's two commands", () => {
+  it("begins with a README of at most 150 lines and under 900 words that names a newcomer's two commands", () => {
     assert(text("README.md").split("\n").length <= 150);
+    assert(text("README.md").match(/\S+/g).length < 900);
     for (const command of ["npx -y deno@2 task demo", "npx -y deno@2 task test"]) {
       assert(text("README.md").includes(command), command);
     }

@@ -30,7 +30,12 @@ export interface HashStream {
 export interface HashFamily {
   /** The family's name, which members use to compare settings. */
   readonly name: string;
-  /** Number of low bits in use: 32 or 64. @default {64} */
+  /**
+   * Number of low bits in use: 32 or 64. A 32-bit hash must set it: without it, CRC-32 with
+   * `multiprobe()` gives one of 20 nodes over three times its share.
+   *
+   * @default {64}
+   */
   readonly bits?: 32 | 64;
   /** Hashes bytes to 0 … 2^bits − 1. Other values are truncated to their low bits. */
   hash(bytes: Uint8Array): bigint;

@@ -2,7 +2,8 @@ import type { HashFamily } from "./family.ts";
 
 /**
  * 64-bit FNV-1a (Fowler, Noll, Vo). Its top bits are poorly distributed for short keys, so use it
- * only for compatibility with an existing system.
+ * only for compatibility with an existing system. Avoid it with `multiprobe()`, which then gives
+ * keys to only 4 of the nodes `node-0` to `node-19`.
  *
  * @example Usage
  * ```ts
