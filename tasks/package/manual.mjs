@@ -12,6 +12,7 @@ const INDEX = "docs/README.md";
 const PROJECT_PAGES = ["CHANGELOG.md", "SECURITY.md", "CONTRIBUTING.md"];
 
 const text = (path) => readFileSync(new URL(path, root), "utf8");
+const withoutLinks = (markdown) => markdown.replaceAll(/\[(.*?)\]\(.*?\)/g, "$1");
 
 /** @returns {string[]} */
 function filesIn(folder) {
@@ -40,7 +41,7 @@ export function contents() {
   const subjects = new Map(
     [...index.matchAll(/^\| \[.*?\]\((.*?)\) *\| (.*?) *\|$/gm)].map((
       [, link, subject],
-    ) => [posix.join("docs", link), subject.replaceAll(/\[(.*?)\]\(.*?\)/g, "$1")]),
+    ) => [posix.join("docs", link), withoutLinks(subject)]),
   );
   const section = (title, paths) => ({
     title,
@@ -70,5 +71,7 @@ export function llmsText() {
   const sections = contents().map(({ title, pages }) =>
     `## ${title}\n\n${pages.map(item).join("\n")}`
   );
-  return `${[heading, `> ${purpose.replaceAll("\n", " ")}`, ...sections].join("\n\n")}\n`;
+  return `${
+    [heading, `> ${withoutLinks(purpose).replaceAll("\n", " ")}`, ...sections].join("\n\n")
+  }\n`;
 }
