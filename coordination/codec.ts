@@ -155,6 +155,7 @@ const CONTROLLER_REQUESTS = {
 const REQUEST = variants<PeerRequest | TermRequest>(REQUEST_TYPES, {
   ...CONTROLLER_REQUESTS,
   hello: HELLO,
+  superseded: HELLO,
   controller: fields<TermRequest>({ request: "question" }, {
     request: variants<ControllerRequest>(REQUEST_TYPES, CONTROLLER_REQUESTS),
   }),

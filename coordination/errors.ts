@@ -12,6 +12,7 @@ export type ClusterFailure =
   | "alive"
   | "gone"
   | "failed"
+  | "superseded"
   | "upgradePending"
   // deno-lint-ignore ban-types -- keeps the known ones in completion
   | (string & {});

@@ -18,6 +18,13 @@ const LOG_INTERVAL_MS = 30_000;
 /** An error's message may quote a value of any size. */
 const MAX_CAUSE_LENGTH = 500;
 
+/** The member's cluster has been replaced by `recover()`. Unlike after other failures, a restart may not help. */
+export class SupersededError extends ClusterError {
+  constructor(cause: string) {
+    super("superseded", `Cannot run this member as ${cause}`);
+  }
+}
+
 /** Options of {@link MemberFaults}. */
 export interface MemberFaultsOptions {
   readonly clock: Clock;
@@ -90,6 +97,7 @@ export class MemberFaults implements Faults {
 
 /** The health reason of a member that has failed. */
 export function describeFailure(name: string, error: unknown): string {
+  if (error instanceof SupersededError) return `${name} has stopped: ${error.message}`;
   return `${name} has failed and must be restarted: ${causeOf(error)}`;
 }
 

@@ -99,6 +99,10 @@ export class Machines {
     return this.#running.get(name)!;
   }
 
+  diskOf(name: string): PersistentStorage {
+    return this.#disks.get(name)!;
+  }
+
   advance(ms: number): Promise<void> {
     return this.time.advance(ms);
   }

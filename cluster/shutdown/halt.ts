@@ -4,7 +4,7 @@
  * @module
  */
 import { announceFailure } from "../../coordination/exits.ts";
-import { FAILED_MESSAGE, failedError } from "../../coordination/faults.ts";
+import { FAILED_MESSAGE, failedError, SupersededError } from "../../coordination/faults.ts";
 import { runStep } from "../../kit/faults.ts";
 import { pause, within } from "../../kit/scheduling/clock_waits.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
@@ -28,7 +28,8 @@ export async function haltMember(
   const { application, calls, clock, fail, logger, persistence, rpc, strategy, watchers } = runtime;
   const attempt = (...steps: (() => void)[]) => steps.forEach((step) => runStep(step, fail));
   attempt(() => rpc.halt(), () => strategy.abandon(), () => application?.publish());
-  logger.error(FAILED_MESSAGE, { error });
+  if (error instanceof SupersededError) logger.error(runtime.failure!);
+  else logger.error(FAILED_MESSAGE, { error });
   await Promise.resolve(); // the failed step may still be on the stack
   attempt(
     () =>

@@ -11,6 +11,8 @@ export interface ReplicaQuery {
   readonly partitions: readonly number[];
   /** Leader epochs up to this one are fenced from now on. */
   readonly epoch: number;
+  /** The tag of the generation to which `epoch` belongs. Releases up to 0.6.0 send none. */
+  readonly generation?: number;
 }
 
 /** A member's complete replica of a partition. */
@@ -20,7 +22,7 @@ export interface ReplicaReport extends LogReport {
 }
 
 /** It fences no leader, and only a process that has never had a session refuses it. */
-const LOWEST_EPOCH = 1;
+export const LOWEST_EPOCH = 1;
 
 /** Reads where a member's logs end. Resolves with `undefined` if it gives no valid response. */
 export async function readLogEnds(

@@ -4,6 +4,7 @@
  * @module
  */
 import type { PartitionChange } from "../core/commands.ts";
+import { generationTag } from "../core/generation.ts";
 import { absentDisks, awaitedMembers, partitionsInRecovery } from "../core/replicas/recovery.ts";
 import type { MemberId, State } from "../core/state.ts";
 import type { ReplicaQuery, ReplicaReport } from "./replica_query.ts";
@@ -22,11 +23,11 @@ export async function recoverReplicas(
   ask: QueryReplicas,
 ): Promise<readonly PartitionChange[]> {
   const partitions = partitionsInRecovery(state);
-  const { version, rebootstrapped } = state;
+  const { cluster, version, rebootstrapped } = state;
   if (partitions.length === 0 || rebootstrapped === true) return [];
   if (awaitedMembers(state).length > 0) return [];
   const members = state.members.filter(({ session }) => session !== undefined);
-  const request: ReplicaQuery = { type: "replicas", partitions, epoch: version };
+  const request: ReplicaQuery = { type: "replicas", partitions, epoch: version, generation: generationTag(cluster) };
   const responses = await Promise.all(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly ReplicaReport[] }[];

@@ -7,7 +7,7 @@
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { Membership } from "../controller/renewal.ts";
 import type { MemberIdentity } from "../storage/member_storage.ts";
-import { rootOf } from "./core/history.ts";
+import { lineageOf } from "../core/bootstrap/hello.ts";
 import { isState, shareUnchanged } from "./document.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import { levelOf } from "../core/levels.ts";
@@ -83,7 +83,7 @@ export class LocalState implements Membership {
     this.#seen = true;
     this.#state = shareUnchanged(state, before);
     if (before.cluster !== "" && state.cluster !== before.cluster) {
-      if (rootOf(state.cluster) !== rootOf(before.cluster)) {
+      if (lineageOf(state.cluster) !== lineageOf(before.cluster)) {
         logger.warn(
           `gives up the cluster that it joined, and its data: ${keyValue.service.name} had lost an older one`,
         );

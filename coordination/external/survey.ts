@@ -5,7 +5,8 @@
  */
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { MemberId, State } from "../core/state.ts";
-import { compareHistory, type Document, type Position, rootOf } from "./core/history.ts";
+import { compareHistory, type Document, type Position } from "./core/history.ts";
+import { lineageOf } from "../core/bootstrap/hello.ts";
 import type { Evidence } from "./core/suspects.ts";
 import { isState } from "./document.ts";
 
@@ -71,7 +72,7 @@ export async function newestLost(
   ask: Ask,
 ): Promise<State | undefined> {
   const isRelated = (one: Position): boolean =>
-    rootOf(String(one.cluster)) === rootOf(known.cluster);
+    lineageOf(String(one.cluster)) === lineageOf(known.cluster);
   const isLost = (one: Position): boolean =>
     isRelated(one) && compareHistory(one, stored) !== "follows";
   const own = isLost(known) ? known : undefined;

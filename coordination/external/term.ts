@@ -10,7 +10,8 @@ import { NO_STATE, type State } from "../core/state.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import { ControllerKey } from "./controller_key.ts";
-import { type Document, firstDocument, rootOf } from "./core/history.ts";
+import { type Document, firstDocument } from "./core/history.ts";
+import { lineageOf } from "../core/bootstrap/hello.ts";
 import { changesOf, shareUnchanged } from "./document.ts";
 import { DocumentWriter, MIN_INTERVAL_MS } from "./document_writer.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
@@ -158,7 +159,7 @@ export class Term {
 
   async #reportOrphans(cluster: string): Promise<void> {
     const { storage, keyValue, keys, logger } = this.#options;
-    if (!await storage?.hasOtherLineage?.(rootOf(cluster)).catch(() => false)) return;
+    if (!await storage?.hasOtherLineage?.(lineageOf(cluster)).catch(() => false)) return;
     logger.error(
       `${keyValue.service.name} has data of an earlier cluster of this name, but has lost its state below ${keys.prefix}, so this cluster starts empty: stop all members and restore both tables, or delete the old data`,
     );

@@ -30,12 +30,14 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly rpc: JsonRpc;
   readonly own: () => LocalStatus["hello"];
   readonly members: () => readonly MemberRecord[];
-  readonly join: (addrs: readonly string[]) => void;
+  readonly join: (cluster: string, addrs: readonly string[]) => void;
   readonly observeHello: (hello: Hello) => void;
   /** Called with the members of a lost cluster that are proved gone. */
   readonly bootstrap: (gone: readonly MemberId[]) => void;
   readonly advanceIncarnation: (incarnation: number) => void;
   readonly evicted: (cluster: string) => void;
+  /** Cause and remedy if this member waits for its cluster's successor, and so not for a majority. */
+  readonly retired: () => string | undefined;
   /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
   /** Called when the only responses so far have another secret or cluster name. */
@@ -97,6 +99,8 @@ export class BootstrapDriver {
   /** What this member waits for, one line each. */
   get waiting(): readonly string[] {
     if (this.#options.hasQuorum()) return [];
+    const retired = this.#options.retired();
+    if (retired !== undefined) return [retired];
     const { messages } = this.#rejections;
     const { waiting } = this.#bootstrap;
     const members = this.#options.members();
@@ -190,6 +194,7 @@ export class BootstrapDriver {
         this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
       ),
       members: members.map(({ id, addr }) => [id, addr]),
+      downAddrs: members.flatMap(({ session, disk, addr }) => disk && !session ? addr : []),
       probesSeeds: live.findIndex(({ name }) => name === hello.name) < MAX_PROBERS,
     };
   }
@@ -229,7 +234,7 @@ export class BootstrapDriver {
           }
           break;
         case "join":
-          this.#options.join(effect.addrs);
+          this.#options.join(effect.cluster, effect.addrs);
           break;
         case "bootstrap":
           this.#options.bootstrap(this.#bootstrap.provedGone(now));

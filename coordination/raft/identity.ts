@@ -8,6 +8,7 @@ import { InconsistentLogError } from "../../raft/inconsistent_log_error.ts";
 import type { Transport } from "../../transport/transport.ts";
 import {
   type ClusterSummary,
+  type Hello,
   isAfter,
   nextId,
   NO_POSITION,
@@ -19,7 +20,9 @@ import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { forceSoleVoter, RaftGroup, type RaftGroupOptions } from "./group.ts";
 import { raftId } from "./raft_id.ts";
 import type { MemberIdentity, MemberStorage } from "../storage/member_storage.ts";
-import { levelOf } from "../core/levels.ts";
+import { commonLevel, levelOf } from "../core/levels.ts";
+import { forkOf, forkSuffix, type LogEnd } from "../core/generation.ts";
+import { awaitedMembers } from "../core/replicas/recovery.ts";
 
 /** Options of {@link RaftIdentity}. */
 export interface RaftIdentityOptions extends StrategyOptions {
@@ -97,6 +100,7 @@ export class RaftIdentity {
         outgoing: group.outgoing,
         position: this.#former?.position ?? group.position,
         hasLeader,
+        ...(forkOf(group.cluster) !== undefined && { awaited: awaitedIn(group) }),
       };
   }
 
@@ -123,10 +127,12 @@ export class RaftIdentity {
   /**
    * Bootstraps a one-member cluster, or re-bootstraps from the local state.
    *
-   * @param peerLevel The protocol level that the waiting peers support.
+   * @param peers The hellos of the waiting peers.
    * @param gone The members that a re-bootstrap does not wait for.
+   * @param isForced Whether an operator asked for it, so that those members may still return.
    */
-  async bootstrap(peerLevel: number, gone: readonly MemberId[]): Promise<void> {
+  async bootstrap(peers: readonly Hello[], gone: readonly MemberId[], isForced: boolean): Promise<void> {
+    const peerLevel = commonLevel(peers);
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
     const former = this.#former;
@@ -139,7 +145,7 @@ export class RaftIdentity {
       await before.close();
       former?.restore();
       const id = former?.id ?? this.#raftId;
-      const next = nextId(cluster, mark);
+      const next = nextId(cluster, mark) + (isForced ? forkSuffix(cluster, newestEnd(before, peers)) : "");
       // Save the new id first: after a crash, this member must not be sole voter under the old one.
       await stores.save({ ...this.#identity, cluster: next, raftId: id });
       await forceSoleVoter({ cluster, id, addr: profile().addr }, stores.reopen(), logger);
@@ -269,4 +275,27 @@ export class RaftIdentity {
       );
     });
   }
+}
+
+/** A bound for the logs of this member and of the other survivors. */
+function newestEnd(group: RaftGroup, peers: readonly Hello[]): LogEnd {
+  const positions = [
+    group.position,
+    ...peers.flatMap(({ cluster }) =>
+      cluster?.id === group.cluster && !cluster.hasLeader ? [cluster.position] : []
+    ),
+  ];
+  return {
+    term: Math.max(...positions.map(([, term]) => term)),
+    index: Math.max(...positions.map(([, , index]) => index)),
+  };
+}
+
+/** See {@link ClusterSummary.awaited}. The first session follows the commands that give members up. */
+function awaitedIn({ cluster, state }: RaftGroup): readonly MemberId[] | null {
+  const isStarting = state.rebootstrapped && !state.members.some(({ session }) => session);
+  if (state.cluster !== cluster || isStarting) return null;
+  const stored = state.partitions.filter(({ storeGeneration }) => storeGeneration !== undefined);
+  const isWaiting = stored.length > 0 && stored.every(({ recovering }) => recovering);
+  return isWaiting ? awaitedMembers(state).map(({ id }) => id) : [];
 }

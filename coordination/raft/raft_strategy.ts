@@ -9,7 +9,7 @@ import { type Conn, type Transport, UnreachableError } from "../../transport/tra
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
-import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
+import { type ClusterSummary, type Hello, NO_POSITION, readHello } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
@@ -25,7 +25,7 @@ import { memberOfRaftId } from "./raft_id.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
-import { commonLevel } from "../core/levels.ts";
+import { GenerationGuard } from "./generation_guard.ts";
 import { TurnClock } from "../../kit/scheduling/turn_clock.ts";
 import { SessionStrategy } from "../controller/session_strategy.ts";
 
@@ -53,6 +53,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #rpc: JsonRpc;
   readonly #bootstrapDriver: BootstrapDriver;
   readonly #identity: RaftIdentity;
+  readonly #guard: GenerationGuard;
   readonly #controller: RaftControllerClient;
   protected readonly sessions: MemberSession;
   /** Resolves once the persisted identity is loaded, and no other process runs with it. */
@@ -86,6 +87,10 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       packet: () => {},
       connection: (conn: Conn) => void this.#rpc.serve(conn),
     });
+    const halt = (error: Error): void => {
+      this.sessions.refuse(error);
+      options.fail(error);
+    };
     this.#identity = new RaftIdentity({
       ...options,
       turns,
@@ -114,10 +119,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         );
       },
       // A halted member sees no more commits, so it must not count as live.
-      halted: (error) => {
-        this.sessions.refuse(error);
-        options.fail(error);
-      },
+      halted: halt,
       led: () => {
         this.#ledSinceMs = options.wallMs();
         this.sessions.renewal.renew();
@@ -131,15 +133,30 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       timing.attemptMs,
     );
     const fault = () => identity.group?.checkDisk(clock.now()) ?? options.fault?.();
-    this.sessions = new MemberSession({ ...options, timing, turns, identity, controller, fault });
+    const mayRenew = () => this.#guard.isActive;
+    const shared = { ...options, timing, identity };
+    this.sessions = new MemberSession({ ...shared, turns, controller, fault, mayRenew });
+    const { renewal } = this.sessions;
+    this.#guard = new GenerationGuard({
+      ...shared,
+      rpc: this.#rpc,
+      contact: () => ({ hasQuorum: this.hasQuorum, lastContactMs: renewal.lastContactMs }),
+      dropLease: () => this.forfeit(),
+      halt,
+    });
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
       rpc: this.#rpc,
       own: () => this.#own(),
       members: () => this.#identity.state.members,
-      join: (addrs) => void this.sessions.transition(() => this.sessions.join(addrs)),
-      observeHello: (hello) => this.#identity.group?.observeHello(hello),
-      bootstrap: (gone) => void this.sessions.transition(() => this.#bootstrap(gone)),
+      join: (cluster, addrs) => {
+        if (this.#guard.mayJoin(cluster)) void this.sessions.transition(() => this.sessions.join(addrs));
+      },
+      observeHello: (hello) => {
+        this.#identity.group?.observeHello(hello);
+        this.#guard.observe(hello);
+      },
+      bootstrap: (gone) => void this.sessions.transition(() => this.#bootstrap(gone, false)),
       advanceIncarnation: (incarnation) =>
         void this.sessions.transition(() => this.#identity.advanceIncarnation(incarnation)),
       evicted: (cluster) => void this.sessions.transition(() => this.#identity.forget(cluster)),
@@ -147,6 +164,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       watching: this.protocols.transport("seed-watch"),
       hasQuorum: () => this.hasQuorum,
       quorumExpiresMs: () => this.#quorumExpiresMs,
+      retired: () => this.#guard.waiting,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
     });
@@ -272,7 +290,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
 
   async recover(): Promise<void> {
     await this.#loaded.promise.catch(() => {});
-    if (!this.hasQuorum && !this.#closed) await this.#bootstrap(this.#bootstrapDriver.givenUp);
+    if (!this.hasQuorum && !this.#closed) await this.#bootstrap(this.#bootstrapDriver.givenUp, true);
   }
 
   abandon(): void {
@@ -336,8 +354,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     };
   }
 
-  async #bootstrap(gone: readonly MemberId[]): Promise<void> {
-    await this.#identity.bootstrap(commonLevel(this.#bootstrapDriver.answering), gone);
+  async #bootstrap(gone: readonly MemberId[], isForced: boolean): Promise<void> {
+    await this.#identity.bootstrap(this.#bootstrapDriver.answering, gone, isForced);
     await this.sessions.renewal.renewOnce(this.#identity.group!);
     this.sessions.renewal.renew();
     this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap
@@ -358,6 +376,11 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       return request.member === undefined
         ? this.sessions.renewal.processId
         : this.#whereabouts(request.member);
+    }
+    if (request.type === "superseded") {
+      const hello = request.cluster === group?.cluster ? readHello(request.hello) : undefined;
+      if (hello !== undefined) this.#guard.observe(hello, true);
+      return null;
     }
     if (request.type !== "hello") {
       // A member from before a re-bootstrap keeps its incarnation and data. A hello makes it

@@ -9,6 +9,7 @@ import { type FileSystem, readIfPresent, writeAtomically } from "../../kit/files
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 import { IDENTITY, STATE } from "../codec.ts";
 import type { State } from "../core/state.ts";
+import { SupersededError } from "../faults.ts";
 import type { MemberIdentity, MemberStorage, RaftStores } from "./member_storage.ts";
 import { MAX_PROTOCOL } from "../core/levels.ts";
 
@@ -21,6 +22,9 @@ interface MemberFile extends MemberIdentity {
 }
 
 const FILE = "member.json";
+/** A member that stops for a successor writes this file. An operator deletes it, or renames it to {@link REJOIN_FILE}. */
+const SUPERSEDED_FILE = "superseded";
+const REJOIN_FILE = "rejoin";
 
 /** Options of {@link DiskStorage}. */
 export interface DiskStorageOptions {
@@ -35,6 +39,7 @@ export interface DiskStorageOptions {
 /** Member storage in a directory. */
 export class DiskStorage implements MemberStorage {
   readonly durable = true;
+  mayRejoin: boolean = false;
   readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
   #lock: DirectoryLock | undefined;
@@ -56,6 +61,7 @@ export class DiskStorage implements MemberStorage {
       this.#files === nodeFileSystem ? {} : { files: this.#files },
     );
     try {
+      await this.#readMarkers();
       const bytes = await readIfPresent(this.#files, `${directory}/${FILE}`);
       if (bytes === undefined) return undefined;
       const file = read(bytes, `${directory}/${FILE}`);
@@ -76,6 +82,11 @@ export class DiskStorage implements MemberStorage {
   async save(identity: MemberIdentity): Promise<void> {
     const log = this.#file?.log;
     await this.#write({ ...identity, ...(log !== undefined && { log }) });
+  }
+
+  async markSuperseded(cause: string): Promise<void> {
+    const bytes = new TextEncoder().encode(`${cause}\n`);
+    await writeAtomically(this.#files, this.#options.directory, { name: SUPERSEDED_FILE, bytes });
   }
 
   async requireLevel(level: number): Promise<void> {
@@ -120,11 +131,27 @@ export class DiskStorage implements MemberStorage {
     await lock?.close();
   }
 
+  async #readMarkers(): Promise<void> {
+    const { directory } = this.#options;
+    const cause = await readIfPresent(this.#files, `${directory}/${SUPERSEDED_FILE}`);
+    if (cause !== undefined) throw new SupersededError(new TextDecoder().decode(cause).trim());
+    this.mayRejoin = await readIfPresent(this.#files, `${directory}/${REJOIN_FILE}`) !== undefined;
+  }
+
+  /** It precedes the new identity, since a file that outlived a crash would retire the member again. */
+  async #endRejoin(): Promise<void> {
+    const { directory } = this.#options;
+    this.mayRejoin = false;
+    await this.#files.remove(`${directory}/${REJOIN_FILE}`);
+    await this.#files.syncDirectory(directory);
+  }
+
   /** Without `content`, rewrites the existing file in the current format. */
   #write(content?: Omit<MemberFile, "format">): Promise<void> {
     const written = this.#writing.then(async () => {
       const latest = content ?? this.#file;
       if (latest === undefined) return;
+      if (content !== undefined && this.mayRejoin) await this.#endRejoin();
       const file = { ...latest, format: this.#format };
       const bytes = new TextEncoder().encode(`${JSON.stringify(IDENTITY.encode(file), null, 2)}\n`);
       await writeAtomically(this.#files, this.#options.directory, { name: FILE, bytes });

@@ -22,11 +22,15 @@ export interface MemberStorage {
    * Locks the storage.
    *
    * @returns The saved identity.
-   * @throws {Error} When it is locked or belongs to another member.
+   * @throws {Error} When it is locked, belongs to another member, or is marked as superseded.
    */
   open(): Promise<MemberIdentity | undefined>;
   /** Saves the identity. */
   save(identity: MemberIdentity): Promise<void>;
+  /** Makes {@link open} fail with this cause until an operator has decided what becomes of the data. */
+  markSuperseded?(cause: string): Promise<void>;
+  /** Whether an operator has let the member join its cluster's successor. It ends with the next change of identity. */
+  readonly mayRejoin?: boolean;
   /** Locks out releases below a protocol level, which would misread the log. */
   requireLevel?(level: number): Promise<void>;
   /** Replaces the Raft stores with empty ones. */

@@ -3,6 +3,7 @@ import type {
   MemberStorage,
   RaftStores,
 } from "../../coordination/storage/member_storage.ts";
+import { SupersededError } from "../../coordination/faults.ts";
 import { MemoryLogStore, MemorySnapshotStore } from "../../raft/mod.ts";
 import { DataDisk } from "./store/data_disk.ts";
 
@@ -11,20 +12,31 @@ export class PersistentStorage implements MemberStorage {
   readonly durable = true;
   /** The store's disk, which keeps only synced writes. */
   readonly data: DataDisk = new DataDisk();
+  /** The cause for which its member stopped, until an operator clears it. */
+  superseded: string | undefined;
+  mayRejoin: boolean = false;
   #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
 
   open(): Promise<MemberIdentity | undefined> {
+    if (this.superseded !== undefined) return Promise.reject(new SupersededError(this.superseded));
     return Promise.resolve(this.#identity);
   }
 
+  markSuperseded(cause: string): Promise<void> {
+    this.superseded = cause;
+    return Promise.resolve();
+  }
+
   save(identity: MemberIdentity): Promise<void> {
+    this.mayRejoin = false;
     this.#identity = identity;
     return Promise.resolve();
   }
 
   fresh(identity: MemberIdentity): Promise<RaftStores> {
+    this.mayRejoin = false;
     this.#identity = identity;
     this.#log = new MemoryLogStore();
     this.#snapshots = new MemorySnapshotStore();

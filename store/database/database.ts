@@ -18,7 +18,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { PersistencePolicy } from "../core/database/policy.ts";
 import { namespaceOf, storeNamespace } from "../core/keys.ts";
 import { isRead, type Operation } from "../core/operation.ts";
-import { lineageOf } from "../server/assignments.ts";
+import { lineageOf } from "../../coordination/core/bootstrap/hello.ts";
 import { clusterReasons, ownProblem } from "./health.ts";
 import type { DatabaseAccess, DatabaseHost } from "./host.ts";
 import { DatabaseLoader } from "./loader.ts";
@@ -83,7 +83,7 @@ export class Database implements DatabaseAccess {
   /** Applies a state, before the leaders do. */
   update(state: State): void {
     const { persistence, stores = [], partitions } = state;
-    this.lineage = lineageOf(state);
+    this.lineage = lineageOf(state.cluster);
     if (persistence === undefined) return;
     if (persistence !== this.policy.version) {
       const excluded = stores.flatMap((one) =>

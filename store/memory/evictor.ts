@@ -43,7 +43,9 @@ export class Evictor {
 
   constructor(options: EvictorOptions) {
     const { context: { rpc }, leaders } = this.#options = options;
-    rpc.serve(EVICT, (eviction) => this.#evict(eviction));
+    rpc.serve(EVICT, (eviction) => {
+      if (options.assignments.isOwnGeneration(eviction.generation)) this.#evict(eviction);
+    });
     rpc.serve(MARK_USED, (reads) => {
       for (const [key, partition] of reads) leaders.get(partition)?.replica.entries.markUsed(key);
     });
@@ -113,7 +115,7 @@ export class Evictor {
       const eviction = { partitions, namespace, targetBytes: fairBytes * partitions.length };
       if (leader === undefined || bytes <= eviction.targetBytes) continue;
       if (leader.id === local.member) this.#evict(eviction);
-      else rpc.notify(leader.addr, EVICT, eviction);
+      else rpc.notify(leader.addr, EVICT, { ...eviction, generation: assignments.generation });
     }
   }
 

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
+import { generationTag } from "../../coordination/core/generation.ts";
 import {
   isLinkBroken,
   type MemberId,
@@ -23,14 +25,11 @@ export function parseReplicaId(id: ReplicaId): ReplicaRecord {
   return { member: id.slice(0, at), addedVersion: Number(id.slice(at + 1)) };
 }
 
-/** The part of a cluster's id that survives a re-bootstrap. */
-export function lineageOf({ cluster }: State): string {
-  return cluster.split(".", 1)[0]!;
-}
-
 /** The state that the data plane has applied, indexed. */
 export class Assignments {
   state: State = NO_STATE;
+  /** The tag of that state's generation. */
+  generation: number = 0;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   #members: ReadonlyMap<MemberId, MemberRecord> = new Map();
@@ -47,7 +46,13 @@ export class Assignments {
     if (state.members !== this.state.members) {
       this.#members = new Map(state.members.map((member) => [member.id, member]));
     }
+    if (state.cluster !== this.state.cluster) this.generation = generationTag(state.cluster);
     this.state = state;
+  }
+
+  /** Whether a request's tag shows that its epochs and versions are comparable to those of the state. */
+  isOwnGeneration(tag: number | undefined): boolean {
+    return tag === undefined ? !hasFeature(this.state, "generationTags") : tag === this.generation;
   }
 
   member(id: MemberId): MemberRecord | undefined {

@@ -106,12 +106,16 @@ export class Follower {
   /** Once a partition has data, only a leader's snapshot creates a replica, never an assignment. */
   #startSnapshot(partition: number, start: SnapshotStart): ReplicaResponse | undefined {
     const { replicas, budget } = this.#options;
-    const { storeGeneration, lagging } = this.#record(partition);
+    const { storeGeneration, lagging, leader } = this.#record(partition);
     const local = replicas.get(partition);
-    if (local !== undefined && local.replica.epoch > start.epoch) return local.replica.step(start);
     const own = this.#own(lagging);
     const isAssigned = storeGeneration !== undefined && own !== undefined &&
       replicaId(own) === start.to;
+    // A replica from an earlier generation can have a higher epoch than the present leader.
+    const isReplaced = isAssigned && local?.id !== start.to && leader?.epoch === start.epoch;
+    if (local !== undefined && local.replica.epoch > start.epoch && !isReplaced) {
+      return local.replica.step(start);
+    }
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
     if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {

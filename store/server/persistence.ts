@@ -1,3 +1,4 @@
+import { lineageOf } from "../../coordination/core/bootstrap/hello.ts";
 import {
   type MemberId,
   memberOf,
@@ -6,7 +7,6 @@ import {
   type State,
 } from "../../coordination/core/state.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
-import { lineageOf } from "./assignments.ts";
 import { Replicas } from "./replicas.ts";
 
 /** Opens a simulated disk. */
@@ -54,7 +54,7 @@ export class Persistence {
 
   /** Applies a state that is current. */
   update(state: State, member: MemberId): void {
-    this.#adopt(lineageOf(state));
+    this.#adopt(lineageOf(state.cluster));
     this.#committed = memberOf(state, member);
     this.#announce();
   }

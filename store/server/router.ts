@@ -66,18 +66,20 @@ export class Router {
     this.#leaders = leaders;
     this.#follower = follower;
     this.handlers = {
-      execute: ({ partition, version, body }, reply) => {
-        if (assignments.has(partition, version)) this.#execute(partition, body, reply);
+      execute: (request, reply) => {
+        const { partition, version } = request;
+        if (assignments.has(partition, version)) this.#executeForPeer(request, reply);
         else {assignments.await(partition, version, () => {
             // The caller may know that its store is persisted now.
             if (this.#host.database && !assignments.has(partition, version)) {
               reply.resolve(REFUSED.notLeader);
-            } else this.#execute(partition, body, reply);
+            } else this.#executeForPeer(request, reply);
           });}
       },
-      replicate: ({ partition, version, body }, reply) => {
-        if (assignments.has(partition, version)) this.#replicate(partition, body, reply);
-        else assignments.await(partition, version, () => this.#replicate(partition, body, reply));
+      replicate: (request, reply) => {
+        const { partition, version } = request;
+        if (assignments.has(partition, version)) this.#replicate(request, reply);
+        else assignments.await(partition, version, () => this.#replicate(request, reply));
       },
     };
   }
@@ -92,13 +94,19 @@ export class Router {
     ) {
       return this.#execute(partition, body, callback);
     }
-    const version = this.#host.assignments.state.partitions[partition]!.version;
-    this.#host.peers.execute(leader.addr, new Envelope(partition, version, body), callback);
+    const { state, generation } = this.#host.assignments;
+    const request = new Envelope(partition, state.partitions[partition]!.version, body, generation);
+    this.#host.peers.execute(leader.addr, request, callback);
   }
 
   /** Refuses further replication requests. */
   close(): void {
     this.#isClosed = true;
+  }
+
+  #executeForPeer({ partition, body, generation }: Envelope<Operation>, reply: Callback<Result>): void {
+    if (this.#host.assignments.isOwnGeneration(generation)) this.#execute(partition, body, reply);
+    else reply.resolve(REFUSED.notLeader);
   }
 
   #execute(partition: number, operation: Operation, reply: Callback<Result>): void {
@@ -168,10 +176,10 @@ export class Router {
     return marksAttempts ? undefined : done(NOTHING_CLEARED);
   }
 
-  #replicate(partition: number, request: ReplicaRequest, reply: Callback<ReplicaResponse>): void {
+  #replicate({ partition, body: request, generation }: Envelope<ReplicaRequest>, reply: Callback<ReplicaResponse>): void {
     const { journal, hasDiskFailed } = this.#host.replicas;
     const isAvailable = !hasDiskFailed && !this.#isClosed &&
-      this.#host.assignments.has(partition, 1);
+      this.#host.assignments.has(partition, 1) && this.#host.assignments.isOwnGeneration(generation);
     let response: ReplicaResponse | undefined;
     try {
       response = isAvailable ? this.#follower.handle(partition, request) : undefined;

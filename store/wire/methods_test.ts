@@ -88,7 +88,7 @@ const replicaResponse = fc.oneof(
   record("missing", { version: nat }),
   record("fenced", { epoch: nat }),
 );
-const envelope = (body) => record("", { partition: fc.nat(4_096), version: nat, body });
+const envelope = (body) => record("", { partition: fc.nat(4_096), version: nat, body, generation: optional(fc.nat(2 ** 30)) });
 const CODECS = {
   operations: [
     EXECUTE.request,

@@ -208,6 +208,11 @@ export class Reader {
     }
   }
 
+  /** Whether the message has unread bytes. Earlier releases omit the fields that were added at its end. */
+  get hasMore(): boolean {
+    return this.#at < this.#end;
+  }
+
   fail(why: string): never {
     throw new RangeError(`Cannot read an RPC message as ${why}`);
   }

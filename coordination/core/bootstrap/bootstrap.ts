@@ -176,10 +176,11 @@ export class Bootstrap {
       nowMs + BOOTSTRAP_TIMES.roundMs,
       nowMs < earliestMs ? earliestMs : Infinity,
     );
-    const { hello, memberAddrs, members = [], probesSeeds } = this.#local;
+    const { hello, memberAddrs, members = [], downAddrs = [], probesSeeds } = this.#local;
     const works = hello.cluster?.hasLeader === true;
+    const outsiders = [...this.#seeds.filter((addr) => !memberAddrs.has(addr)), ...downAddrs];
     const addrs = works
-      ? probesSeeds ? this.#seeds.filter((addr) => !memberAddrs.has(addr)) : []
+      ? probesSeeds ? [...new Set(outsiders)] : []
       : [
         ...new Set([
           ...this.#relevantAddrs(nowMs),

@@ -24,6 +24,8 @@ export interface LocalStatus {
   readonly memberAddrs: ReadonlySet<string>;
   /** All members of its cluster, with their addresses. */
   readonly members?: ClusterSummary["voters"];
+  /** Addresses of members that are down. They are probed too, since one may have run `recover()`. */
+  readonly downAddrs?: readonly string[];
   /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
   readonly probesSeeds: boolean;
 }

@@ -20,6 +20,11 @@ export interface ClusterSummary {
   readonly position: Position;
   /** Whether the member is in contact with a leader. */
   readonly hasLeader: boolean;
+  /**
+   * After `recover()`: the members whose replicas all partitions wait for. It is `null` until the
+   * sender knows them.
+   */
+  readonly awaited?: readonly MemberId[] | null;
 }
 
 /** A member's description of itself to potential peers. */
@@ -66,6 +71,14 @@ export function comparePositions(a: Position, b: Position): number {
 
 /** The position of a member without state. */
 export const NO_POSITION: Position = Object.freeze([0, 0, 0] as const);
+
+/**
+ * The part of a cluster's id that survives a re-bootstrap. With etcd and PostgreSQL, it starts with
+ * the first bootstrap's time in seconds.
+ */
+export function lineageOf(id: string): string {
+  return id.split(".", 1)[0]!;
+}
 
 /** Whether `id` descends from `before` by re-bootstrap. */
 export function isAfter(id: string, before: string): boolean {
@@ -121,5 +134,6 @@ function isClusterSummary(value: unknown): boolean {
   return typeof it === "object" && it !== null && typeof it.id === "string" &&
     typeof it.hasLeader === "boolean" && isList(it.voters, isPair) &&
     isList(it.outgoing ?? [], isPair) &&
+    isList(it.awaited ?? [], (member) => typeof member === "string") &&
     isList(it.position, Number.isSafeInteger) && (it.position as unknown[]).length === 3;
 }

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { isAfter, nextId } from "../../core/bootstrap/hello.ts";
+import { isAfter, lineageOf, nextId } from "../../core/bootstrap/hello.ts";
 import { reduce } from "../../core/reducer/reduce.ts";
 import { memberOf, NO_STATE, type State } from "../../core/state.ts";
 import { levelOf } from "../../core/levels.ts";
@@ -30,14 +30,6 @@ const MAX_GAPS = 64;
 const YOUNG_MS = 60_000;
 
 /**
- * The part of an id that survives re-bootstraps. It starts with the first bootstrap's time in
- * seconds.
- */
-export function rootOf(cluster: string): string {
-  return cluster.split(".")[0]!;
-}
-
-/**
  * `follows`: the document includes the known state. `lost`: it lacks part of it. `foreign`: it
  * belongs to another cluster.
  */
@@ -48,8 +40,8 @@ export function compareHistory(
   if (known.cluster === "") return "follows";
   if (stored === undefined) return "lost";
   const { state: { cluster, version }, gaps, replaced } = stored;
-  if (rootOf(cluster) !== rootOf(known.cluster)) {
-    return replaced === rootOf(known.cluster) ? "follows" : "foreign";
+  if (lineageOf(cluster) !== lineageOf(known.cluster)) {
+    return replaced === lineageOf(known.cluster) ? "follows" : "foreign";
   }
   if (known.version > version) return "lost";
   if (cluster !== known.cluster) return isAfter(cluster, known.cluster) ? "follows" : "lost";
@@ -93,8 +85,8 @@ export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStar
   if (lost === undefined) {
     return bootstrapped(NO_STATE, `${hex(wallMs / 1_000, 9)}${hex(draw * 2 ** 24, 6)}.1`);
   }
-  if (stored !== undefined && rootOf(before.cluster) !== rootOf(lost.cluster)) {
-    return { ...bootstrapped(lost, nextId(lost.cluster)), replaced: rootOf(before.cluster) };
+  if (stored !== undefined && lineageOf(before.cluster) !== lineageOf(lost.cluster)) {
+    return { ...bootstrapped(lost, nextId(lost.cluster)), replaced: lineageOf(before.cluster) };
   }
   const newer = before.version > lost.version && !missedDeploy(stored!, lost, wallMs)
     ? before

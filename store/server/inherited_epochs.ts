@@ -1,0 +1,37 @@
+import { hasFeature } from "../../coordination/core/features.ts";
+import type { State } from "../../coordination/core/state.ts";
+import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
+import type { MemberContext } from "../../coordination/member_context.ts";
+import type { Replicas } from "./replicas.ts";
+
+/**
+ * Raises the cluster's version above the epochs that this member's replicas saw in an earlier
+ * generation. Such a replica could otherwise neither lead nor follow.
+ */
+export class InheritedEpochs {
+  readonly #context: MemberContext;
+  readonly #replicas: Replicas;
+  #cluster = "";
+  #highest = 0;
+
+  constructor(context: MemberContext, replicas: Replicas) {
+    this.#context = context;
+    this.#replicas = replicas;
+  }
+
+  /** Whether every leader that is appointed after this state outranks them. */
+  arePassedIn({ version }: State): boolean {
+    return version >= this.#highest;
+  }
+
+  /** Applies a state, after the replicas that it does not need have been dropped. */
+  update(state: State): void {
+    if (state.cluster === this.#cluster || !hasFeature(state, "versionSkips")) return;
+    this.#cluster = state.cluster;
+    this.#highest = Math.max(0, ...this.#replicas.all.values().map(({ replica }) => replica.epoch));
+    if (this.arePassedIn(state)) return;
+    // A partition counts its fencing tokens up from its epoch.
+    this.#context.propose({ type: "advance", past: this.#highest + VERSIONS_PER_SECOND })
+      .catch(() => {/* The member has closed. */});
+  }
+}
