@@ -13,6 +13,7 @@ import { Cluster } from "../cluster.ts";
 import { coordination } from "../../coordination/coordination.ts";
 import type { ClusterOptions } from "../options.ts";
 import { RaftStrategy, type RaftStrategyOptions } from "../../coordination/raft/raft_strategy.ts";
+import { GossipStrategy } from "../../coordination/gossip/gossip_strategy.ts";
 import { MemoryStorage } from "../../coordination/storage/member_storage.ts";
 import { EVENT_TYPES } from "../monitoring/event_map.ts";
 import { SimNetwork } from "../../coordination/memory/network.ts";
@@ -29,6 +30,8 @@ export interface StartOptions extends Partial<ClusterOptions> {
   /** Another machine than that of its name. */
   readonly on?: string;
   readonly disk?: boolean;
+  /** Whether it runs `gossip()` in place of `raft()`. */
+  readonly gossips?: boolean;
   readonly thread?: boolean;
   readonly raft?: Partial<RaftStrategyOptions>;
   /** Gets the errors that the member catches. @default {they fail the test} */
@@ -157,6 +160,7 @@ export class Machines {
       seeds = [..."abc"].map(addrOf),
       on = name,
       disk = false,
+      gossips = false,
       thread = false,
       raft,
       onFault = (error) =>
@@ -188,9 +192,10 @@ export class Machines {
       logger: { debug: () => {}, info: () => {}, warn: write, error: write },
       coordination: coordination("simulated", {
         durable: disk,
+        hasConsensus: !gossips,
         load: () =>
           Promise.resolve((around) =>
-            strategy = new RaftStrategy({ ...around, leaseMs: 2_500, ...kept, ...raft })
+            strategy = gossips ? new GossipStrategy(around) : new RaftStrategy({ ...around, leaseMs: 2_500, ...kept, ...raft })
           ),
         simulatedHost: () => ({
           name,

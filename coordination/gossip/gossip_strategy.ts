@@ -66,7 +66,7 @@ export class GossipStrategy implements Strategy {
       faults: options,
     });
     rpcTransport.serve({ packet: () => {}, connection: (conn) => void this.#rpc.serve(conn) });
-    this.#entry = new GossipJoin(options);
+    this.#entry = new GossipJoin(options, this.protocols, () => this.#started && this.#node!.peers.length === 1);
     this.#states = new StateBuilder(name);
     this.#roster = new MemberRoster(evictAfterMs);
     this.#layout = { partitions, hash };
@@ -104,7 +104,7 @@ export class GossipStrategy implements Strategy {
   async start(signal?: AbortSignal): Promise<void> {
     const scope = AbortSignal.any([this.#closing.signal, ...signal === undefined ? [] : [signal]]);
     scope.throwIfAborted();
-    const node = await this.#entry.node(this.protocols, scope);
+    const node = await this.#entry.node(scope);
     this.#node = node;
     await this.#entry.join(node, scope);
     this.#agreeOnLayout();

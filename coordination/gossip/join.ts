@@ -11,6 +11,7 @@ import type { StrategyOptions } from "../strategy.ts";
 import { withPackets } from "../../transport/rpc/packets.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { UnreachableError } from "../../transport/transport.ts";
+import { OtherStrategies } from "../seeds/other_strategies.ts";
 import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
 import { withPort } from "../seeds/seed_list.ts";
 
@@ -26,9 +27,16 @@ export class GossipJoin {
   #denied: SecretError | undefined;
   readonly #rejections = new Rejections();
   #awaited: (() => string) | undefined;
+  readonly #protocols: Protocols;
+  readonly #otherStrategies: OtherStrategies;
+  /** Resolves once all failed dials so far have been examined. */
+  #examined: Promise<unknown> = Promise.resolve();
 
-  constructor(options: StrategyOptions) {
+  /** @param isAlone Whether the member has started, and has no peer. */
+  constructor(options: StrategyOptions, protocols: Protocols, isAlone: () => boolean) {
     this.#options = options;
+    this.#protocols = protocols;
+    this.#otherStrategies = new OtherStrategies({ ...options, own: "gossip", protocols, isAlone });
   }
 
   /** What the start waits for, one line each. */
@@ -43,7 +51,7 @@ export class GossipJoin {
   }
 
   /** Makes the node that gossips. */
-  async node(protocols: Protocols, signal: AbortSignal): Promise<Node> {
+  async node(signal: AbortSignal): Promise<Node> {
     const { name, clusterName, clock, wallMs, random, logger, profile } = this.#options;
     const { discovery, minClusterSize = 1, evictAfterMs } = this.#options;
     const [advertiseAddr] = await resolveAll([profile().addr], { signal });
@@ -57,9 +65,12 @@ export class GossipJoin {
         warnValueBytes: 16_384,
         downExpiryMs: Math.max(900_000, evictAfterMs),
       }),
-      transport: withPackets(protocols, (error) => {
+      transport: withPackets(this.#protocols, (error) => {
         if (error instanceof SecretError) this.#denied = error;
-        if (error instanceof UnreachableError) this.#rejections.record(error.address, error);
+        if (!(error instanceof UnreachableError)) return;
+        this.#rejections.record(error.address, error);
+        const examined = this.#otherStrategies.examine(error.address, error);
+        this.#examined = this.#examined.then(() => examined);
       }),
       ...(discovery !== undefined && { discovery: withPort(discovery, advertiseAddr!) }),
       minClusterSize,
@@ -84,6 +95,7 @@ export class GossipJoin {
     } catch (error) {
       if (!(error instanceof JoinError)) throw error;
       await this.#refuseOtherSecret(node, signal);
+      await this.#refuseOtherStrategy(node, signal);
       // A name conflict means that this member reached itself at another address.
       if (node.peers.length === 1 && !error.failures.some(({ cause }) => cause === "name")) {
         this.#waitFor(() =>
@@ -93,15 +105,16 @@ export class GossipJoin {
               listed(seeds, ", ")
             }, where no member responds: start one, or continue without them with recover()`
         );
-        await abortable(Promise.race([untilPeer(node, signal), this.#alone.promise]), signal);
+        await this.#until(untilPeer(node, signal), node, signal);
       }
     }
     await this.#refuseOtherSecret(node, signal);
+    await this.#refuseOtherStrategy(node, signal);
     if (!node.admitted) {
       this.#waitFor(() =>
         `${minClusterSize} members (minClusterSize)${node.health.isolated ? this.causes : ""}`
       );
-      await abortable(Promise.race([node.ready, this.#alone.promise]), signal);
+      await this.#until(node.ready, node, signal);
     }
     this.#awaited = undefined;
   }
@@ -109,6 +122,23 @@ export class GossipJoin {
   #waitFor(awaited: () => string): void {
     this.#awaited = awaited;
     this.#options.logger.warn(this.waitsFor[0]!);
+  }
+
+  /** A seed of another strategy may start during the wait. */
+  async #until(reached: Promise<unknown>, node: Node, signal: AbortSignal): Promise<void> {
+    const ended = abortable(Promise.race([reached, this.#alone.promise]), signal).then(() => true);
+    while (!await within(this.#options.clock, REJOIN_MS, ended)) {
+      await this.#refuseOtherStrategy(node, signal);
+    }
+  }
+
+  async #refuseOtherStrategy(node: Node, signal: AbortSignal): Promise<void> {
+    if (node.peers.length > 1) return;
+    await this.#examined;
+    if (this.#otherStrategies.refusal === undefined) return;
+    await within(this.#options.clock, SECRET_GRACE_MS, untilPeer(node, signal));
+    const { refusal } = this.#otherStrategies;
+    if (node.peers.length === 1 && refusal !== undefined) throw refusal;
   }
 
   async #refuseOtherSecret(node: Node, signal: AbortSignal): Promise<void> {

@@ -5,13 +5,14 @@
  */
 import { ClusterError } from "../errors.ts";
 import { type Candidate, Candidates } from "../seeds/candidates.ts";
+import type { OtherStrategies } from "../seeds/other_strategies.ts";
 import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
 import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
-import { type Hello, readHello } from "../core/bootstrap/hello.ts";
+import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
 import type { MemberId, MemberRecord } from "../core/state.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
@@ -28,6 +29,7 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   /** When the quorum counts as lost unless a leader responds. */
   readonly quorumExpiresMs: () => number;
   readonly rpc: JsonRpc;
+  readonly otherStrategies: OtherStrategies;
   readonly own: () => LocalStatus["hello"];
   readonly members: () => readonly MemberRecord[];
   readonly join: (cluster: string, addrs: readonly string[]) => void;
@@ -40,7 +42,7 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly retired: () => string | undefined;
   /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
-  /** Called when the only responses so far have another secret or cluster name. */
+  /** Called when the only responses so far have another secret, cluster name or strategy. */
   readonly denied: (error: ClusterError) => void;
 }
 
@@ -72,7 +74,7 @@ export class BootstrapDriver {
   /** Whether any other process has responded. */
   #answered = false;
   #nextWarningMs: number;
-  /** Set by the first refusal of the secret. */
+  /** Set by the first refusal of the secret, or the first seed of another strategy. */
   #cancelGrace: (() => void) | undefined;
 
   constructor(options: BootstrapDriverOptions) {
@@ -250,7 +252,7 @@ export class BootstrapDriver {
   }
 
   async #probe(round: number, addr: string): Promise<void> {
-    const { rpc, clock, clusterName } = this.#options;
+    const { rpc, clock, clusterName, otherStrategies } = this.#options;
     const request = { type: "hello", hello: this.#bootstrap.hello(clock.now()) };
     try {
       const response = await rpc.request(addr, request, {
@@ -277,22 +279,32 @@ export class BootstrapDriver {
       }
       this.#feed({ type: "answer", round, addr, hello });
     } catch (error) {
+      const mismatch = await otherStrategies.examine(addr, error);
       if (!this.#running) return;
       this.#watch.delete(addr);
       if (this.#rejections.record(addr, error)) {
         // The last warning may have advised to start this seed.
         this.#nextWarningMs = Math.min(this.#nextWarningMs, clock.now() + WARN_AFTER_MS);
       }
-      const refused = error instanceof UnreachableError &&
-        (error as { readonly refused?: boolean }).refused === true;
-      const why = error instanceof SecretError ? error.message : undefined;
+      // A port that another strategy holds is as good as closed.
+      const refused = mismatch !== undefined || (error instanceof UnreachableError && error.refused === true);
+      const why = error instanceof SecretError ? error.message : mismatch;
       this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
-      if (error instanceof SecretError && !this.#answered) {
-        this.#cancelGrace ??= clock.setTimer(SECRET_GRACE_MS, () => {
-          if (!this.#answered) this.#options.denied(new ClusterError("otherSecret", error.message));
-        });
+      if (error instanceof SecretError) {
+        this.#denyUnlessAnswered(() => new ClusterError("otherSecret", error.message));
+      } else if (mismatch !== undefined && belongsTo(this.#options.own()) === undefined) {
+        this.#denyUnlessAnswered(() => otherStrategies.refusal);
       }
     }
+  }
+
+  #denyUnlessAnswered(refusal: () => ClusterError | undefined): void {
+    if (this.#answered) return;
+    this.#cancelGrace ??= this.#options.clock.setTimer(SECRET_GRACE_MS, () => {
+      this.#cancelGrace = undefined;
+      const error = this.#answered ? undefined : refusal();
+      if (error !== undefined) this.#options.denied(error);
+    });
   }
 
   /** Gives up a start when all other seeds belong to a cluster of another name. */

@@ -12,6 +12,7 @@ import { MESSAGES } from "../codec.ts";
 import { type ClusterSummary, type Hello, NO_POSITION, readHello } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
+import { OtherStrategies } from "../seeds/other_strategies.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
@@ -147,6 +148,12 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
       rpc: this.#rpc,
+      otherStrategies: new OtherStrategies({
+        ...options,
+        own: "raft",
+        protocols: this.protocols,
+        isAlone: () => identity.state.members.length === 1,
+      }),
       own: () => this.#own(),
       members: () => this.#identity.state.members,
       join: (cluster, addrs) => {
