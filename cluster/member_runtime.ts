@@ -120,6 +120,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       fullMembers: () => this.data.budget.fullMembers,
       memoryReport: () => this.data.budget.memoryReport,
       suspect: (member) => this.monitor.suspect(member),
+      raise: (key, text, forMs) => this.monitor.raise(key, text, forMs),
       fault: () => application?.fault,
       isOverloaded: () => this.pacer.hasBacklog,
       handleRequest: (request) =>

@@ -28,6 +28,7 @@ export interface MemberRuntimeOptions extends Environment {
       | "fullMembers"
       | "memoryReport"
       | "suspect"
+      | "raise"
       | "fault"
       | "isOverloaded"
       | "handleRequest"

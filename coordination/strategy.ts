@@ -67,6 +67,8 @@ export interface StrategyOptions extends Environment, Faults {
   readonly memoryReport?: () => MemoryReport;
   /** Makes a member count as unreachable unless it responds to a large probe. */
   readonly suspect?: (member: MemberId) => void;
+  /** Shows a problem in health for a time. It replaces one of the same `key`. */
+  readonly raise?: (key: string, text: string, forMs: number) => void;
   /** Handles another member's {@link Strategy.request}. */
   readonly handleRequest: (request: unknown) => Promise<unknown>;
 }

@@ -195,7 +195,9 @@ export class Machines {
         hasConsensus: !gossips,
         load: () =>
           Promise.resolve((around) =>
-            strategy = gossips ? new GossipStrategy(around) : new RaftStrategy({ ...around, leaseMs: 2_500, ...kept, ...raft })
+            strategy = gossips
+              ? new GossipStrategy(around)
+              : new RaftStrategy({ ...around, leaseMs: 2_500, ...kept, ...raft })
           ),
         simulatedHost: () => ({
           name,

@@ -6,7 +6,8 @@ import { addrOf, assertSays, Machines } from "./_harness.ts";
 for (const [own, other] of [["raft", "gossip"], ["gossip", "raft"]]) {
   const gossips = own === "gossip";
   const NAMES_BOTH = new RegExp(`runs ${other}\\(\\), and this member runs ${own}\\(\\)`);
-  const startStray = (machines) => machines.start("z", { gossips: !gossips, seeds: [] });
+  const startStray = (machines) =>
+    machines.start("z", { gossips: !gossips, seeds: [], discovery: undefined });
 
   describe(`a ${own}() member with a seed that runs ${other}()`, () => {
     for (const [seeds, isStrayLate] of [["az", false], ["z", false], ["z", true]]) {

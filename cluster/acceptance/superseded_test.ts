@@ -183,8 +183,12 @@ describe("a recovered cluster", () => {
     await write(machines, learner, "paid");
     machines.kill([learner, ...lost]);
     machines.split();
-    await recover(machines, survivor);
+    await machines.advance(4_000);
+    machines.of(survivor).cluster.recover();
+    await machines.advance(4_000);
     machines.start(learner);
+    await machines.advance(8_000);
+    machines.assertOneCluster([learner, survivor].sort().join(""));
     await assertReads(machines, survivor, "paid");
   });
 
@@ -213,8 +217,14 @@ describe("a member's store", () => {
       const previous = { position: 0, epoch: 0 };
       const append = { type: "append", to: "x", epoch: 1, previous, changes: [], commitIndex: 0 };
       const own = generationTag(state.cluster);
-      for (const [generation, expected] of [[own, true], [own + 1, false], [undefined, acceptsUntagged]]) {
-        const send = (method, body) => rpc.request(addr, method, { partition, version: 1, body, generation });
+      for (
+        const [generation, expected] of [[own, true], [own + 1, false], [
+          undefined,
+          acceptsUntagged,
+        ]]
+      ) {
+        const send = (method, body) =>
+          rpc.request(addr, method, { partition, version: 1, body, generation });
         assertEquals(await succeeds(send(REPLICATE, append)), expected);
         const result = await machines.time.during(send(EXECUTE, operation("get", "key")));
         assertEquals(result.reason !== REFUSED.notLeader.reason, expected);

@@ -91,6 +91,8 @@ export interface MemberRequest {
 /** All requests between members of `raft()`. */
 export type PeerRequest =
   | { readonly type: "hello"; readonly hello: Hello }
+  /** The sender stops, because of this hello from the successor of `cluster`. */
+  | { readonly type: "superseded"; readonly cluster: string; readonly hello: Hello }
   /** Returns the process id, or with `member` its whereabouts. */
   | { readonly type: "who"; readonly member?: MemberId }
   | MemberRequest

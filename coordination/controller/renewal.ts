@@ -30,6 +30,8 @@ export interface SessionOptions extends StrategyOptions {
   readonly timing: Timing;
   readonly turns: TurnClock;
   readonly identity: Membership;
+  /** Whether the member may have a session in its present cluster. @default {it may} */
+  readonly mayRenew?: () => boolean;
   readonly controller: Pick<RaftControllerClient, "request" | "requestAt">;
 }
 
@@ -134,7 +136,8 @@ export class SessionRenewal {
 
   /** Sends one renewal. */
   async renewOnce(group: NonNullable<Membership["group"]>): Promise<void> {
-    const { identity, controller, timing, sessionChanged } = this.#options;
+    const { identity, controller, timing, sessionChanged, mayRenew } = this.#options;
+    if (mayRenew?.() === false) return;
     const sentAt = this.#now(), sentMs = sentAt.monotonicMs;
     const leaseStartMs = this.lease.timeOf(sentAt);
     const { cluster, term } = group;
@@ -156,6 +159,7 @@ export class SessionRenewal {
       ...(isStale && { staleVersion: version }),
     });
     if (group !== identity.group || this.#abandoned || response === undefined) return;
+    if (mayRenew?.() === false) return;
     if (response.type !== "notController") {
       this.lastContactMs = Math.max(this.lastContactMs, sentMs);
       // Only a response shows that the fault is not an outage of the controller.

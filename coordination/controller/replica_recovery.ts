@@ -27,7 +27,12 @@ export async function recoverReplicas(
   if (partitions.length === 0 || rebootstrapped === true) return [];
   if (awaitedMembers(state).length > 0) return [];
   const members = state.members.filter(({ session }) => session !== undefined);
-  const request: ReplicaQuery = { type: "replicas", partitions, epoch: version, generation: generationTag(cluster) };
+  const request: ReplicaQuery = {
+    type: "replicas",
+    partitions,
+    epoch: version,
+    generation: generationTag(cluster),
+  };
   const responses = await Promise.all(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly ReplicaReport[] }[];

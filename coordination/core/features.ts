@@ -113,6 +113,8 @@ const LEVELS = {
 
   /** The `limitZone` command, which moves replicas out of a zone that lacks the memory for them. */
   zoneLimits: 7,
+  /** Every member names its generation in store requests, so a request without one is refused. */
+  generationTags: 7,
 } as const;
 
 /** The name of a feature. */

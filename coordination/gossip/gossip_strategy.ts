@@ -66,7 +66,11 @@ export class GossipStrategy implements Strategy {
       faults: options,
     });
     rpcTransport.serve({ packet: () => {}, connection: (conn) => void this.#rpc.serve(conn) });
-    this.#entry = new GossipJoin(options, this.protocols, () => this.#started && this.#node!.peers.length === 1);
+    this.#entry = new GossipJoin(
+      options,
+      this.protocols,
+      () => this.#started && this.#node!.peers.length === 1,
+    );
     this.#states = new StateBuilder(name);
     this.#roster = new MemberRoster(evictAfterMs);
     this.#layout = { partitions, hash };

@@ -287,7 +287,8 @@ export class BootstrapDriver {
         this.#nextWarningMs = Math.min(this.#nextWarningMs, clock.now() + WARN_AFTER_MS);
       }
       // A port that another strategy holds is as good as closed.
-      const refused = mismatch !== undefined || (error instanceof UnreachableError && error.refused === true);
+      const refused = mismatch !== undefined ||
+        (error instanceof UnreachableError && error.refused === true);
       const why = error instanceof SecretError ? error.message : mismatch;
       this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
       if (error instanceof SecretError) {

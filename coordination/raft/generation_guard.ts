@@ -70,7 +70,9 @@ export class GenerationGuard {
     const own = { ...contact(), member, position: group.position, commitIndex };
     if (this.#core!.step({ own, other, isRelayed }, clock.now()).includes("stop")) {
       this.#stop(group, hello).catch(fail);
-    } else if (own.hasQuorum && other.hasLeader && lineageOf(other.id) === lineageOf(group.cluster)) {
+    } else if (
+      own.hasQuorum && other.hasLeader && lineageOf(other.id) === lineageOf(group.cluster)
+    ) {
       this.#reportRival(group);
     }
   }
@@ -90,7 +92,9 @@ export class GenerationGuard {
   async #stop({ cluster, state }: RaftGroup, hello: Hello): Promise<void> {
     const { identity, stores, dir, rpc, clock, logger, dropLease, halt } = this.#options;
     const remedy = stores.durable
-      ? `${dir ?? "Its directory"} may hold writes that the new cluster lacks, and is kept: move it away and restart to join as an empty member, or ${RUNBOOK}`
+      ? `${
+        dir ?? "Its directory"
+      } may hold writes that the new cluster lacks, and is kept: move it away and restart to join as an empty member, or ${RUNBOOK}`
       : "Restart this process to join as an empty member";
     const cause = `recover() has replaced its cluster ${cluster} by ${
       hello.cluster!.id

@@ -131,7 +131,11 @@ export class RaftIdentity {
    * @param gone The members that a re-bootstrap does not wait for.
    * @param isForced Whether an operator asked for it, so that those members may still return.
    */
-  async bootstrap(peers: readonly Hello[], gone: readonly MemberId[], isForced: boolean): Promise<void> {
+  async bootstrap(
+    peers: readonly Hello[],
+    gone: readonly MemberId[],
+    isForced: boolean,
+  ): Promise<void> {
     const peerLevel = commonLevel(peers);
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
@@ -145,7 +149,8 @@ export class RaftIdentity {
       await before.close();
       former?.restore();
       const id = former?.id ?? this.#raftId;
-      const next = nextId(cluster, mark) + (isForced ? forkSuffix(cluster, newestEnd(before, peers)) : "");
+      const next = nextId(cluster, mark) +
+        (isForced ? forkSuffix(cluster, newestEnd(before, peers)) : "");
       // Save the new id first: after a crash, this member must not be sole voter under the old one.
       await stores.save({ ...this.#identity, cluster: next, raftId: id });
       await forceSoleVoter({ cluster, id, addr: profile().addr }, stores.reopen(), logger);

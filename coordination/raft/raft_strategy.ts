@@ -9,7 +9,12 @@ import { type Conn, type Transport, UnreachableError } from "../../transport/tra
 import { NoResponseError } from "../../transport/rpc/method.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
-import { type ClusterSummary, type Hello, NO_POSITION, readHello } from "../core/bootstrap/hello.ts";
+import {
+  type ClusterSummary,
+  type Hello,
+  NO_POSITION,
+  readHello,
+} from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
@@ -157,7 +162,9 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       own: () => this.#own(),
       members: () => this.#identity.state.members,
       join: (cluster, addrs) => {
-        if (this.#guard.mayJoin(cluster)) void this.sessions.transition(() => this.sessions.join(addrs));
+        if (this.#guard.mayJoin(cluster)) {
+          void this.sessions.transition(() => this.sessions.join(addrs));
+        }
       },
       observeHello: (hello) => {
         this.#identity.group?.observeHello(hello);
@@ -297,7 +304,9 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
 
   async recover(): Promise<void> {
     await this.#loaded.promise.catch(() => {});
-    if (!this.hasQuorum && !this.#closed) await this.#bootstrap(this.#bootstrapDriver.givenUp, true);
+    if (!this.hasQuorum && !this.#closed) {
+      await this.#bootstrap(this.#bootstrapDriver.givenUp, true);
+    }
   }
 
   abandon(): void {

@@ -11,7 +11,12 @@ import type { Transport } from "../../transport/transport.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 
-const PROTOCOLS = { raft: "cluster", gossip: "topics", etcd: "etcd", postgres: "postgres" } as const;
+const PROTOCOLS = {
+  raft: "cluster",
+  gossip: "topics",
+  etcd: "etcd",
+  postgres: "postgres",
+} as const;
 const MAX_ADDRESSES = 64;
 const DIAL_TIMEOUT_MS = 2_000;
 /** A finding is checked again after this long. */
@@ -20,7 +25,8 @@ const RECHECK_MS = 4_000;
 const PROBLEM_MS = 15_000;
 
 /** Options of {@link OtherStrategies}. */
-export interface OtherStrategiesOptions extends Pick<StrategyOptions, "clock" | "logger" | "raise"> {
+export interface OtherStrategiesOptions
+  extends Pick<StrategyOptions, "clock" | "logger" | "raise"> {
   readonly own: keyof typeof PROTOCOLS;
   readonly protocols: Protocols;
   /** Whether this member runs as a cluster of one. */

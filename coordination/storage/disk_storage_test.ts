@@ -9,7 +9,13 @@ import { DiskStorage } from "./disk_storage.ts";
 describe("a superseded directory", () => {
   it("opens once its marker is renamed, which permits one change of cluster", async () => {
     const files = filesOn(new SimDisk(() => 0.5));
-    const identity = { name: "b", clusterName: "shop", incarnation: 1, cluster: "7f.1", raftId: "b" };
+    const identity = {
+      name: "b",
+      clusterName: "shop",
+      incarnation: 1,
+      cluster: "7f.1",
+      raftId: "b",
+    };
     const use = async (act) => {
       const storage = new DiskStorage({ directory: "data", ...identity, files });
       await storage.open();

@@ -63,6 +63,12 @@ export class Checker {
     this.#states.restored();
   }
 
+  /** Records a `recover()`. The members that it gives up may have issued any token, and may return. */
+  recovered(): void {
+    this.#forgetTokens();
+    this.#states.mayGoneReturn = true;
+  }
+
   /** Starts checking a process. */
   follow(process: Process): void {
     this.#eventCheckers.set(process, new EventChecker(process.cluster));

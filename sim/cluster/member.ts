@@ -2,6 +2,7 @@ import * as runtimeModule from "../../cluster/create_runtime.ts";
 import { preloadRuntime } from "../../cluster/lifecycle.ts";
 import { coordination, type SimulatedHost } from "../../coordination/coordination.ts";
 import { Cluster } from "../../cluster/mod.ts";
+import { SupersededError } from "../../coordination/faults.ts";
 import { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
 import { MemoryStorage } from "../../coordination/storage/member_storage.ts";
 import type { Strategy, StrategyOptions } from "../../coordination/strategy.ts";
@@ -42,7 +43,11 @@ export function memberIn(
     defer: (act) => world.time.defer(() => sim.run(act)),
     openDisk: diskOf(world, addr)?.data.opener(random),
     thread: world.workloads.find((one) => one.thread)?.thread?.(sim, random),
-    onFault: (error) => world.caughtErrors.push(error),
+    onFault: (error) => {
+      const isExpected = error instanceof SupersededError &&
+        world.workloads.some((one) => one.expectsRefusal?.(process(), error));
+      if (!isExpected) world.caughtErrors.push(error);
+    },
     during: (promise) => promise, // the simulation advances time itself
   };
   const simulated = coordination("simulated", {

@@ -25,7 +25,7 @@ export interface Workload {
   attach?(process: Process, random: Prng): void;
   /** A member has started. A rejection is a violation. */
   run?(process: Process, random: Prng): unknown;
-  /** Whether a member's failed start is correct. */
+  /** Whether a member's failed start, or its stop for a successor, is correct. */
   expectsRefusal?(process: Process, error: unknown): boolean;
   /** A member observed a state. */
   committed?(state: State, process: Process): void;

@@ -21,6 +21,8 @@ export class StateChecker {
 
   /** Whether a restored disk made a majority forget a commit: its version was issued again, or it was undone. */
   hasForgottenCommit: boolean = false;
+  /** Whether an operator has given up members, for which no proof of their end exists. */
+  mayGoneReturn: boolean = false;
 
   constructor(living: () => readonly Process[]) {
     this.#living = living;
@@ -54,7 +56,9 @@ export class StateChecker {
     const running = state.members.find(({ id, isGone }) =>
       isGone && this.#living().some(({ strategy, closing }) => !closing && strategy?.member === id)
     );
-    if (running !== undefined) return `${running.id} counts as gone, although it runs`;
+    if (running !== undefined && !this.mayGoneReturn) {
+      return `${running.id} counts as gone, although it runs`;
+    }
     // The first member to reach a version has skipped no command.
     for (const partition of state.partitions.keys()) {
       const violation = this.#change(partition, before, state);

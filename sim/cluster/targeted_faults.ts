@@ -89,6 +89,20 @@ function controllerOf(world: ClusterWorld): Process | undefined {
   );
 }
 
+/** Schedules a rolling restart that does not wait for the members' health. */
+export function deployDuringFaults(world: ClusterWorld): void {
+  const startMs = world.int(20_000);
+  world.slots.forEach((slot, i) =>
+    world.after(startMs + 2 * leaseMs * i, () => {
+      const process = world.living.get(slot.addr);
+      if (process === undefined) return;
+      world.report(`deploys ${slot.name}`);
+      world.end(process, "close");
+      world.after(1.5 * leaseMs, () => world.living.has(slot.addr) || world.start(slot));
+    })
+  );
+}
+
 /** Kills a process, and starts the next one within 300 ms. */
 export function restart(world: ClusterWorld, process: Process): void {
   world.kill(process);

@@ -9,7 +9,7 @@ import { checkMajorityLost } from "./bootstraps.ts";
 import { Checker } from "./checker.ts";
 import type { PersistentStorage } from "./persistent_storage.ts";
 import { memberIn } from "./member.ts";
-import type { Process } from "./process.ts";
+import { generationOf, type Process } from "./process.ts";
 import type { Scenario, Workload } from "./scenario.ts";
 import { unsettled } from "./settled.ts";
 
@@ -39,6 +39,10 @@ export class ClusterWorld {
   #incarnations = 0;
   /** The errors that members have caught in place of their processes. Any one fails the run. */
   readonly caughtErrors: unknown[] = [];
+  /** The addresses behind a broken link between two sites, which {@link heal} does not repair. */
+  remoteSite: ReadonlySet<string> = new Set();
+  /** The cluster that an operator has replaced by `recover()`. */
+  givenUp: string | undefined;
   #faultsEnded = false;
 
   constructor(seed: number, scenario: Scenario, log?: (atMs: number, text: string) => void) {
@@ -61,7 +65,10 @@ export class ClusterWorld {
       weight: withIdle && i % 3 === 2 ? 0 : 1,
     }));
     this.disks = this.chance(scenario.diskChance ?? 0.35) ? new Map() : undefined;
-    this.#checker = new Checker({ living: () => [...this.living.values()], seeds: this.seeds });
+    this.#checker = new Checker({
+      living: () => [...this.living.values()].filter((one) => !this.isGivenUp(one)),
+      seeds: this.seeds,
+    });
     this.workloads = scenario.workloads(this);
     this.time.maxTurnsPerInstant = 10_000;
     const earlierFailure = latestFailedAssertion();
@@ -90,6 +97,10 @@ export class ClusterWorld {
 
   /** A member observed a state. */
   committed(process: Process, state: State): void {
+    if (state.cluster === this.givenUp) {
+      process.state = state;
+      return;
+    }
     this.#checker.committed(process, state, this.time.nowMs);
     for (const workload of this.workloads) workload.committed?.(state, process);
   }
@@ -99,6 +110,23 @@ export class ClusterWorld {
     this.fail(checkMajorityLost(process, [...this.living.values()]));
   }
 
+  /** Records a `recover()`. That cluster may run beside its successor, to which the usual checks now apply. */
+  giveUp(cluster: string): void {
+    this.givenUp = cluster;
+    this.#checker.recovered();
+  }
+
+  isGivenUp(process: Process): boolean {
+    return this.givenUp !== undefined && generationOf(process) === this.givenUp;
+  }
+
+  /** Breaks the link to a site. An empty one repairs it. */
+  separate(site: readonly Slot[]): void {
+    this.log(`the remote site is now [${site.map(({ name }) => name)}]`);
+    this.remoteSite = new Set(site.map(({ addr }) => addr));
+    this.network.changed();
+  }
+
   /** Records a restore of one disk, or of all disks at `abandonedVersion`. */
   restored(abandonedVersion?: number): void {
     this.#checker.restored(abandonedVersion);
@@ -106,6 +134,7 @@ export class ClusterWorld {
 
   /** Whether traffic can flow in one direction. */
   reaches(from: string, to: string): boolean {
+    if (this.remoteSite.has(from) !== this.remoteSite.has(to)) return false;
     return this.#cut.size === 0 || !this.#cut.has(`${from} ${to}`);
   }
 
@@ -185,6 +214,11 @@ export class ClusterWorld {
   /** Schedules a callback, which is skipped if the fault phase has ended. */
   after(ms: number, act: () => void): void {
     this.time.at(this.time.nowMs + ms, () => this.#faultsEnded || act());
+  }
+
+  /** Resolves after a virtual time, whatever happens to the members. */
+  wait(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.time.at(this.time.nowMs + ms, resolve));
   }
 
   /** Heals all network partitions. @returns Whether there were any. */

@@ -5,7 +5,11 @@
  * @module
  */
 import { peersV1 } from "../../compat/store/peers.ts";
-import type { ReplicaQuery, ReplicaReport } from "../../coordination/controller/replica_query.ts";
+import {
+  LOWEST_EPOCH,
+  type ReplicaQuery,
+  type ReplicaReport,
+} from "../../coordination/controller/replica_query.ts";
 import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -24,6 +28,7 @@ import { type Peers, peersOf } from "../wire/peers.ts";
 import { Assignments, parseReplicaId } from "./assignments.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
+import { InheritedEpochs } from "./inherited_epochs.ts";
 import { Leaders, type LeadersHost } from "./leaders.ts";
 import { LocalReads } from "./local_reads.ts";
 import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
@@ -79,6 +84,7 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly #leaders: Leaders = new Leaders(this);
   readonly #router: Router;
   readonly #follower: Follower;
+  readonly #inheritedEpochs: InheritedEpochs;
   readonly #sweeper: Sweeper;
   readonly #peers: Peers;
   readonly #peersV1: ReturnType<typeof peersV1>;
@@ -113,6 +119,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.database = options.storage && new Database(this, options.storage);
     this.evictor = new Evictor({ context, budget, assignments, leaders, stats: this.stats });
     this.#sweeper = new Sweeper({ clock, fail: context.fail, expiryClock, replicas, leaders });
+    this.#inheritedEpochs = new InheritedEpochs(context, replicas);
     this.#follower = new Follower({
       ...options,
       assignments,
@@ -234,6 +241,7 @@ export class DataPlane implements LeadersHost, RouterHost {
       this.#leaders.update(partition, hasChanged);
       if (this.#cancelHeartbeat === undefined) this.#scheduleHeartbeat();
     }
+    this.#inheritedEpochs.update(state);
     this.localReads.update(state);
     this.revocations.update(state);
     this.budget.update(state, this.level);
@@ -243,8 +251,12 @@ export class DataPlane implements LeadersHost, RouterHost {
 
   /** Tells the controller which replicas are left of some partitions. */
   async report(query: ReplicaQuery): Promise<readonly ReplicaReport[]> {
-    if (this.assignments.state.version < query.epoch) {
+    const { state } = this.assignments;
+    if (state.version < query.epoch || !this.#inheritedEpochs.arePassedIn(state)) {
       throw new NoResponseError("This member's state lags behind");
+    }
+    if (query.epoch > LOWEST_EPOCH && !this.assignments.isOwnGeneration(query.generation)) {
+      throw new NoResponseError("This member belongs to another generation");
     }
     const reports = this.#follower.report(query);
     await this.replicas.journal?.synced();

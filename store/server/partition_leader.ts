@@ -73,6 +73,7 @@ export class PartitionLeader implements PartitionData {
   readonly limits: PartitionLimits;
   readonly #host: LeaderHost;
   readonly #partition: number;
+  readonly #generation: number;
   readonly #local: LocalReplica;
   #addresses: ReadonlyMap<ReplicaId, string | undefined> = new Map();
   #isFlushDue = false;
@@ -93,6 +94,7 @@ export class PartitionLeader implements PartitionData {
     this.epoch = assignment.epoch;
     this.#host = host;
     this.#partition = partition;
+    this.#generation = assignments.generation;
     this.#local = local;
     this.core = new Leader(
       { replica, assignment, limits, leaseMs: context.local.leaseMs },
@@ -293,7 +295,7 @@ export class PartitionLeader implements PartitionData {
     const { version } = this.core.replicator.assignment;
     this.#host.peers.replicate(
       addr,
-      new Envelope(this.#partition, version, body),
+      new Envelope(this.#partition, version, body, this.#generation),
       body.type === "append" && body.inSync ? callback : this.#measured(callback),
     );
   }

@@ -104,7 +104,10 @@ export class Router {
     this.#isClosed = true;
   }
 
-  #executeForPeer({ partition, body, generation }: Envelope<Operation>, reply: Callback<Result>): void {
+  #executeForPeer(
+    { partition, body, generation }: Envelope<Operation>,
+    reply: Callback<Result>,
+  ): void {
     if (this.#host.assignments.isOwnGeneration(generation)) this.#execute(partition, body, reply);
     else reply.resolve(REFUSED.notLeader);
   }
@@ -176,10 +179,14 @@ export class Router {
     return marksAttempts ? undefined : done(NOTHING_CLEARED);
   }
 
-  #replicate({ partition, body: request, generation }: Envelope<ReplicaRequest>, reply: Callback<ReplicaResponse>): void {
+  #replicate(
+    { partition, body: request, generation }: Envelope<ReplicaRequest>,
+    reply: Callback<ReplicaResponse>,
+  ): void {
     const { journal, hasDiskFailed } = this.#host.replicas;
     const isAvailable = !hasDiskFailed && !this.#isClosed &&
-      this.#host.assignments.has(partition, 1) && this.#host.assignments.isOwnGeneration(generation);
+      this.#host.assignments.has(partition, 1) &&
+      this.#host.assignments.isOwnGeneration(generation);
     let response: ReplicaResponse | undefined;
     try {
       response = isAvailable ? this.#follower.handle(partition, request) : undefined;

@@ -18,22 +18,32 @@ export class Envelope<T> {
   /** The assignment version that the sender knows. A receiver that lags waits briefly for it. */
   readonly version: number;
   readonly body: T;
+  /** The tag of the sender's generation. Releases up to 0.6.0 send none, and skip it. */
+  readonly generation?: number | undefined;
 
-  constructor(partition: number, version: number, body: T) {
+  constructor(partition: number, version: number, body: T, generation: number | undefined) {
     this.partition = partition;
     this.version = version;
     this.body = body;
+    this.generation = generation;
   }
 }
 
 function enveloped<T>(codec: Codec<T>): Codec<Envelope<T>> {
   return {
-    write(writer, { partition, version, body }) {
+    write(writer, { partition, version, body, generation }) {
       writer.uint(partition);
       writer.float(version);
       codec.write(writer, body);
+      if (generation !== undefined) writer.uint(generation);
     },
-    read: (reader) => new Envelope(reader.uint(), reader.float(), codec.read(reader)),
+    read(reader) {
+      const partition = reader.uint();
+      const version = reader.float();
+      const body = codec.read(reader);
+      const generation = body !== undefined && reader.hasMore ? reader.uint() : undefined;
+      return new Envelope(partition, version, body, generation);
+    },
   };
 }
 
@@ -78,6 +88,8 @@ export interface Eviction {
   /** Empty: all evictable stores. */
   readonly namespace: string;
   readonly targetBytes: number;
+  /** See {@link Envelope.generation}. */
+  readonly generation?: number;
 }
 
 /** From a member above its budget to the leaders of its replicas. */

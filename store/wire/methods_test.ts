@@ -88,7 +88,13 @@ const replicaResponse = fc.oneof(
   record("missing", { version: nat }),
   record("fenced", { epoch: nat }),
 );
-const envelope = (body) => record("", { partition: fc.nat(4_096), version: nat, body, generation: optional(fc.nat(2 ** 30)) });
+const envelope = (body) =>
+  record("", {
+    partition: fc.nat(4_096),
+    version: nat,
+    body,
+    generation: optional(fc.nat(2 ** 30)),
+  });
 const CODECS = {
   operations: [
     EXECUTE.request,
@@ -189,6 +195,7 @@ describe("the store's wire format", () => {
       (_, i) => ({
         partition: 0,
         version: 0,
+        generation: 1,
         body: { ...operation("set", ""), request: [`${i % 2 && i % 3_001}`, 1, 1] },
       }),
     );

@@ -179,16 +179,14 @@ export class Bootstrap {
     const { hello, memberAddrs, members = [], downAddrs = [], probesSeeds } = this.#local;
     const works = hello.cluster?.hasLeader === true;
     const outsiders = [...this.#seeds.filter((addr) => !memberAddrs.has(addr)), ...downAddrs];
-    const addrs = works
-      ? probesSeeds ? [...new Set(outsiders)] : []
-      : [
-        ...new Set([
-          ...this.#relevantAddrs(nowMs),
-          ...votersOf(hello.cluster).map(([, addr]) => addr),
-          // A recovery need not wait for a learner that refuses the connection.
-          ...members.length > MAX_FULL_PROBE ? [] : members.map(([, addr]) => addr),
-        ]),
-      ];
+    const addrs = works ? probesSeeds ? [...new Set(outsiders)] : [] : [
+      ...new Set([
+        ...this.#relevantAddrs(nowMs),
+        ...votersOf(hello.cluster).map(([, addr]) => addr),
+        // A recovery need not wait for a learner that refuses the connection.
+        ...members.length > MAX_FULL_PROBE ? [] : members.map(([, addr]) => addr),
+      ]),
+    ];
     this.#rounds.set(++this.#round, nowMs);
     for (const [round, atMs] of this.#rounds) {
       if (nowMs - atMs >= BOOTSTRAP_TIMES.maxRefusalDelayMs) this.#rounds.delete(round);

@@ -106,7 +106,10 @@ export class Successors {
   }
 
   #stop(): readonly "stop"[] {
-    assert(this.isActive || this.#phase === "diverged", "a member stops once, and not after it retired");
+    assert(
+      this.isActive || this.#phase === "diverged",
+      "a member stops once, and not after it retired",
+    );
     this.#phase = "stopped";
     return ["stop"];
   }

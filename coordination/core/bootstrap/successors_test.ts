@@ -8,7 +8,13 @@ import { Successors } from "./successors.ts";
 
 const OLD = "7f3a.1", UNRECORDED = nextId(OLD, "91c0");
 const NEW = UNRECORDED + forkSuffix(OLD, { term: 5, index: 100 });
-const AT_FORK = { member: "b~1", position: [10, 5, 100], commitIndex: 100, hasQuorum: false, lastContactMs: 0 };
+const AT_FORK = {
+  member: "b~1",
+  position: [10, 5, 100],
+  commitIndex: 100,
+  hasQuorum: false,
+  lastContactMs: 0,
+};
 
 /** Returns a function that shows the member a hello, and tells what it then does. */
 function member(options) {
@@ -16,7 +22,8 @@ function member(options) {
   return ({ id = NEW, base = 20, awaited, isRelayed = false, nowMs = 1_000, ...own } = {}) => {
     const other = { id, position: [base, 6, 110], awaited };
     const [effect] = core.step({ own: { ...AT_FORK, ...own }, other, isRelayed }, nowMs);
-    return effect ?? `${core.isActive ? "active" : "inactive"}, ${core.mayJoin(id) ? "joins" : "stays"}`;
+    return effect ??
+      `${core.isActive ? "active" : "inactive"}, ${core.mayJoin(id) ? "joins" : "stays"}`;
   };
 }
 
@@ -25,13 +32,25 @@ describe("a member that sees a later generation", () => {
     ["joins from the fork", {}, "inactive, joins"],
     ["joins with an uncommitted tail", { position: [10, 5, 105] }, "inactive, joins"],
     ["stops after a later commit", { commitIndex: 101 }, "stop"],
-    ["stops after a later term, whatever its clock", { position: [1, 6, 90], commitIndex: 80 }, "stop"],
-    ["stops if it has a quorum and a later commit", { hasQuorum: true, commitIndex: 101, awaited: ["b~1"] }, "stop"],
+    [
+      "stops after a later term, whatever its clock",
+      { position: [1, 6, 90], commitIndex: 80 },
+      "stop",
+    ],
+    ["stops if it has a quorum and a later commit", {
+      hasQuorum: true,
+      commitIndex: 101,
+      awaited: ["b~1"],
+    }, "stop"],
     ["stops with a peer while it has a quorum", { hasQuorum: true, isRelayed: true }, "stop"],
     ["joins although a peer stops", { isRelayed: true }, "inactive, joins"],
     ["joins if no fork is recorded", { id: UNRECORDED, base: 10 }, "inactive, joins"],
     ["stops if it resumed after an unrecorded fork", { id: UNRECORDED, base: 9 }, "stop"],
-    ["ignores the position of a sender without state", { id: UNRECORDED, base: 0 }, "inactive, joins"],
+    [
+      "ignores the position of a sender without state",
+      { id: UNRECORDED, base: 0 },
+      "inactive, joins",
+    ],
     ["ignores another lineage", { id: `0${NEW}`, commitIndex: 101 }, "active, joins"],
   ];
   for (const [name, hello, expected] of cases) {
