@@ -16,7 +16,7 @@ const SLOW: readonly RegExp[] = [
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/(data|channel|locks))_test/,
-  /^(jobs\/api\/once|store\/(wal\/restart|memory\/budget)|raft\/wal\/damage)_test/,
+  /^(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
   /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces)|handoff\/(durable|provide)|shutdown\/successors|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,

@@ -78,6 +78,7 @@ import "../coordination/core/replicas/probation_test.ts";
 import "../coordination/core/replicas/rebalancer_test.ts";
 import "../coordination/core/replicas/replica_retention_test.ts";
 import "../coordination/core/replicas/transfer_window_test.ts";
+import "../coordination/core/replicas/zone_limits_test.ts";
 import "../coordination/core/sessions/lease_extensions_test.ts";
 import "../coordination/core/sessions/lease_policy_test.ts";
 import "../coordination/core/sessions/lease_test.ts";
@@ -101,6 +102,7 @@ import "../coordination/placement/elect_leaders_test.ts";
 import "../coordination/placement/moves_test.ts";
 import "../coordination/placement/partitioner_test.ts";
 import "../coordination/placement/plan_test.ts";
+import "../coordination/placement/shares_test.ts";
 import "../coordination/postgres/ascii_test.ts";
 import "../coordination/postgres/timeouts_test.ts";
 import "../coordination/raft/controller_client_test.ts";
@@ -615,6 +617,7 @@ for (
     "store/guarantees_test.ts",
     "store/invalidation_test.ts",
     "store/memory/budget_test.ts",
+    "store/memory/zones_test.ts",
     "store/operations_test.ts",
     "store/processes_test.ts",
     "store/server/distant_join_test.ts",

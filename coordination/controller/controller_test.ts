@@ -1,5 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
+import fc from "fast-check";
 import { describe, it } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Log, profile } from "../core/_harness.ts";
@@ -47,6 +48,27 @@ describe("Controller", () => {
     assertEquals(
       await Promise.all([renew({ term: 5 }), renew({ term: 6 }), renew({}), renew({ term: "5" })]),
       ["renewed", "notController", "notController", "refused"],
+    );
+  });
+
+  it("accepts a memory report, and refuses one with a malformed part", async () => {
+    const { controller, renew } = deposed();
+    controller.begin();
+    const valid = {
+      budgetBytes: 65_536,
+      quotas: [["store s", 10]],
+      sizes: [[0, 5, 1], [9_999, 5]],
+    };
+    const report = (part) => renew({ term: 5, memory: { ...valid, ...part } });
+    assertEquals(await report({}), "renewed");
+    assertEquals(await report({ quotas: Array(5).fill(valid.quotas[0]) }), "refused");
+    const noNumbers = fc.jsonValue().filter((value) => typeof value !== "number");
+    await fc.assert(
+      fc.asyncProperty(noNumbers, async (bad) => {
+        const parts = [{ budgetBytes: bad }, { quotas: [["s", bad]] }, { sizes: [[0, 1, bad]] }];
+        for (const part of parts) assertEquals(await report(part), "refused");
+      }),
+      { seed: 1 },
     );
   });
 

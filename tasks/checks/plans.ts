@@ -140,6 +140,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
       "etcd:failures",
       "postgres:failures",
       "bullmq:failures",
+      "zones:failures",
       "soak:data",
       "trials:objects --short",
     ]
