@@ -115,6 +115,8 @@ const LEVELS = {
   zoneLimits: 7,
   /** Every member names its generation in store requests, so a request without one is refused. */
   generationTags: 7,
+  /** The state records that the cluster has had three members. */
+  hadThreeMembers: 7,
 } as const;
 
 /** The name of a feature. */

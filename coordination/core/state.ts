@@ -254,6 +254,8 @@ export interface State {
   readonly queues?: readonly QueueRecord[];
   /** Set once data is persisted in the database: the last version that changed which stores are. */
   readonly persistence?: number;
+  /** Set when it shrinks below three members, so that they keep comparing their clocks. Needs level 7. */
+  readonly hadThreeMembers?: true;
 }
 
 /** Before the first command. */

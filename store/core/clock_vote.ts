@@ -41,8 +41,9 @@ export interface ClockVote extends Correction {
   readonly disputedMs: number;
 }
 
-/** Whether most members have responded, or all that were asked. */
+/** Whether most members have responded, or all that were asked. The first member of a boot can ask none yet. */
 export function isSufficient({ peersMs, asked, members }: ClockSamples): boolean {
+  if (asked === 0) return members <= 1;
   return peersMs.length >= Math.min(asked, majorityOf(members) - 1);
 }
 

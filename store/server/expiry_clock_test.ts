@@ -44,11 +44,18 @@ describe("a wrong clock", () => {
     });
   }
 
-  for (const how of ["close"]) {
+  for (const how of ["close", "leave"]) {
     it(`expires nothing early in a boot after the ${how}() of the third member, and health warns`, async () => {
-      const { world, write, count, stop, reasons } = await clusterOf("abc", 0, { disk: true });
+      const { world, write, count, stop, reasons } = await clusterOf("abc", 0, {
+        disk: true,
+        raft: { snapshotEntries: 32 },
+      });
       await write();
       await stop("c", how);
+      // A snapshot replaces the log in which there were three members.
+      for (let i = 0; i < 64; i++) {
+        await world.time.during(world.of("a").cluster.setting("n").set(i));
+      }
       world.kill("ab");
       world.start("a");
       world.start("b").sim.setWall(HOUR_MS);
@@ -62,11 +69,11 @@ describe("a wrong clock", () => {
   }
 
   it("is trusted in a cluster that never had three members", async () => {
-    const { world, store, write, count, reasons } = await clusterOf("ab", 0);
+    const { world, write, count, reasons } = await clusterOf("ab", 0);
     await write();
     world.of("b").sim.setWall(HOUR_MS);
     await world.advance(3_000);
-    assert(await count((key) => store().get(key)) < 12);
+    assert(await count() < 12);
     assertEquals(reasons(), "");
   });
 

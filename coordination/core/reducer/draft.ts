@@ -1,4 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
+import { hasFeature } from "../features.ts";
 import type {
   Departed,
   Leadership,
@@ -193,8 +194,10 @@ export class StateDraft {
     const members = this.#membersTouched
       ? Object.freeze([...this.#members.values()].sort((a, b) => compareNames(a.name, b.name)))
       : this.#before.members;
+    const hasShrunk = before.members.length >= 3 && members.length < 3;
     return Object.freeze({
       ...before,
+      ...(hasShrunk && hasFeature(before, "hadThreeMembers") && { hadThreeMembers: true }),
       ...(rebootstrapped === true && !this.#allowsLeaders && { rebootstrapped }),
       ...this.#fields,
       members,

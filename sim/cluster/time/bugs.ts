@@ -12,8 +12,10 @@ export const clockBugs: readonly ClusterBug[] = [
   ]),
   bug("samples-outlive-suspend", "Samples from before a suspend decide until the next round.", [
     CLOCK,
-    "const isChecked = this.#isCurrent ||",
-    "const isChecked = vote !== undefined ||",
+    "if (hasJumped(this.#ownMs, ownMs) || hasNewLease) this.#checkAgain();",
+    `if (!hasJumped(this.#ownMs, ownMs)) return;
+    Object.assign(this.#vote!, { skewMs: ownMs - this.#vote!.offsetMs });
+    this.#dueMs = -Infinity;`,
   ]),
   bug("majority-forgotten", "A slow clock that was outvoted decides once a member stops.", [
     VOTE,

@@ -14,6 +14,8 @@ const ERRORS_MS = [HOUR_MS, HOUR_MS, 60_000, -60_000, -HOUR_MS];
 export class ClockFaults implements Workload {
   /** The real time that all machines have slept, for which no virtual time passes. */
   sleptMs: number = 0;
+  /** Called as the first thing in each process that resumes from a suspend of all. */
+  readonly resumeListeners: Set<(process: Process) => void> = new Set();
   readonly #world: ClusterWorld;
   readonly #random: Prng;
   /** By address, since a machine's clock outlasts its processes. */
@@ -60,6 +62,7 @@ export class ClockFaults implements Workload {
     this.#world.report(`hibernates all for ${forMs}, and wakes them within ${spreadMs}`);
     for (const process of this.#world.living.values()) {
       this.#world.pause(process, 1 + spreadMs * this.#random(), true);
+      for (const listener of this.resumeListeners) process.sim.run(() => listener(process));
     }
     this.sleptMs += forMs;
   }

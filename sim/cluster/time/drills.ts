@@ -5,7 +5,7 @@ import { type ClockFaults, HOUR_MS } from "./clock_faults.ts";
 
 const { leaseMs, evictAfterMs } = TIMES;
 
-/** Deploys during the random faults. Afterwards it tries a deploy, a late boot or a suspend beside a wrong clock. */
+/** Deploys during the random faults. Afterwards it tries a suspend, a restart and a late boot beside a wrong clock. */
 export class ClockDrills implements Workload {
   readonly finishMs: number = 240_000;
   readonly #world: ClusterWorld;
@@ -25,10 +25,11 @@ export class ClockDrills implements Workload {
     const wrong = world.slots[1]!;
     await this.#wait(3 * leaseMs);
     this.#clocks.set(wrong, world.chance(0.6) ? HOUR_MS : -HOUR_MS);
-    await this.#wait(2 * leaseMs);
-    if (world.chance(0.4)) this.#clocks.suspendAll();
-    else await this.#restartAmongThree();
-    await this.#wait(4 * leaseMs);
+    await this.#wait(leaseMs);
+    this.#clocks.suspendAll();
+    await this.#wait(6 * leaseMs);
+    await this.#restartAmongThree();
+    await this.#wait(3 * leaseMs);
     this.#clocks.endFaults();
     while (world.unsettled() !== undefined) await this.#wait(leaseMs);
   }

@@ -54,13 +54,16 @@ export class ExpiryChecks implements Workload {
     tasks.work(({ data }) =>
       this.#expect(data, data.earliestMs - this.#clocks.trueMs, "a delayed task ran early")
     );
-    while (!process.closing && !this.#isOver) {
+    const act = () => {
+      if (process.closing || this.#isOver) return false;
       const [draw, ms, entry] = [random(), pick(DURATIONS_MS), pick(this.#entries)];
       if (entry !== undefined) this.#start(this.#read(process, entry, pick(SOURCES)));
       if (draw < 0.2) this.#start(tasks.add(this.#deadlineIn(ms), { delayMs: ms }));
       else this.#start(this.#write(process, Math.floor(random() * PARTITIONS), ms));
-      await sleep(process, random() * 700);
-    }
+      return true;
+    };
+    this.#clocks.resumeListeners.add((resumed) => resumed === process && act());
+    while (act()) await sleep(process, random() * 250 * this.#world.living.size);
   }
 
   async finish(): Promise<undefined> {

@@ -10,6 +10,8 @@ const SETTLE_MS = 2 * TIMES.leaseMs;
 interface Knowledge {
   /** The last time at which it did not reach a majority of right clocks. */
   minorityMs: number;
+  /** The last time at which it had no lease. */
+  unleasedMs: number;
   /** `ClockFaults.sleptMs` at its start, or when it last had that majority for long enough. */
   sleptMs: number;
   status: "new" | "informed" | "misled";
@@ -53,10 +55,12 @@ export class TimeGuarantee {
     const { time: { nowMs }, living } = this.#world;
     const { state, sim, strategy, addr } = process;
     const { sleptMs } = this.#clocks;
-    const known = this.#knowledge.get(process) ?? { minorityMs: nowMs, sleptMs, status: "new" };
+    const known = this.#knowledge.get(process) ??
+      { minorityMs: nowMs, unleasedMs: nowMs, sleptMs, status: "new" };
     this.#knowledge.set(process, known);
     if (state === undefined || !sim.awake || !strategy?.holdsLease) {
       known.minorityMs = nowMs;
+      known.unleasedMs = nowMs;
       return;
     }
     const peers = [...living.values()]
@@ -76,7 +80,15 @@ export class TimeGuarantee {
     const isEarliestRight = right > 0 && errorsMs.every((ms) => ms > 0);
     const needsNoMajority = known.sleptMs === sleptMs && errorsMs.length < half &&
       (known.status === "informed" || isEarliestRight);
-    if (hadThree ? right <= half && !needsNoMajority : errorsMs.length > 0) known.status = "misled";
+    const awaitsPeers = peers.length === 0 && state.members.length > 1 &&
+      nowMs - known.unleasedMs < TIMES.leaseMs / 2;
+    const mayErr = hadThree
+      ? right <= half && !awaitsPeers && !needsNoMajority
+      : errorsMs.length > 0;
+    if (mayErr && known.status !== "misled") {
+      this.#world.report(`exempts ${process.name}, which reaches ${right} right clocks`);
+      known.status = "misled";
+    }
     if (known.status === "misled") this.lapsedMs = nowMs;
   }
 }

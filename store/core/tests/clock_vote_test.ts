@@ -83,7 +83,8 @@ describe("the vote on clocks", () => {
   });
 
   it("needs responses from a majority, or from all that were asked", () => {
-    const rounds = [[0, 0, SILENT], [0, DOWN, DOWN], [0, SILENT, DOWN], [0, 0, SILENT, SILENT]];
-    assertEquals(rounds.map(samplesOf).map(isSufficient), [true, true, false, false]);
+    const suffice = (...rounds) => rounds.map(samplesOf).map(isSufficient);
+    assertEquals(suffice([0], [0, 0, SILENT], [0, 0, DOWN, DOWN]), [true, true, true]);
+    assertEquals(suffice([0, DOWN], [0, SILENT], [0, 0, SILENT, SILENT]), [false, false, false]);
   });
 });
