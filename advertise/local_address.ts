@@ -5,6 +5,7 @@
  */
 import { isUnspecified, parseIp, samePrefix } from "../kit/pure/ip.ts";
 import { type NetworkInterface, systemInterfaces } from "./system_interfaces.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /** The destination of a route. */
 export interface RouteTarget {
@@ -31,7 +32,7 @@ export interface LocalAddressOptions {
  * addresses.
  */
 async function udpAddress({ host, port }: RouteTarget): Promise<string> {
-  const { createSocket } = await import("node:dgram");
+  const { createSocket } = await loadModule("node:dgram", () => import("node:dgram"));
   return await new Promise((resolve, reject) => {
     const socket = createSocket(host.includes(":") ? "udp6" : "udp4");
     const finish = (error: Error | undefined) => {
@@ -78,7 +79,7 @@ async function tcpAddress(
   { host, port }: RouteTarget,
   signal: AbortSignal | undefined,
 ): Promise<string> {
-  const { connect } = await import("node:net");
+  const { connect } = await loadModule("node:net", () => import("node:net"));
   signal?.throwIfAborted();
   return await new Promise((resolve, reject) => {
     const socket = connect({ host, port });

@@ -17,6 +17,7 @@ import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
 import { UnusableResponseError } from "./topology.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /**
  * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
@@ -91,7 +92,10 @@ async function connect(settings: Settings): Promise<ClusterClient> {
 
 async function loadData(context: ClientContext): Promise<ClientData> {
   // In a browser bundle the module is empty.
-  const loaded: Partial<typeof import("./data/open.ts")> = await import("./data/open.ts");
+  const loaded: Partial<typeof import("./data/open.ts")> = await loadModule(
+    "client/data/open",
+    () => import("./data/open.ts"),
+  );
   const { openData } = { ...loaded };
   if (openData !== undefined) return await openData(context);
   throw new TypeError(

@@ -41,6 +41,7 @@ import {
   type CreateLifecycle,
   type MemberLifecycle,
 } from "./member_lifecycle.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /**
  * One member of a cluster. Each key belongs to a partition, and each partition has one leader and several
@@ -85,7 +86,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   static join(options: JoinOptions = {}): Promise<Cluster> {
     if (options?.thread) {
-      const load = () => import("./thread/join.ts");
+      const load = () => loadModule("cluster/thread/join", () => import("./thread/join.ts"));
       const hold = backendOf(options.coordination!)?.holdForImport;
       const loading = hold
         ? load()

@@ -23,6 +23,7 @@ import type { Route } from "./start/rerouted.ts";
 import { isSandbox, SANDBOX_REMEDY } from "./start/sandbox.ts";
 import { closeOnSignals } from "./start/signals.ts";
 import { AddressClaim, DEFAULT_LISTEN } from "./start/hot_reload.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
 export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
@@ -156,7 +157,10 @@ export async function listenAndJoin(
       : "Give each member a port of its own, in 'listen' or CK_LISTEN";
     if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
       copies = await startStep(logger, "looking for copies of this program", async () => {
-        const { LocalCopies } = await import("./start/local_copies.ts");
+        const { LocalCopies } = await loadModule(
+          "cluster/start/local_copies",
+          () => import("./start/local_copies.ts"),
+        );
         return await LocalCopies.open(member.clusterName).catch(({ message }) => {
           remedy = `Copies of this program do not find each other, as ${message}`;
           return undefined;
@@ -167,7 +171,7 @@ export async function listenAndJoin(
     const { openPort } = await startStep(
       logger,
       "loading modules",
-      () => import("./start/port.ts"),
+      () => loadModule("cluster/start/port", () => import("./start/port.ts")),
     );
     port = await startStep(logger, "opening its port", () =>
       openPort({

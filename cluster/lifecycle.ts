@@ -34,6 +34,8 @@ import type { ApplicationThread } from "../coordination/member_context.ts";
 import { addListeners, type MemberLifecycle } from "./member_lifecycle.ts";
 import { countInWindow } from "../store/client/window_counts.ts";
 import { runStep } from "../kit/faults.ts";
+import { preloadNetworking } from "./start/preload.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
 const MAX_STREAMS = 8_192;
@@ -222,7 +224,13 @@ export class Lifecycle implements MemberLifecycle {
     }
     const loading = step(
       "loading modules",
-      () => Promise.all([runtimeModule ?? import("./create_runtime.ts"), backend.load()]),
+      () =>
+        Promise.all([
+          runtimeModule ??
+            loadModule("cluster/create_runtime", () => import("./create_runtime.ts")),
+          backend.load(),
+          this.transport && preloadNetworking(this.options.tls),
+        ]),
     );
     backend.holdForImport?.(loading);
     const [module, create] = await loading;
@@ -306,7 +314,10 @@ export class Lifecycle implements MemberLifecycle {
   #watchServer(): void {
     const { runtime, transport, direct } = this;
     if (!runtime || !transport || direct || !this.servesCalls) return;
-    this.#serverWatch ??= import("./shutdown/server_watch.ts").then(({ watchServer }) =>
+    this.#serverWatch ??= loadModule(
+      "cluster/shutdown/server_watch",
+      () => import("./shutdown/server_watch.ts"),
+    ).then(({ watchServer }) =>
       watchServer(this.addr, () =>
         runStep(() => {
           this.#serverClosed.abort();

@@ -13,6 +13,9 @@ import { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import { PAGE } from "./handoff/entries.ts";
 import type { RuntimeContext } from "./runtime_context.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
+import { createService } from "../adapters/bullmq/engine/service.ts";
+import { jobServiceOf } from "../jobs/engine/job_service.ts";
+import { createQueueLeader } from "../messaging/queue/engine/leader.ts";
 
 /** Until all members support binary RPC, requests go through the strategy. */
 export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeOptions): MemberRpc {
@@ -33,13 +36,10 @@ export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeO
   });
 }
 
-/** Serves jobs, queues and BullMQ, whose code is loaded on first use. */
+/** Serves jobs, queues and BullMQ, whose services are created on first use. */
 export function serveModules(context: StoreContext & DataContext): void {
   // A partition's leader coordinates its locks and jobs, even if this process declares none.
-  context.rpc.respond(JOBS, async (request) => {
-    const { jobServiceOf } = await import("../jobs/engine/job_service.ts");
-    return await jobServiceOf(context).handle(request);
-  });
-  serveQueues(context);
-  serveBullmq(context);
+  context.rpc.respond(JOBS, async (request) => await jobServiceOf(context).handle(request));
+  serveQueues(context, createQueueLeader);
+  serveBullmq(context, createService);
 }

@@ -9,6 +9,7 @@ import { assertRange } from "../kit/pure/arguments.ts";
 import { assertKnown, misuse } from "../kit/pure/options.ts";
 import { type Backend, type Coordination, coordination, memberPlaces } from "./coordination.ts";
 import type { StrategyOptions } from "./strategy.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /** Options of {@link raft}. */
 export interface RaftCoordinationOptions {
@@ -51,7 +52,10 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
     leaseMs,
     dir,
     load: async () => {
-      const { DiskStorage, MemoryStorage, RaftStrategy } = await import("./raft/mod.ts");
+      const { DiskStorage, MemoryStorage, RaftStrategy } = await loadModule(
+        "coordination/raft/mod",
+        () => import("./raft/mod.ts"),
+      );
       return (strategyOptions) => {
         const { name, clusterName } = strategyOptions;
         const stores = dir === undefined
@@ -87,7 +91,10 @@ export const GOSSIP: Backend = Object.freeze({
   durable: false,
   hasConsensus: false,
   load: async () => {
-    const { GossipStrategy } = await import("./gossip/gossip_strategy.ts");
+    const { GossipStrategy } = await loadModule(
+      "coordination/gossip/gossip_strategy",
+      () => import("./gossip/gossip_strategy.ts"),
+    );
     return (options: StrategyOptions) => new GossipStrategy(options);
   },
 });

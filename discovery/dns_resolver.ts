@@ -6,6 +6,7 @@
 import type { Resolver } from "node:dns/promises";
 import { abortable } from "@std/async";
 import { assertRange } from "../kit/pure/arguments.ts";
+import { loadModule } from "../kit/load_module.ts";
 
 /** Options of one query. */
 export interface ResolveOptions {
@@ -98,7 +99,7 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     { signal }: ResolveOptions = {},
   ): Promise<T> {
     signal?.throwIfAborted();
-    const { Resolver } = await import("node:dns/promises");
+    const { Resolver } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
     signal?.throwIfAborted();
     // The retry waits twice as long. `bounded` enforces the total, since Bun rounds this timeout up
     // to seconds.
@@ -124,7 +125,7 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     ...dnsOnly,
     async lookup(name, { signal } = {}) {
       signal?.throwIfAborted();
-      const { lookup } = await import("node:dns/promises");
+      const { lookup } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
       const found = await bounded(lookup(name, { all: true }), signal);
       return found.map(({ address }) => address);
     },

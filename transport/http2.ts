@@ -38,6 +38,7 @@ import {
   UnreachableError,
 } from "./transport.ts";
 import { ROUTE_GUARD, RouteGuard } from "./secure/route_guard.ts";
+import { loadClient } from "./http2/client_for.ts";
 
 /** Hono's application, as `app.route()` takes it. */
 export type Hono = App;
@@ -153,6 +154,8 @@ class Http2 implements Http2Transport {
     if (this.#closed) throw new Error("Cannot serve as this transport is closed");
     this.#served = true;
     this.#acceptor.open(handlers);
+    // Replies to peers need the client. After a failure, the first dial tries again.
+    loadClient(this.#options).catch(() => {});
   }
 
   send(to: string, packet: Uint8Array, options?: SendOptions): void {

@@ -4,10 +4,8 @@ import { describe, it } from "node:test";
 import { Machines } from "../../cluster/acceptance/_harness.ts";
 import { internalsOf } from "../../cluster/internals.ts";
 import { on, take } from "./_harness.ts";
-import { preloadService } from "./engine/endpoint.ts";
 
 async function backlog(cleanup, length) {
-  await preloadService();
   const machines = await Machines.with("a", { partitions: 1 });
   const { cluster, sim } = machines.of("a"), during = (promise) => machines.time.during(promise);
   const bull = on(cluster), queue = bull.queue("q");

@@ -3,7 +3,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
-import type { ChannelRelay, ClientStream } from "../../messaging/channel/engine/relay.ts";
+import { ChannelRelay, type ClientStream } from "../../messaging/channel/engine/relay.ts";
 import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -35,6 +35,8 @@ import {
   unpack,
 } from "./protocol.ts";
 import type { Engine } from "../../coordination/engine.ts";
+import { relayLock } from "./lock_calls.ts";
+import { addTask, callQueue } from "./queue_calls.ts";
 
 /** A stream on which no ping arrives for this long is closed. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -59,11 +61,8 @@ export class ClientService {
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
   readonly #declaredPolicies = new WeakMap<ClientStream, Set<string>>();
-  #channels: Promise<ChannelRelay> | undefined;
-  #locks: Promise<typeof import("./lock_calls.ts")> | undefined;
-  #relay: Promise<WorkerRelay> | undefined;
-  /** One promise for all requests, so that they go on in the order of their arrival. */
-  #queues: Promise<typeof import("./queue_calls.ts")> | undefined;
+  #channels: ChannelRelay | undefined;
+  #relay: WorkerRelay | undefined;
 
   constructor(context: StoreContext & Engine, options: ClientServiceOptions) {
     const { clock, defer, logger, protocols } = this.#context = context;
@@ -126,22 +125,17 @@ export class ClientService {
         return { type: "result", value: await calls.relay(request.partition, request.request) };
       }
       case "channel": {
-        this.#channels ??= import("../../messaging/channel/engine/relay.ts").then((
-          { ChannelRelay },
-        ) => new ChannelRelay(this.#context));
-        const result = await (await this.#channels).handle(request.request, stream);
+        this.#channels ??= new ChannelRelay(this.#context);
+        const result = await this.#channels.handle(request.request, stream);
         return { type: "result", value: JSON.stringify(result) ?? "" };
       }
       case "lock": {
-        const { relayLock } = await (this.#locks ??= import("./lock_calls.ts"));
         const response = await relayLock(this.#host, request.request, request.timeoutMs);
         return { type: "result", value: JSON.stringify(response) };
       }
       case "worker":
-        this.#relay ??= import("../../messaging/queue/engine/relay.ts").then(({ WorkerRelay }) =>
-          new WorkerRelay(this.#context)
-        );
-        return { type: "result", value: await (await this.#relay).handle(request.request) };
+        this.#relay ??= new WorkerRelay(this.#context);
+        return { type: "result", value: await this.#relay.handle(request.request) };
       default:
         throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
     }
@@ -170,7 +164,6 @@ export class ClientService {
   }
 
   async #callQueue(request: RequestOf<"addTask" | "queue">): Promise<unknown> {
-    const { addTask, callQueue } = await (this.#queues ??= import("./queue_calls.ts"));
     return await (request.type === "addTask"
       ? addTask(this.#host, request.queue, request.args)
       : callQueue(this.#host, request.queue, request.call));

@@ -17,6 +17,7 @@ import { operatorHost } from "../operator/host.ts";
 import { hasBearerSecret } from "./bearer.ts";
 import type { ApiOptions } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -73,7 +74,10 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
     async run(cluster, { queue, paused }, signal, runtime) {
       if (typeof queue !== "string") refuse("queue", "the name of a queue", queue);
       if (typeof paused !== "boolean") refuse("paused", "true or false", paused);
-      const { queueClientOf } = await import("../../messaging/queue/engine/client.ts");
+      const { queueClientOf } = await loadModule(
+        "messaging/queue/engine/client",
+        () => import("../../messaging/queue/engine/client.ts"),
+      );
       // Without a runtime there is no majority, which was refused before.
       assertConsensus(runtime!.coordination, "pause a queue");
       const handle = queueClientOf(queue, operatorHost(cluster, runtime!));

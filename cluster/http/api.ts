@@ -48,15 +48,13 @@ export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
   return addNotFound(app, counts);
 }
 
-/** The routes for clients, loaded on first use. */
+/** The routes for clients. */
 function forClients(maxStreams: number): Readonly<Record<string, Read>> {
-  let streams: Promise<WatchStreams> | undefined;
+  let streams: WatchStreams | undefined;
   const read = (name: "topology" | "watch" | "events"): Read => async (c, context) => {
     if (context.cluster.partitions.length === 0) return notJoined(c);
-    streams ??= import("./streams.ts").then(({ WatchStreams }) =>
-      new WatchStreams(context, maxStreams)
-    );
-    return (await streams)[name](c);
+    streams ??= new WatchStreams(context, maxStreams);
+    return await streams[name](c);
   };
   return {
     "/v1/topology": read("topology"),

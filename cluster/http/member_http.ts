@@ -17,6 +17,7 @@ import { metricsJson } from "./documents.ts";
 import type { ApiOptions } from "./limits.ts";
 import type { HttpContext } from "./http_context.ts";
 import type { Engine } from "../../coordination/engine.ts";
+import { forwarded } from "./forward.ts";
 
 /** The API, the metrics and `forward()` of one member. */
 export class MemberHttp {
@@ -66,8 +67,6 @@ export class MemberHttp {
   }
 }
 
-let forwarding: typeof import("./forward.ts") | undefined;
-
 /** See `Cluster.forward()`. It runs on the application side. */
 export async function forward(
   { cluster, options: { tls }, counts, runtime }: Pick<HttpContext, "cluster" | "options"> & {
@@ -78,7 +77,6 @@ export async function forward(
   request: Request,
 ): Promise<Response> {
   const startedMs = performance.now();
-  const { forwarded } = forwarding ??= await import("./forward.ts");
   const { response, outcome } = await forwarded(request, {
     view: cluster,
     leader: () => cluster.partitions.length === 0 ? undefined : cluster.leader(of),

@@ -23,6 +23,7 @@ import { gatherInventory, gatherObjects } from "../monitoring/inventory/gather.t
 import type { MemberRuntime } from "../member_runtime.ts";
 import { operatorHost } from "./host.ts";
 import type { EncodedEntry, OperatorRequest } from "./protocol.ts";
+import { executeOnQueue } from "./queues.ts";
 
 /** What a command acts on. */
 export interface CommandContext {
@@ -82,7 +83,7 @@ export async function* execute(
     case "retryTask":
     case "removeTask":
     case "retryFailed":
-      return yield* (await import("./queues.ts")).executeOnQueue(request, host, signal);
+      return yield* executeOnQueue(request, host, signal);
     default:
       throw new TypeError("The command is unknown: upgrade this member");
   }

@@ -6,10 +6,11 @@ import type { Conn } from "../../transport/transport.ts";
 import type { ClusterAdmin } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { OPERATOR_PROTOCOL, type OperatorMessage, type OperatorRequest } from "./protocol.ts";
+import { execute } from "./commands.ts";
 
 const REQUEST_TIMEOUT_MS = 10_000;
 
-/** Accepts the operator's commands. Their implementation is loaded with the first. */
+/** Accepts the operator's commands. */
 export function serveOperators(cluster: ClusterAdmin, runtime: MemberRuntime): void {
   runtime.protocols.transport(OPERATOR_PROTOCOL).serve({
     packet: () => {},
@@ -36,7 +37,6 @@ async function serveCommand(
       );
     }
     void stream.receive().catch(() => {}).then(() => disconnected.abort());
-    const { execute } = await import("./commands.ts");
     for await (
       const result of execute(request, { cluster, runtime, signal: disconnected.signal })
     ) {

@@ -11,6 +11,7 @@ import type { FollowOptions } from "../external/follow.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 import { timingOf } from "../core/timing.ts";
 import { assertDenoSupports } from "../../kit/runtime_version.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Options of {@link etcd}. */
 export interface EtcdOptions {
@@ -133,8 +134,14 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
       .map(({ hostname, port }) => `${hostname}:${port || 2379}`),
     load: async () => {
-      const { etcdKeyValue, ExternalStrategy, EtcdGateway, keysOf } = await import("./mod.ts");
-      const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
+      const { etcdKeyValue, ExternalStrategy, EtcdGateway, keysOf } = await loadModule(
+        "coordination/etcd/mod",
+        () => import("./mod.ts"),
+      );
+      const disk = dir === undefined
+        ? undefined
+        : await loadModule("coordination/storage/disk_storage", () =>
+          import("../storage/disk_storage.ts"));
       return (strategyOptions) => {
         const { name, clusterName, logger } = strategyOptions;
         return new ExternalStrategy({
@@ -152,7 +159,10 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   }, {
     // For the client, which imports nothing of etcd.
     [Symbol.for("@ck/cluster follow")]: async (options: FollowOptions) => {
-      const { etcdKeyValue, follow, EtcdGateway, keysOf } = await import("./mod.ts");
+      const { etcdKeyValue, follow, EtcdGateway, keysOf } = await loadModule(
+        "coordination/etcd/mod",
+        () => import("./mod.ts"),
+      );
       const keys = keysOf(prefix, options.clusterName);
       await follow({ keyValue: etcdKeyValue(new EtcdGateway(gateway)), keys, leaseMs }, options);
     },

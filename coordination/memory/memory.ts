@@ -14,6 +14,7 @@ import {
 import { SimNetwork, type SimTransport } from "./network.ts";
 import { SimProcess } from "./process.ts";
 import { VirtualTime } from "./virtual_time.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** A cluster in one process, in virtual time. */
 export interface MemoryCoordination extends Coordination {
@@ -64,7 +65,10 @@ export function memory(options: MemoryOptions = {}): MemoryCoordination {
   return inWorld("memory", {
     durable: false,
     load: async () => {
-      const { MemoryStorage, RaftStrategy } = await import("../raft/mod.ts");
+      const { MemoryStorage, RaftStrategy } = await loadModule(
+        "coordination/raft/mod",
+        () => import("../raft/mod.ts"),
+      );
       return (strategyOptions) =>
         new RaftStrategy({
           ...strategyOptions,

@@ -10,6 +10,7 @@ import { assertKnown, misuse } from "../../kit/pure/options.ts";
 import { type Coordination, coordination, memberPlaces } from "../coordination.ts";
 import { isPgPool, type PostgresPool } from "./pool.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Options of {@link postgres} for an application that has no pool to pass. */
 export interface PostgresUrlOptions extends Omit<PostgresOptions, "pool"> {
@@ -152,11 +153,13 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
     leaseMs,
     servers: remoteServersOf(isUrl ? { connectionString: source } : source.options),
     load: async () => {
-      const { ExternalStrategy, keysOf, poolOf, PostgresKeyValue, PostgresStorage } = await import(
-        "./mod.ts"
-      );
+      const { ExternalStrategy, keysOf, poolOf, PostgresKeyValue, PostgresStorage } =
+        await loadModule("coordination/postgres/mod", () => import("./mod.ts"));
       const pool = isUrl ? await poolOf(source) : source;
-      const disk = dir === undefined ? undefined : await import("../storage/disk_storage.ts");
+      const disk = dir === undefined
+        ? undefined
+        : await loadModule("coordination/storage/disk_storage", () =>
+          import("../storage/disk_storage.ts"));
       return (strategyOptions) => {
         const { name, clusterName, clock, logger } = strategyOptions;
         if (isShared) logger.warn(SHARED_POOL);

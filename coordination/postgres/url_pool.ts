@@ -9,22 +9,26 @@ import tls from "node:tls";
 import { isGranted } from "../../kit/environment.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import type { PostgresPool } from "./pool.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 const ACTION = "coordinate by PostgreSQL";
 /** With any of these in the URL, `pg` ignores its option `ssl`. */
 const TLS_PARAMETER = /^ssl(|mode|rootcert|cert|key|negotiation)(=|$)/;
 
-/** @throws {Error} When `pg` does not load. @throws {TypeError} When the TLS parameters contradict each other. */
-export async function poolOf(connectionString: string): Promise<PostgresPool> {
-  let pg;
+async function importPg(): Promise<typeof import("pg")> {
   try { // bundlers take an import in a `try` block as optional
-    ({ default: pg } = await import("pg"));
+    return await import("pg");
   } catch (cause) {
     const problem = /Requires \w+ access/.test(wordOf(cause))
       ? `Deno lacks a permission (${wordOf(cause)})`
       : "a package is missing: npm install pg";
     throw new Error(`Cannot ${ACTION} as ${problem}`, { cause });
   }
+}
+
+/** @throws {Error} When `pg` does not load. @throws {TypeError} When the TLS parameters contradict each other. */
+export async function poolOf(connectionString: string): Promise<PostgresPool> {
+  const { default: pg } = await loadModule("pg", importPg);
   const pool = new pg.Pool({ connectionString, fallback_application_name: "@ck/cluster" });
   trustSystemRoots(pool.options, connectionString);
   return pool;

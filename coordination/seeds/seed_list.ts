@@ -12,6 +12,7 @@ import type { Clock } from "../../kit/clock.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { Seeds } from "../core/bootstrap/contract.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** A source that lists only some members, so that absence from it never proves that one is gone. */
 export interface SupplementaryDiscovery extends Discovery {
@@ -162,7 +163,10 @@ export class SeedList {
 }
 
 async function bySystem(seed: string, options: DiscoverOptions): Promise<readonly string[]> {
-  const { resolveAll } = await import("../../discovery/resolve_all.ts");
+  const { resolveAll } = await loadModule(
+    "discovery/resolve_all",
+    () => import("../../discovery/resolve_all.ts"),
+  );
   return await resolveAll([seed], options);
 }
 

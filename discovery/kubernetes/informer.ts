@@ -8,6 +8,7 @@ import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import { cryptoRandom } from "../../kit/random.ts";
 import type { ApiServer, ApiServerOptions } from "./api_server.ts";
 import { Reflector, type ReflectorEffect, type ReflectorInput } from "./core/reflector.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Follows the slices of one Service. */
 export class Informer {
@@ -16,7 +17,7 @@ export class Informer {
   readonly #clock: Clock;
   readonly #timer: DeadlineTimer;
   readonly #waiting: (() => void)[] = [];
-  #server: Promise<ApiServer> | undefined;
+  #server: ApiServer | undefined;
   #request: AbortController | undefined;
 
   constructor(options: ApiServerOptions, clock: Clock) {
@@ -58,10 +59,12 @@ export class Informer {
       if (!signal.aborted) this.#feed(input);
     };
     try {
-      this.#server ??= import("./api_server.ts").then(({ ApiServer }) =>
-        new ApiServer(this.#options)
+      const { ApiServer } = await loadModule(
+        "discovery/kubernetes/api_server",
+        () => import("./api_server.ts"),
       );
-      const server = await this.#server;
+      this.#server ??= new ApiServer(this.#options);
+      const server = this.#server;
       if (effect.type === "list") feed(await server.list(signal));
       else for await (const input of server.watch(effect, signal)) feed(input);
     } catch (error) {

@@ -10,6 +10,7 @@ import type { Dashboard } from "../../dashboard/dashboard.ts";
 import { pageRoutes } from "../../dashboard/routes.ts";
 import type { NodeJournal } from "./journal.ts";
 import { assertFunction } from "../../kit/pure/arguments.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Options of `node.page()`. */
 export interface NodePageOptions {
@@ -30,13 +31,19 @@ export function nodePageRoutes(journal: NodeJournal, options: NodePageOptions): 
   for (const [name, value] of Object.entries(options)) {
     if (value !== undefined) assertFunction("create a dashboard", name, value);
   }
-  let dashboard: Promise<Dashboard> | undefined;
-  const load = () =>
-    dashboard ??= import("./status.ts").then(({ dashboardOf }) => dashboardOf(journal, options));
+  let dashboard: Dashboard | undefined;
+  const loadStatus = () => loadModule("membership/status/status", () => import("./status.ts"));
+  // Peers request the report. After a failure, the first request tries again.
+  loadStatus().catch(() => {});
+  const load = async () => {
+    const { dashboardOf } = await loadStatus();
+    dashboard ??= dashboardOf(journal, options);
+    return dashboard;
+  };
   const app = pageRoutes(load);
   app.get("/", async () => await (await load()).page());
   app.get("/report", async (c) => {
-    const { reportOf } = await import("./status.ts");
+    const { reportOf } = await loadStatus();
     return c.json(reportOf(journal, c.req.query("view")), 200, { "cache-control": "no-store" });
   });
   return app;

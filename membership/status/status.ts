@@ -14,6 +14,7 @@ import type { Health, MemberStatus, Status } from "../../dashboard/status.ts";
 import { ANSWER_TIMEOUT_MS, Survey } from "../../dashboard/survey.ts";
 import type { NodeJournal } from "./journal.ts";
 import type { NodePageOptions } from "./routes.ts";
+import { importProblem } from "../../kit/load_module.ts";
 
 /** Maximum peers queried: those whose names follow this node's. */
 const MAX_QUERIED_PEERS = 128;
@@ -99,6 +100,7 @@ function healthOf({ node, down }: NodeJournal): Health {
     down.size > 0 && `unreachable: ${listed([...down.keys()], ", ")}`,
     healthScore > 0 && "responses are slow: this node or its network is overloaded",
     Boolean(discovery?.failures.length) && "the last search for peers had failures: see the log",
+    importProblem(() => "this node") ?? false as const,
   ].filter((line) => line !== false);
   return {
     status: critical.length > 0 ? "critical" : degraded.length > 0 ? "degraded" : "healthy",

@@ -2,6 +2,7 @@ import { connect, type Socket } from "node:net";
 import { splitHostPort } from "../../kit/pure/ip.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../http2/options.ts";
 import { UnreachableError } from "../transport.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Begins to connect a socket. @throws {UnreachableError} When the address is malformed. */
 export type Connector = (to: string, credentials: TlsCredentials | undefined) => Socket;
@@ -15,8 +16,8 @@ export function connectTcp(to: string): Socket {
 export async function connectorFor(tls: ClientTlsOptions | undefined): Promise<Connector> {
   if (tls === undefined) return connectTcp;
   const [secure, { tlsOptions }] = await Promise.all([
-    import("node:tls"),
-    import("../http2/node_client.ts"),
+    loadModule("node:tls", () => import("node:tls")),
+    loadModule("transport/http2/node_client", () => import("../http2/node_client.ts")),
   ]);
   return (to, credentials) => secure.connect({ ...targetOf(to), ...tlsOptions(tls, credentials) });
 }

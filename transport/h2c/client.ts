@@ -11,6 +11,7 @@ import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import { UnreachableError } from "../transport.ts";
 import { H2cLink } from "./link.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Connects with prior knowledge of HTTP/2 (RFC 9113 §3.3). */
 export class H2cClient implements Client {
@@ -25,7 +26,8 @@ export class H2cClient implements Client {
   async connect(address: string): Promise<Link> {
     const { connectTimeoutMs, keepAlive } = this.#options;
     const socket: LightSocket = nativeSocket(address) ??
-      (await import("../conn/connector.ts")).connectTcp(address);
+      (await loadModule("transport/conn/connector", () => import("../conn/connector.ts")))
+        .connectTcp(address);
     const { promise, resolve, reject } = Promise.withResolvers<Link>();
     const cancelTimer = handshakeTimeout(connectTimeoutMs, () => {
       reject(timeoutError(address, connectTimeoutMs));

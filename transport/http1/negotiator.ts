@@ -14,6 +14,7 @@ import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import type { Http1Client } from "./client.ts";
 import { BODY_CONSUMED } from "./protocol.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** An HTTP/2 stream without a status after this long may be held by middleware that reads bodies whole. */
 const STALL_MS = 300;
@@ -140,9 +141,13 @@ export class Negotiator {
 
   #load(to: string): Promise<Http1Client> {
     if (this.#isClosed) return Promise.reject(new UnreachableError(to, "The transport is closed"));
-    return this.#client ??= import("./client.ts").then(({ Http1Client }) =>
-      Http1Client.create(this.#options, this.#counters, this.#liveness)
-    );
+    this.#client ??= loadModule("transport/http1/client", () => import("./client.ts")).then((
+      { Http1Client },
+    ) => Http1Client.create(this.#options, this.#counters, this.#liveness)).catch((error) => {
+      this.#client = undefined;
+      throw error;
+    });
+    return this.#client;
   }
 
   #choose(to: string, choice: Choice): void {

@@ -7,6 +7,7 @@ import { parseIp } from "../../kit/pure/ip.ts";
 import { UnreachableError } from "../transport.ts";
 import { hintOf } from "./protocol.ts";
 import { reasonOf } from "./reason.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /**
  * Outlasts a refusal. Windows retries a closed port for just over 2 s, and `node:net` may first spend
@@ -104,7 +105,7 @@ async function refusesEverywhere(
 
 async function allRefuse(hosts: Awaited<ReturnType<Lookup>>, port: number): Promise<boolean> {
   if (hosts.length === 0) return true;
-  const { connect } = await import("node:net");
+  const { connect } = await loadModule("node:net", () => import("node:net"));
   const { promise, resolve } = Promise.withResolvers<boolean>();
   let pending = hosts.length;
   const sockets = hosts.map(({ address: host }) =>
@@ -118,6 +119,6 @@ async function allRefuse(hosts: Awaited<ReturnType<Lookup>>, port: number): Prom
 }
 
 async function lookupAll(hostname: string): Promise<readonly { readonly address: string }[]> {
-  const { lookup } = await import("node:dns/promises");
+  const { lookup } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
   return await lookup(hostname, { all: true });
 }

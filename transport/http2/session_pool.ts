@@ -8,7 +8,7 @@ import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
 import type { Client, Link } from "./client.ts";
-import { clientFor } from "./client_for.ts";
+import { loadClient } from "./client_for.ts";
 import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
 import { Session } from "./session.ts";
@@ -121,7 +121,13 @@ export class SessionPool {
   ): Promise<Session> {
     let link: Link;
     try {
-      this.#client ??= clientFor(this.#options);
+      this.#client ??= loadClient(this.#options).then(
+        (Class) => new Class(this.#options),
+        (error) => {
+          this.#client = undefined;
+          throw error;
+        },
+      );
       link = await (await this.#client).connect(address, credentials);
     } catch (error) {
       this.#failed(entry);

@@ -8,6 +8,7 @@ import { CONNECT_TIMEOUT_MS, mayBeRefused } from "../http2/connect_failure.ts";
 import { PING_PATH } from "../http2/protocol.ts";
 import type { CheckResult } from "./core/stall_detector.ts";
 import { LivenessMonitor } from "./monitor.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Just over TCP's first retransmission, so that a SYN leaves at least once a second. */
 const UNREACHABLE_AFTER_MS = 1_750;
@@ -29,7 +30,8 @@ export function socketMonitor(tls: ClientTlsOptions | undefined): LivenessMonito
   const checks = new SocketChecks(BACKGROUND_CLOCK);
   return new LivenessMonitor(BACKGROUND_CLOCK, async (peer, signal) => {
     try {
-      const connect = await (await import("../conn/connector.ts")).connectorFor(tls);
+      const connect = await (await loadModule("transport/conn/connector", () =>
+        import("../conn/connector.ts"))).connectorFor(tls);
       signal.throwIfAborted();
       return await checks.run(connect(peer, tls?.certificates?.() ?? tls), peer, signal);
     } catch {

@@ -14,6 +14,7 @@ import { DenoSockets } from "../websocket/deno_sockets.ts";
 import { verifiedRequests } from "../secure/route_guard.ts";
 import { defaultLogger, notify } from "../../kit/logger.ts";
 import { assertDenoSupports } from "../../kit/runtime_version.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 export type { Listener, ListenOptions, ServerTlsOptions } from "./listen_types.ts";
 
@@ -153,7 +154,10 @@ type BindOptions = ListenOptions & { readonly hostname: string };
 async function listenHere(options: BindOptions, member: MemberPort | undefined): Promise<Listener> {
   const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
   if (Deno === undefined && (Bun === undefined || options.tls !== undefined)) {
-    const { listenNode } = await import("./node_server.ts");
+    const { listenNode } = await loadModule(
+      "transport/server/node_server",
+      () => import("./node_server.ts"),
+    );
     return await listenNode(options, member);
   }
   const native = (bindOptions: BindOptions) =>
@@ -166,7 +170,10 @@ async function listenHere(options: BindOptions, member: MemberPort | undefined):
   const needsRelay = options.tls !== undefined ||
     (Deno !== undefined && [options.headersTimeoutMs, options.idleTimeoutMs].some(Number.isFinite));
   if (!needsRelay && (member === undefined || !mayRelay)) return native(options);
-  const { listenRelayed } = await import("./relay_server.ts");
+  const { listenRelayed } = await loadModule(
+    "transport/server/relay_server",
+    () => import("./relay_server.ts"),
+  );
   return await listenRelayed(
     options,
     (fetch) => native({ hostname: "127.0.0.1", fetch, headersTimeoutMs: Infinity }),

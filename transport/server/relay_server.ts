@@ -21,6 +21,7 @@ import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
 import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** Deno 2.6 may never report that a server has closed, although its port is free. */
@@ -28,7 +29,7 @@ const CLOSE_TIMEOUT_MS = 1_000;
 
 async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void): Promise<Server> {
   const certificates = new ServerCertificates(tls);
-  const server = (await import("node:tls")).createServer({
+  const server = (await loadModule("node:tls", () => import("node:tls"))).createServer({
     ALPNProtocols: ["h2", "http/1.1"],
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     ...credentialsOf(certificates.current),

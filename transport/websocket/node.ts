@@ -12,6 +12,7 @@ import { relayedHeaders } from "../server/headers.ts";
 import { ACCEPT, type SocketListener } from "./env.ts";
 import { handshakeHeaders, PROTOCOL_HEADER } from "./handshake.ts";
 import { Heartbeat } from "./heartbeat.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** The required subset of `ws`. */
 interface WsServer {
@@ -78,7 +79,6 @@ export function upgradeListener(
   fetch: (request: Request, env: object) => Response | Promise<Response>,
   beginForeign?: (incoming: IncomingMessage, socket: Socket) => ForeignUpgrade,
 ): (request: unknown, socket: unknown, head: unknown) => void {
-  let server: Promise<WsServer> | undefined;
   const handle = async (incoming: IncomingMessage, socket: Socket, head: unknown) => {
     socket.on("error", () => {});
     const request = requestOf(incoming);
@@ -99,11 +99,11 @@ export function upgradeListener(
       const opened = listener === undefined && response.ok ? await foreign?.accepted() : undefined;
       if (opened !== undefined) {
         addedHeaders.set(incoming, handshakeHeaders(request, response));
-        return (await (server ??= loadServer())).handleUpgrade(incoming, socket, head, opened);
+        return (await loadModule("ws", loadServer)).handleUpgrade(incoming, socket, head, opened);
       }
       if (listener !== undefined && response.ok) {
         addedHeaders.set(incoming, handshakeHeaders(request, response));
-        return connect(await (server ??= loadServer()), { incoming, socket, head, listener });
+        return connect(await loadModule("ws", loadServer), { incoming, socket, head, listener });
       }
     } catch (error) {
       logFailure("a request for a WebSocket failed", error);
@@ -211,7 +211,10 @@ function requestOf(
 
 /** Responds without upgrading. Closing the connection ends the body. */
 async function respond(socket: Socket, response: Response): Promise<void> {
-  const { pipeline } = await import("node:stream/promises");
+  const { pipeline } = await loadModule(
+    "node:stream/promises",
+    () => import("node:stream/promises"),
+  );
   const lines = [...relayedHeaders(response)].map(([name, value]) => `${name}: ${value}\r\n`);
   const { status, statusText, body } = response;
   socket.write(

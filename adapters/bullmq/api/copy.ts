@@ -7,6 +7,7 @@ import type { ConnectionOptions, Queue } from "bullmq";
 import type { JobCopy } from "../core/copies.ts";
 import type { Backend } from "./backend.ts";
 import { RedisSource } from "./redis_source.ts";
+import { loadModule } from "../../../kit/load_module.ts";
 
 /** How many jobs are in memory at a time. */
 const BATCH_SIZE = 64;
@@ -89,7 +90,7 @@ export async function copyFromRedis(
     );
   }
   const { connection, prefix = (queue as Queue).opts.prefix ?? "bull", signal } = options;
-  const bullmq = await import("bullmq");
+  const bullmq = await loadModule("bullmq", () => import("bullmq"));
   signal?.throwIfAborted();
   const settings = { connection: connection as ConnectionOptions, prefix, skipMetasUpdate: true };
   const redis = new bullmq.Queue(queue.name, settings, bullmq.createRedisBackend);

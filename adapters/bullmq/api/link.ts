@@ -16,7 +16,7 @@ import { REAL_TIMERS } from "../../../kit/real_timers.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
 import { type AdapterHost, HostResolver } from "../../_host.ts";
-import { BULLMQ_CALLS, preloadService } from "../engine/endpoint.ts";
+import { BULLMQ_CALLS } from "../engine/endpoint.ts";
 import type { BullmqRequest } from "../engine/method.ts";
 import { NoHostError } from "./request_errors.ts";
 
@@ -74,11 +74,7 @@ export function linkTo(host: AdapterHost): () => Link {
       return start.abort();
     }
     internalsOf(member = ready as Cluster, ACTION).assertConsensus(ACTION);
-    const use = () => whenStarted(member!, start, (started) => link = started);
-    // Virtual time would not wait for the import.
-    const loading = preloadService();
-    if (loading === undefined) use();
-    else loading.then(use).catch(fail);
+    whenStarted(member, start, (started) => link = started);
   };
   // Each retry of a command requests the host again.
   const resolver: HostResolver = new HostResolver(host, ACTION, {

@@ -7,7 +7,6 @@ import { Cluster, memory } from "../../../cluster/mod.ts";
 import { needs } from "../../../tests/_needs.ts";
 import { socketMonitor } from "../../../transport/liveness/socket_monitor.ts";
 import { bullmqBackend } from "../../bullmq.ts";
-import { preloadService } from "../engine/endpoint.ts";
 import { linkTo } from "./link.ts";
 
 const OPTIONS = { timeout: 10_000 };
@@ -40,7 +39,6 @@ describe("BullMQ on a member that never starts", needs("net", "env", "read", "sy
 
 describe("the end of a member's start", needs("net", "env", "read", "sys"), () => {
   it("is signalled once it can serve a call, not when its engine starts", OPTIONS, async () => {
-    await preloadService();
     await using cluster = new Cluster({ coordination: memory(), logger: false });
     const joined = Promise.withResolvers();
     const [direct, promised] = [cluster, joined.promise].map((host) => linkTo(host)().startEnded);

@@ -1,9 +1,10 @@
 /**
- * What every member runs of BullMQ. It loads the rest when it first leads its jobs, or passes on a request.
+ * What every member runs of BullMQ. It creates the service when it first leads its jobs, or passes on a request.
  *
  * @module
  */
 import type { Endpoint } from "../../../coordination/engine.ts";
+import type { ServiceKey } from "../../../coordination/services.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
 import { BULLMQ_SERVICE, type BullmqRequest, type BullmqService, WAIT } from "./method.ts";
@@ -17,41 +18,34 @@ export type BullmqCalls = Record<
 export const BULLMQ_CALLS: Endpoint<BullmqCalls> = {
   name: "bullmq",
   create: (context: StoreContext) => ({
-    send: async (partition, request) => await (await load(context)).send(partition, request, false),
-    relay: async (partition, request) => await (await load(context)).send(partition, request, true),
+    send: async (partition, request) => await serviceOf(context).send(partition, request, false),
+    relay: async (partition, request) => await serviceOf(context).send(partition, request, true),
   }),
   // A process has one batch in flight for each tag, and one wait for each listener.
   methods: { send: "essential", relay: "request" },
 };
 
-/** Members that share a process need not wait for the import, which virtual time would not do. */
-let create: ((context: StoreContext) => BullmqService) | undefined;
+type Factory = (context: StoreContext) => BullmqService;
 
-/** Spares the members of this thread the import. */
-export function provideService(factory: NonNullable<typeof create>): void {
-  create = factory;
-}
-
-/** Imports the service for the members of this thread. `undefined`: they have it already. */
-export function preloadService(): Promise<void> | undefined {
-  if (create !== undefined) return undefined;
-  return import("./service.ts").then(({ createService }) => provideService(createService));
-}
+/** The member supplies it, so that the adapter's bundle omits the service. */
+const FACTORY: ServiceKey<Factory> = { name: "bullmq factory" };
 
 /** Lets a member lead BullMQ's jobs, even if its program does not use them. */
-export function serveBullmq(context: StoreContext): void {
-  const { data, rpc, services, logger } = context;
-  rpc.respond(WAIT, async ([partition, wait]) => await (await load(context)).wait(partition, wait));
+export function serveBullmq(context: StoreContext, create: Factory): void {
+  const { data, rpc, services, tolerate } = context;
+  services.get(FACTORY, () => create);
+  rpc.respond(WAIT, async ([partition, wait]) => await serviceOf(context).wait(partition, wait));
   data.procedureLoaders.set(BULLMQ_NAMESPACE, (partition, isCalled) => {
     const service = services.find(BULLMQ_SERVICE);
     if (service !== undefined) return service.update(partition, isCalled);
     if (!isCalled && !data.replica(partition)?.entries.tableOf(BULLMQ)) return;
-    load(context).then((service) => service.update(partition, isCalled))
-      .catch((error) => logger.error("BullMQ's queues could not be loaded", { error }));
+    // The caller may be within a step.
+    Promise.resolve().then(() => serviceOf(context).update(partition, isCalled))
+      .catch((error) => tolerate("loading BullMQ's jobs", error));
   });
 }
 
-async function load(context: StoreContext): Promise<BullmqService> {
-  if (create === undefined) await preloadService();
-  return context.services.get(BULLMQ_SERVICE, () => create!(context));
+function serviceOf(context: StoreContext): BullmqService {
+  const { services } = context;
+  return services.get(BULLMQ_SERVICE, () => services.find(FACTORY)!(context));
 }

@@ -11,6 +11,7 @@ import type { MemberRuntime } from "../../member_runtime.ts";
 import { internalsOf } from "../../internals.ts";
 import type { Plans } from "./plans.ts";
 import { Reporter } from "./reporter.ts";
+import { loadModule } from "../../../kit/load_module.ts";
 
 const newMonitor = () => new Monitor();
 
@@ -40,12 +41,16 @@ export class Monitor {
   /** Creates the routes. All instances with the same `details` share polling rounds and limits. */
   routes(cluster: ClusterReader, details: boolean): Hono {
     const app = pageRoutes(() =>
-      this.#dashboards[details ? "detailed" : "open"] ??= import("./gather.ts").then((
+      this.#dashboards[details ? "detailed" : "open"] ??= loadModule(
+        "cluster/monitoring/status/gather",
+        () => import("./gather.ts"),
+      ).then((
         { dashboardOf },
       ) => dashboardOf(cluster, () => this.reporter, this.#ended.signal, details))
     );
     app.get("/plan", async (c) => {
-      this.#plans ??= import("./plans.ts").then(({ Plans }) => new Plans());
+      this.#plans ??= loadModule("cluster/monitoring/status/plans", () => import("./plans.ts"))
+        .then(({ Plans }) => new Plans());
       return (await this.#plans).handle(c, this.reporter);
     });
     app.all("/plan", onlyReading);

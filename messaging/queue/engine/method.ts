@@ -1,5 +1,5 @@
 /**
- * What every member knows of queues. It loads the rest when it first leads tasks, or is asked for them.
+ * What every member knows of queues. It creates its queue leader when it first leads tasks, or is asked for them.
  *
  * @module
  */
@@ -10,6 +10,7 @@ import type { Backlog, TaskCounts } from "../core/commands.ts";
 import type { ServiceKey } from "../../../coordination/services.ts";
 import type { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { QueueCounters } from "./counters.ts";
+import { runStep } from "../../../kit/faults.ts";
 
 /** The member's {@link QueueLeader}. */
 export const QUEUE_SERVICE: ServiceKey<QueueLeader> = { name: "queues" };
@@ -63,26 +64,21 @@ export interface QueueLeader {
 
 type Factory = (context: StoreContext) => QueueLeader;
 
-/** Members that share a process need not wait for the import, which virtual time would not do. */
-let loaded: Factory | undefined;
-
 /** Returns the member's queue leader, created on first use. */
 export function queueLeaderOf(context: StoreContext, create: Factory): QueueLeader {
-  loaded = create;
   return context.services.get(QUEUE_SERVICE, () => create(context));
 }
 
 /** Lets a member lead tasks, even if its program uses no queue. */
-export function serveQueues(
-  context: StoreContext,
-): void {
-  const load = async () =>
-    queueLeaderOf(context, loaded ?? (await import("./leader.ts")).createQueueLeader);
-  context.rpc.respond(WATCH, async (request) => await (await load()).watch(request));
+export function serveQueues(context: StoreContext, create: Factory): void {
+  context.rpc.respond(WATCH, (request) => queueLeaderOf(context, create).watch(request));
   context.data.procedureLoaders.set(namespaceOf(TASKS), (partition, isCalled) => {
     const leader = context.services.find(QUEUE_SERVICE);
     if (leader !== undefined) return leader.update(partition);
     if (!isCalled && !context.data.replica(partition)?.entries.tableOf(TASKS)?.size) return;
-    load().catch((error) => context.tolerate("loading tasks", error));
+    runStep(
+      () => queueLeaderOf(context, create),
+      (error) => context.tolerate("loading tasks", error),
+    );
   });
 }

@@ -1,6 +1,4 @@
 import { Channels } from "../../../adapters/bullmq/api/connection.ts";
-import { provideService } from "../../../adapters/bullmq/engine/endpoint.ts";
-import { createService } from "../../../adapters/bullmq/engine/service.ts";
 import { queue } from "../../../messaging/mod.ts";
 import { BullmqClient, serveClients } from "../bullmq/client.ts";
 import { type Process, sleep } from "../process.ts";
@@ -24,7 +22,6 @@ export class Site implements Workload {
   readonly #channels: Channels;
 
   constructor(world: ClusterWorld, invariants: Invariants) {
-    provideService(createService); // an import would take real time
     this.world = world;
     this.invariants = invariants;
     const { link } = new BullmqClient(world, 1);

@@ -3,8 +3,6 @@ import { linkTo } from "../../../adapters/bullmq/api/link.ts";
 import type { QueueEvent } from "../../../adapters/bullmq/core/event_stream.ts";
 import type { JobText } from "../../../adapters/bullmq/core/reads.ts";
 import { JOB_STATES } from "../../../adapters/bullmq/core/records.ts";
-import { provideService } from "../../../adapters/bullmq/engine/endpoint.ts";
-import { createService } from "../../../adapters/bullmq/engine/service.ts";
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
@@ -37,7 +35,6 @@ export class BullmqWorkload implements Workload {
   #faultsEnded = false;
 
   constructor(world: ClusterWorld, onAcknowledged: (process: Process) => void) {
-    provideService(createService); // an import would take real time
     this.#world = world;
     this.#losses = new Losses(world.living);
     this.#onAcknowledged = onAcknowledged;
