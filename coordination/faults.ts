@@ -10,11 +10,13 @@ import { type Logger, LogThrottle } from "../kit/logger.ts";
 import { claim, InvariantError, latestFailedAssertion } from "../kit/pure/assert.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { ClusterError } from "./errors.ts";
+import { importProblem } from "../kit/load_module.ts";
 
 /** The log line of a member that fails. */
 export const FAILED_MESSAGE = "this member has failed and must be restarted";
 
 const LOG_INTERVAL_MS = 30_000;
+const RAISE_INTERVAL_MS = 1_000;
 /** An error's message may quote a value of any size. */
 const MAX_CAUSE_LENGTH = 500;
 
@@ -42,6 +44,7 @@ export interface MemberFaultsOptions {
 export class MemberFaults implements Faults {
   readonly #options: MemberFaultsOptions;
   readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
+  readonly #raises = new LogThrottle(RAISE_INTERVAL_MS);
   readonly #earlierAssertion = latestFailedAssertion();
   #failure: { readonly error: unknown } | undefined;
 
@@ -55,12 +58,12 @@ export class MemberFaults implements Faults {
   };
 
   readonly tolerate = (what: string, error: unknown): void => {
-    const { name, raise, observe } = this.#options;
+    const { name, observe } = this.#options;
     claim(error);
     observe?.(error);
-    if (!this.#log(`${what} failed`, error)) return;
+    this.#log(`${what} failed`, error);
     const text = `${what} failed on ${name()}, which keeps serving: report the error in its log`;
-    callGuarded(() => raise(what, `${text} (${causeOf(error)})`), () => {});
+    this.#raise(what, `${text} (${causeOf(error)})`);
   };
 
   /** Takes the errors of code that only observes the member. Its reads may still trip a core's assertion. */
@@ -75,6 +78,19 @@ export class MemberFaults implements Faults {
     if (error !== undefined && this.#failure === undefined) this.#fail(error);
   }
 
+  /** Keeps this thread's failed imports in health. */
+  checkImports(): void {
+    const problem = importProblem(this.#options.name);
+    if (problem !== undefined) this.#raise("imports", problem);
+  }
+
+  /** Renews a problem well before it expires, so that health has no gap while errors repeat. */
+  #raise(key: string, text: string): void {
+    const { clock, raise } = this.#options;
+    if (this.#raises.pass(key, clock.now()) === undefined) return;
+    callGuarded(() => raise(key, text), () => {});
+  }
+
   #fail(error: unknown): void {
     const { stop, observe } = this.#options;
     if (this.#failure !== undefined) {
@@ -86,12 +102,10 @@ export class MemberFaults implements Faults {
     callGuarded(() => stop(error), this.fail);
   }
 
-  /** Returns whether the line was due. */
-  #log(message: string, error: unknown): boolean {
+  #log(message: string, error: unknown): void {
     const { clock, logger } = this.#options;
     const heldBack = this.#throttle.pass(message, clock.now());
     if (heldBack !== undefined) logger.error(message, { error, heldBack });
-    return heldBack !== undefined;
   }
 }
 

@@ -156,6 +156,7 @@ export class PeerMonitor {
         this.raise("lag", this.#describeBlocking(lastingMs), local.timing.checkMs);
       }
       this.#options.faults.checkAssertions();
+      this.#options.faults.checkImports();
       this.#updateOwn(tickMs);
       this.#probe(tickMs);
     };

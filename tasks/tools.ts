@@ -5,7 +5,7 @@
  * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
  * `bullmq-parity` and `bullmq-copy` (which need `redis-server`),
  * `nest-throttler`, `better-auth`, `flexible`, `saves`, `deno-compile`, `oldest`, `websockets`,
- * `manual-examples`, `manual-deno`, `manual-bun` and `manual-node`; the default is all.
+ * `old-runtimes`, `reinstall`, `manual-examples`, `manual-deno`, `manual-bun` and `manual-node`; the default is all.
  * It downloads over 1,000 packages and takes minutes, so CI runs only `oldest` and `websockets`.
  *
  * @module

@@ -112,6 +112,18 @@ describe("imports", () => {
     assertEquals(violations(sources), []);
   });
 
+  it("go through loadModule() if they are late, under the module's name", needs("read"), () => {
+    const late = /(?:loadModule\(\s*"(.*?)",\s*\(\) =>\s*)?(?<!typeof )\bimport\(\s*"(.*?)"/g;
+    const others = Object.entries(readSources()).filter(([file]) => !/^(cli|sim)\//.test(file))
+      .flatMap(([file, source]) =>
+        [...source.matchAll(late)].filter(([, name, path]) =>
+          name !== (path[0] === "." ? posix.join(posix.dirname(file), path.slice(0, -3)) : path)
+        ).map(([, , path]) => path)
+      );
+    // These are optional, so the functions that loadModule() calls import them in a `try` block.
+    assertEquals(others.sort(), ["pg", "ws"]);
+  });
+
   it("are reported in every syntax when they point upward", () => {
     for (
       const form of [

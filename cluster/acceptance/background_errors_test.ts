@@ -23,6 +23,7 @@ import { Replicas } from "../../store/server/replicas.ts";
 import { Journal } from "../../store/wal/journal.ts";
 import { ACCEPT } from "../../transport/websocket/env.ts";
 import { engineInternalsOf } from "../internals.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 const BUG = new TypeError("a bug");
 const ignore = () => {};
@@ -128,6 +129,30 @@ describe("an error in a promise that nothing awaits", () => {
       assertEquals(a.cluster.health.status, "healthy");
     });
   }
+
+  it("stays in health for as long as it repeats", async () => {
+    await using a = await member();
+    for (let seconds = 0; seconds < 70; seconds++) {
+      if (seconds % 7 === 0) a.engine.tolerate("loading tasks", BUG);
+      await a.advance(1_000);
+      if (seconds > 1) assertEquals(a.cluster.health.status, "degraded", `after ${seconds} s`);
+    }
+  });
+
+  it("shows a failed import in health until a later one succeeds", async () => {
+    await using a = await member();
+    const name = crypto.randomUUID();
+    await assertRejects(() => loadModule(name, () => Promise.reject(BUG)));
+    try {
+      await a.advance(60_000);
+      assertMatch(a.cluster.health.reasons.join(), /^a could not load the module .*a bug/);
+    } finally {
+      await loadModule(name, () => Promise.resolve("loaded"));
+    }
+    assertEquals(await loadModule(name, () => Promise.reject(BUG)), "loaded");
+    await a.advance(35_000);
+    assertEquals(a.cluster.health.status, "healthy");
+  });
 
   it("closes only the WebSocket whose event it interrupts", async () => {
     await using a = await member();

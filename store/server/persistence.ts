@@ -8,6 +8,7 @@ import {
 } from "../../coordination/core/state.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
 import { Replicas } from "./replicas.ts";
+import { loadModule } from "../../kit/load_module.ts";
 
 /** Opens a simulated disk. */
 export type OpenDisk = (clock: JournalOptions["clock"]) => JournalOptions["files"];
@@ -102,7 +103,10 @@ export class Persistence {
         await Journal.open({ ...options, ...SIMULATED_LOG, files: dir(clock) }),
       );
     }
-    const { openJournal } = await import("../wal/machine.ts");
+    const { openJournal } = await loadModule(
+      "store/wal/machine",
+      () => import("../wal/machine.ts"),
+    );
     const { journal, lock } = await openJournal(`${dir}/data`, options);
     this.#lock = lock;
     this.replicas.attach(journal);

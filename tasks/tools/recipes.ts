@@ -11,11 +11,18 @@ import { bullmqCopy, bullmqParity } from "./bullmq_redis.ts";
 import { bundles, logs, oldNode, packageShape, signals, tests, typescript } from "./libraries.ts";
 import { betterAuth, flexible, nestThrottler } from "./limiters.ts";
 import { manualExamples, manualPrograms } from "./manual.ts";
-import { oldest, OLDEST_PACKAGES, websockets } from "./platforms.ts";
+import {
+  OLD_DENO_PACKAGES,
+  oldest,
+  OLDEST_PACKAGES,
+  oldRuntimes,
+  websockets,
+} from "./platforms.ts";
 import type { Project } from "./project.ts";
 import { next, nitro, pm2, tutorial } from "./servers.ts";
 import { denoCompile, threadBundles, threadPrograms, threadSources } from "./thread.ts";
 import { nuxt, saves, sveltekit } from "./vite.ts";
+import { reinstall } from "./reinstall.ts";
 
 const NEXT = [
   "next@16",
@@ -26,6 +33,7 @@ const NEXT = [
   "@types/react@19",
 ];
 
+const OLDEST = ["pg@8", ...OLDEST_PACKAGES.map(({ specifier }) => specifier)];
 const TYPES = ["typescript@5", "@types/node@24"];
 const NEST = [
   "@nestjs/common@12",
@@ -113,7 +121,9 @@ export const RECIPES: Readonly<
     "socket.io@4",
     "unstorage@1",
   ],
-  oldest: [oldest, ...OLDEST_PACKAGES.map(({ specifier }) => specifier)],
+  oldest: [oldest, ...OLDEST],
+  "old-runtimes": [oldRuntimes, ...OLDEST, ...OLD_DENO_PACKAGES],
+  reinstall: [reinstall, "bullmq@6"],
   websockets: [websockets, "@hono/node-server@2", "ws@8"],
   "manual-examples": [manualExamples],
   "manual-deno": [(project) => manualPrograms(project, "deno"), "hono5@npm:hono@5"],

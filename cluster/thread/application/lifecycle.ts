@@ -312,7 +312,10 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#shared.times.set(TIME.heartbeat, clock.now());
     this.runtime?.checkLease();
     this.runtime?.cache.report();
-    if (this.runtime !== undefined) this.#faults.checkAssertions();
+    if (this.runtime !== undefined) {
+      this.#faults.checkAssertions();
+      this.#faults.checkImports();
+    }
     callGuarded(() => {
       const credentials = this.options.tls?.certificates?.();
       if (credentials !== undefined && !sameCredentials(this.#credentials, credentials)) {

@@ -1,0 +1,56 @@
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { startEtcd } from "../../coordination/etcd/client/_harness.ts";
+import { startPostgres } from "../../coordination/postgres/_harness.ts";
+import { FakeApiServer, list, slice } from "../../discovery/kubernetes/_harness.ts";
+import { RECOMMENDED_DENO } from "../../kit/runtime_version.ts";
+import { pem, pemPath, STRANGERS, tlsClient } from "../../transport/tls/_harness.ts";
+import type { Project } from "./project.ts";
+
+/** A runtime's command, and the features of `features.mjs` that it must refuse. */
+export type FeatureRun = readonly [command: readonly string[], refused: readonly string[]];
+
+/** Each feature works against its server, or names the version of Deno that it needs. Mutual TLS refuses strangers. */
+export async function checkFeatures(project: Project, runs: readonly FeatureRun[]): Promise<void> {
+  project.copyTestdata("features.mjs");
+  const files = { ca: pemPath("ca"), cert: pemPath("node"), key: pemPath("node-key") };
+  await using etcd = await startEtcd({ tls: files });
+  await using postgres = await startPostgres({ tls: [files.cert, files.key] });
+  const api = new FakeApiServer();
+  api.onRequest = ({ query, response }) => {
+    if (!query["watch"]) response.end(list(1, [slice("app", 1, ["127.0.0.1"])]));
+  };
+  await api.start();
+  await using _ = { [Symbol.asyncDispose]: () => api.close() };
+  const SERVERS = JSON.stringify({
+    tls: { ca: pem("ca"), cert: pem("node"), key: pem("node-key") },
+    endpoints: etcd.endpoints,
+    connectionString: `${postgres.url}?sslmode=verify-full&sslrootcert=${
+      encodeURIComponent(files.ca)
+    }`,
+    kubernetes: { apiServer: `127.0.0.1:${api.port}`, accountDir: api.accountDir },
+  });
+  for (const [command, refused] of runs) {
+    const program = project.start([...command, "features.mjs"], { SERVERS });
+    const line = await program.waitFor("outcomes", () => /outcomes (.*)\n/.exec(program.out)?.[1]);
+    for (const [name, outcome] of Object.entries<string>(JSON.parse(line))) {
+      const label = `${name} on ${command[0]}: ${outcome}`;
+      if (refused.includes(name)) {
+        assertStringIncludes(outcome, `Deno ${RECOMMENDED_DENO} or later`, label);
+        continue;
+      }
+      assertMatch(outcome, /^127\.0\.0\.1:\d+$/, label);
+      if (name === "member" || name === "listen") await assertMutual(outcome, label);
+    }
+    await program.end();
+  }
+}
+
+async function assertMutual(addr: string, label: string): Promise<void> {
+  const server = { port: Number(addr.split(":")[1]) };
+  for (const [name, files] of [...Object.entries(STRANGERS), ["known", ["node"]] as const]) {
+    const isServed = tlsClient(...files);
+    for (const attempt of ["first", "resumed"]) {
+      assertEquals(await isServed(server), name === "known", `${label}: ${name}, ${attempt}`);
+    }
+  }
+}
