@@ -17,6 +17,7 @@ import { manifest } from "../package_copy.ts";
 import { npm, rootFolder, run, runtime } from "../runtimes.ts";
 import { help, integerFlag, parseOrExit } from "../usage.ts";
 import { sitePath, writePages } from "./pages.ts";
+import { correctUsageBoxes } from "./usage_boxes.ts";
 
 const ACTION = "build the site";
 const SITE = `${rootFolder}.site`;
@@ -32,7 +33,7 @@ async function buildIn(folder: string): Promise<void> {
   const { name, exports } = await manifest();
   const sidebar = contents().map(({ title, pages }, index) => ({
     text: title,
-    collapsed: index > 1,
+    collapsed: index > 2,
     items: pages.map((page: { title: string; path: string }) => ({
       text: page.title,
       link: `/${sitePath(page.path).replace(/index\.md$/, "")}`,
@@ -51,6 +52,7 @@ async function buildIn(folder: string): Promise<void> {
   const built = `${folder}/.vitepress/dist`;
   const flags = ["--quiet", "--html", `--name=${name}`, `--output=${built}/api`];
   await run(Deno.execPath(), ["doc", ...flags, ...Object.values(exports)]);
+  correctUsageBoxes(`${built}/api`, { name, exports });
   appendFileSync(`${built}/api/page.css`, API_CSS);
   cpSync(`${generator}/diagram.mjs`, `${built}/diagram.js`);
   cpSync(`${folder}/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js`, `${built}/mermaid.js`);

@@ -7,6 +7,16 @@ import { readFileSync } from "node:fs";
 
 const { name, sidebar } = JSON.parse(readFileSync("site.json", "utf8"));
 
+/** Makes room for 100 columns of code. Until the outline fits beside them, it is a menu above. */
+const CSS = `
+.vp-doc pre code { font-size: 13px !important; }
+.VPDoc .content-container { max-width: 880px !important; }
+@media (min-width: 1280px) and (max-width: 1535px) {
+  .VPDoc .aside { display: none !important; }
+  .VPLocalNav:not(.empty) { display: block !important; }
+}
+@media (min-width: 1536px) { :root:root { --vp-layout-max-width: 1536px; } }`;
+
 export default {
   title: name,
   description: `The manual of ${name}`,
@@ -16,13 +26,18 @@ export default {
   head: [
     ["script", { type: "module", src: "/diagram.js" }],
     ["link", { rel: "icon", href: "data:," }],
+    ["style", {}, CSS],
   ],
   themeConfig: {
     sidebar,
     outline: [2, 3],
     search: { provider: "local" },
     // With a target, the browser loads the page instead of VitePress's router.
-    nav: [{ text: "Manual", link: "/docs/" }, { text: "API", link: "/api/", target: "_self" }],
+    nav: [
+      { text: "Manual", link: "/docs/" },
+      { text: "Examples", link: "/docs/#example-programs" },
+      { text: "API", link: "/api/", target: "_self" },
+    ],
   },
   vue: { template: { compilerOptions: { isCustomElement: (tag) => tag === "mermaid-diagram" } } },
   // The pages are written for GitHub: they use its anchors, and braces are only text.
