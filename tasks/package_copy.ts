@@ -6,6 +6,7 @@
  */
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import { rewritePages } from "./jsr/pages.ts";
 import { llmsText, manualFiles } from "./package/manual.mjs";
 import { rootFolder } from "./runtimes.ts";
 
@@ -29,7 +30,10 @@ export async function manifest(): Promise<Manifest> {
 }
 
 export interface CopyOptions {
-  /** The source of `@std/…`: JSR, links to the repository's stand-ins, or copies of those. */
+  /**
+   * The source of `@std/…`: JSR, links to the repository's stand-ins, or copies of those. The first
+   * two are for publishing, so their manual installs from JSR.
+   */
   readonly std: "jsr" | "linked" | "copied";
   /** Text to put before each module. */
   readonly header?: string;
@@ -55,6 +59,7 @@ export async function copyPackage(
     if (path.endsWith(".ts")) await Deno.writeTextFile(to, header + await Deno.readTextFile(from));
     else await Deno.copyFile(from, to);
   }
+  if (std !== "copied") rewritePages(folder);
   await Deno.writeTextFile(`${folder}/llms.txt`, llmsText());
   const config = {
     name,

@@ -124,7 +124,11 @@ export async function releasePlan(seed: number): Promise<Plan> {
       ...staticJobs("exclusive"),
       task("exclusive", "ok --only go", ONLINE),
     ],
-    install: ["install:check", ...Object.keys(RECIPES).map((name) => `tools:check ${name}`)]
+    install: [
+      "install:check",
+      "jsr:check",
+      ...Object.keys(RECIPES).map((name) => `tools:check ${name}`),
+    ]
       .map((args) => task("exclusive", args, ONLINE)),
     plain: [task("exclusive", "plain:check", ONLINE)],
     docs: [task("background", "docs", ONLINE)],
