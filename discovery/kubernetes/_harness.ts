@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 /**
  * A scripted API server with TLS on loopback, and the files of a service account.
  *

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { Streams } from "../../kit/pure/prng.ts";
 import { PersistentStorage } from "../../sim/cluster/persistent_storage.ts";
 import { backendOf, coordination } from "../../coordination/coordination.ts";

@@ -2,7 +2,7 @@
 /**
  * `deno task zones:failures [--only raft|etcd|postgres]`: nine processes in three zones lose two in one
  * zone, then their controller, then that zone, which returns with one member. No write may be refused or lost.
- * Needs etcd, PostgreSQL and PgBouncer, and about seven minutes.
+ * Needs etcd, PostgreSQL and PgBouncer, and about nine minutes.
  * Exit codes: 0 success, 1 failure, 2 usage error.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -52,7 +52,7 @@ async function runTrial(backend: Backend): Promise<void> {
   async function expectZones(zones: number, step: string): Promise<string[][]> {
     const replicas = await eventually(async () => {
       const { replicas, reasons } = await first().call("view");
-      assertEquals(new Set(replicas.flat()), new Set(running.keys()));
+      assertEquals(new Set(replicas.flat()), new Set(running.keys()), `${reasons}`);
       assert(replicas.every(({ length }) => length === 3));
       assertEquals(
         Math.min(...replicas.map((all) => new Set(all.map(([zone]) => zone)).size)),

@@ -1,6 +1,6 @@
 /** A member process of `deno task zones:failures`. @module */
+import { engineInternalsOf } from "../../cluster/internals.ts";
 import { Cluster, etcd, postgres, raft } from "../../cluster/mod.ts";
-import { runtimeOf } from "../../store/wal/_harness.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 
 /** Where the members coordinate: with Raft, unless etcd's `endpoints` or PostgreSQL's `url` are given. */
@@ -46,7 +46,7 @@ export const member = {
   leave: () => cluster.leave(),
   view: () => ({
     reasons: cluster.health.reasons,
-    controller: runtimeOf(cluster).strategy.controller?.name,
+    controller: engineInternalsOf(cluster, "inspect").running("inspect").strategy.controller?.name,
     replicas: cluster.partitions.map(({ replicas }) => replicas.map(({ name }) => name).sort()),
   }),
 };

@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 import type { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
