@@ -19,7 +19,7 @@ if (addr === undefined) {
   const { bullmqBackend } = await import("@ck/cluster/adapters/bullmq");
   const { Queue } = await import("bullmq");
   const client = await createClient({ endpoints: [addr], secret });
-  const doubles = client.queue("doubles");
+  const doubles = client.queue("doubles", { keepResultMs: 60_000 });
   doubles.work(({ data }) => 2 * data);
   deepStrictEqual(await doubles.result(await doubles.add(2)), 4);
   deepStrictEqual(await client.exclusive("lock", () => "held"), "held");
