@@ -273,6 +273,7 @@ export class Lifecycle implements MemberLifecycle {
     } catch (error) {
       this.#closing ??= runtime.lifecycle.close(false).finally(() => this.#closed());
       await this.#closing;
+      if (runtime.lifecycle.superseded !== undefined) throw runtime.lifecycle.superseded;
       throw error instanceof StoppedError && runtime.failure !== undefined
         ? runtime.calls.errorOf("start", false)
         : error;

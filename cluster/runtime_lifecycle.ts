@@ -5,7 +5,7 @@ import {
   NO_STATE,
   type State,
 } from "../coordination/core/state.ts";
-import { describeFailure } from "../coordination/faults.ts";
+import { describeFailure, SupersededError } from "../coordination/faults.ts";
 import type { Views } from "../coordination/view.ts";
 import { runStep } from "../kit/faults.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
@@ -24,6 +24,8 @@ export class RuntimeLifecycle {
   isClosed: boolean = false;
   /** The status of the last check. */
   healthStatus: string | undefined;
+  /** The error with which a start that is still in progress fails, after a stop for a successor. */
+  superseded: SupersededError | undefined;
   readonly runtime: MemberRuntime;
   readonly #views: Views;
   readonly #options: MemberRuntimeOptions;
@@ -59,6 +61,7 @@ export class RuntimeLifecycle {
     if (this.isClosed) return runtime.logger.error("an error occurred after closing", { error });
     this.isClosed = true;
     this.isCurrent = false;
+    if (error instanceof SupersededError) this.superseded = error;
     runtime.failure = describeFailure(this.#options.name, error);
     this.#halted = haltMember(runtime, error, () => {
       this.#closeParts();

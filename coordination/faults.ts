@@ -22,8 +22,12 @@ const MAX_CAUSE_LENGTH = 500;
 
 /** The member's cluster has been replaced by `recover()`. Unlike after other failures, a restart may not help. */
 export class SupersededError extends ClusterError {
-  constructor(cause: string) {
-    super("superseded", `Cannot run this member as ${cause}`);
+  /** Cause and remedy. */
+  readonly detail: string;
+
+  constructor(detail: string) {
+    super("superseded", `Cannot start as ${detail}`);
+    this.detail = detail;
   }
 }
 
@@ -111,7 +115,7 @@ export class MemberFaults implements Faults {
 
 /** The health reason of a member that has failed. */
 export function describeFailure(name: string, error: unknown): string {
-  if (error instanceof SupersededError) return `${name} has stopped: ${error.message}`;
+  if (error instanceof SupersededError) return `${name} has stopped: ${error.detail}`;
   return `${name} has failed and must be restarted: ${causeOf(error)}`;
 }
 

@@ -150,11 +150,12 @@ export class StateChecker {
       ),
     );
     const whole = before.inSync.filter((place) =>
-      live.has(place.member) &&
-      !(this.#restoredVersion !== undefined && this.#living().some((process) =>
-        process.strategy?.member === place.member &&
-        replicaOf(process, partition)?.id !== replicaId(place)
-      ))
+      live.has(place.member) && holders.includes(place.member) &&
+      !(this.#restoredVersion !== undefined &&
+        this.#living().some((process) =>
+          process.strategy?.member === place.member &&
+          replicaOf(process, partition)?.id !== replicaId(place)
+        ))
     );
     if (before.hasData !== true || whole.length === 0) return undefined;
     return after.inSync.some(({ addedVersion, member }) =>

@@ -31,6 +31,18 @@ const bugs: readonly ClusterBug[] = [
     ]),
     trips: "by itself",
   },
+  {
+    ...bug(
+      "survivor-replica-dropped",
+      "A recovery waits for absent disks despite a survivor's replica.",
+      [
+        "coordination/controller/replica_recovery.ts",
+        "absent.length > 0 && !copies.some(isKnown)",
+        "absent.length > 0",
+      ],
+    ),
+    trips: "all live in-sync replicas were dropped",
+  },
   bug("inherited-epochs-ignored", "The successor's epochs stay below those of a returned disk.", [
     "store/server/data_plane.ts",
     "this.#inheritedEpochs.update(state);",
