@@ -1,4 +1,4 @@
-import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
+import type { PartitionRecord, State } from "../../coordination/core/state.ts";
 import { replicaId } from "../../store/server/assignments.ts";
 import { type Process, replicaOf } from "./process.ts";
 import type { ModelStorage } from "./database/model.ts";
@@ -53,7 +53,7 @@ export class Losses {
     if (storeGeneration !== before.storeGeneration) return true;
     if (recoveryVersion === before.recoveryVersion) return false;
     return !before.inSync.some((place) =>
-      memberOf(state, place.member) !== undefined &&
+      state.members.some(({ id, isGone }) => id === place.member && !isGone) &&
       this.#living.values().some((process) =>
         replicaOf(process, partition)?.id === replicaId(place)
       )

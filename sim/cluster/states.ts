@@ -94,8 +94,9 @@ export class StateChecker {
     });
   }
 
-  /** The replica chosen after a re-bootstrap has all that the other replicas know to be committed. */
-  #checkChoice(partition: number, before: PartitionRecord, chosen: string): string | undefined {
+  /** The replica chosen after a re-bootstrap has all that the other replicas know to be committed, unless their members were given up. */
+  #checkChoice(partition: number, before: PartitionRecord, next: State): string | undefined {
+    const chosen = next.partitions[partition]!.inSync[0]!.member;
     const markOf = (member: string, end: "lastIndex" | "commitIndex") => {
       const process = this.#living().find(({ strategy }) => strategy?.member === member);
       const held = process && replicaOf(process, partition);
@@ -105,6 +106,7 @@ export class StateChecker {
     };
     const last = markOf(chosen, "lastIndex");
     const newer = last && [...before.inSync, ...before.lagging].find(({ member }) => {
+      if (memberOf(next, member)?.isGone) return false;
       const done = markOf(member, "commitIndex");
       return done !== undefined && (done.epoch - last.epoch || done.position - last.position) > 0;
     });
@@ -129,7 +131,7 @@ export class StateChecker {
     }
     // After a re-bootstrap the table may be older than the replicas, which take precedence.
     if (before.recovering && after.recoveryVersion === after.version && after.inSync.length > 0) {
-      return this.#checkChoice(partition, before, after.inSync[0]!.member);
+      return this.#checkChoice(partition, before, next);
     }
     // The table may also list a member that never learned of the store in the lost cluster, and so has no replica.
     const holders = before.inSync.map(({ member }) => member).filter((member) =>
