@@ -16,6 +16,8 @@ const BROKEN_ON_DENO = {
   "a TLS server": ["0.0.0", "2.7.11"],
   // Every client counts as authorized, and its certificate cannot be read.
   "mutual TLS": ["0.0.0", "2.7.13"],
+  // These three need more of `node:http` and `node:https` than there is.
+  "--ca or --cert": ["0.0.0", "2.7.12"],
   "etcd()": ["0.0.0", "2.7.12"],
   "kubernetesPeers()": ["0.0.0", "2.7.12"],
   "PostgreSQL over TLS": ["2.7.12", "2.7.12"],

@@ -1,10 +1,9 @@
 // @ts-nocheck: test code
 import { assert } from "@std/assert";
 import { backendOf, coordination } from "../../coordination/coordination.ts";
-import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
+import { internalsOf } from "../../cluster/internals.ts";
 import { Cluster, type JoinOptions, memory, type MemoryCoordination } from "../../cluster/mod.ts";
 import type { LogFields } from "../../kit/logger.ts";
-import { jobServiceOf } from "../engine/job_service.ts";
 
 /** For tests of whole members on a slow machine. */
 export const SLOW = { timeout: 300_000 };
@@ -55,7 +54,6 @@ export class Members {
     const cluster = await this.finish(
       Cluster.join({ ...this.#options, name, partitions, coordination: own, logger }),
     );
-    engineInternalsOf(cluster, "join").onStart(jobServiceOf); // so would loading it when asked
     this.living.set(name, cluster);
     return cluster;
   }

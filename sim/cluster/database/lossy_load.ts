@@ -4,10 +4,8 @@
  *
  * @module
  */
-import { jobServiceOf } from "../../../jobs/engine/job_service.ts";
 import { elect, exclusive } from "../../../jobs/mod.ts";
-import { onEngineStart, partitionOf, runtimeOf, TIMES } from "../process.ts";
-import type { ClusterWorld } from "../world.ts";
+import { partitionOf, runtimeOf, TIMES } from "../process.ts";
 import type { DatabaseFaults } from "./faults.ts";
 
 /** Names a store, its key, a lock and a singleton, which therefore share a partition. */
@@ -22,7 +20,6 @@ export async function lossyLoadTrial(faults: DatabaseFaults): Promise<void> {
   const survivor = living.find((process) => !holders.includes(process))?.cluster;
   if (survivor === undefined) return;
   world.report("trial-lossy-load");
-  serveJobs(world);
   await survivor.store(NAME).set(NAME, true);
   const backup = model.tables.contents;
 
@@ -42,16 +39,10 @@ export async function lossyLoadTrial(faults: DatabaseFaults): Promise<void> {
   model.restore(backup);
   for (const process of holders) world.kill(process);
   world.startAll();
-  serveJobs(world);
   await scanDuringLoad(faults);
   await faults.wait(10 * TIMES.leaseMs);
   if (!hasLocked) world.fail("a caller still waits for a free lock after a load");
   if (!singleton.aborted) world.fail("a singleton runs on a grant that the database has lost");
-}
-
-/** A member would otherwise import the service with its first request, which takes real time. */
-function serveJobs({ living }: ClusterWorld): void {
-  for (const { cluster } of living.values()) onEngineStart(cluster, jobServiceOf);
 }
 
 async function scanDuringLoad(faults: DatabaseFaults): Promise<void> {
