@@ -40,7 +40,13 @@ export type GossipInput =
    * Change the local state. Ends with `done` once the update is sent, or `failed` if the transition
    * is illegal.
    */
-  | { readonly type: "changeState"; readonly operation: number; readonly state: PeerState }
+  | {
+    readonly type: "changeState";
+    readonly operation: number;
+    readonly state: PeerState;
+    /** Identifies the local sharder in 32 bits, for a core that has {@link GossipCore.fingerprintOf}. */
+    readonly fingerprint?: number;
+  }
   /**
    * Leave gracefully. Ends with `done` once peers are notified, or `failed` if none was reached in
    * time.
@@ -237,6 +243,11 @@ export interface GossipCore {
    * @throws {RangeError} When the protocol's settings leave no space for them. Nothing changed.
    */
   setTags?(tags: Tags): void;
+  /**
+   * The sharder's fingerprint that a peer declared with its state, or `undefined` if none is known.
+   * Absent if the protocol carries no fingerprints.
+   */
+  fingerprintOf?(name: string): number | undefined;
   /**
    * Creates a reader for inbound requests (`request`) or for replies to outbound exchanges
    * (`response`).

@@ -19,6 +19,7 @@ import { LocalAddress } from "./lifecycle/local_address.ts";
 import { LocalCore } from "./driver/local_core.ts";
 import { Reports } from "./status/reports.ts";
 import { Tally } from "../kit/pure/tally.ts";
+import { SharderCheck } from "./view/sharder_check.ts";
 import { View } from "./view/view.ts";
 import { gossipTransport } from "./driver/secret.ts";
 
@@ -40,6 +41,7 @@ export interface NodeParts {
   readonly reachability: Reachability;
   readonly localName: LocalName;
   readonly view: View;
+  readonly sharders: SharderCheck;
   readonly keyValues: KeyValues;
   readonly leaveBroadcast: LeaveBroadcast;
   readonly metrics: NodeMetrics;
@@ -96,6 +98,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     },
     sharderWarns: (detail) => reports.sharderWarning(detail),
   }, options.shardByTags);
+  const sharders = new SharderCheck(core, options.sharder, options.shardByTags);
   const { isStopping, dispatch } = self;
   const keyValues = new KeyValues({ core, protocol: options.gossip.name, clock, reports });
   const reachability = new Reachability({
@@ -109,6 +112,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   });
   const host = driverHost({
     view,
+    sharders,
     keyValues,
     reports,
     reachability,
@@ -126,6 +130,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   const metrics = metricsOf(options, {
     peers: () => view.peers,
     gossip: () => core.current.stats,
+    sharderMismatches: () => sharders.mismatches.length,
     observers: () => view.subscribers + keyValues.watchers,
     core,
     driver: () => driver.stats,
@@ -174,6 +179,7 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
     reachability,
     localName,
     view,
+    sharders,
     keyValues,
     leaveBroadcast,
     metrics,

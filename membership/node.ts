@@ -167,6 +167,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
       admitted: this.admitted,
       isolated: this.#parts.isolation.isIsolated,
       members: this.peers,
+      sharderMismatches: this.#parts.sharders.mismatches,
       healthScore: this.#parts.core.current.stats.healthScore,
       discovery: this.#parts.joining.health,
       lastError: this.#parts.reports.lastError,

@@ -86,7 +86,7 @@ export interface NodeOptions extends SecretOptions {
   readonly clusterName: string;
   /** The gossip protocol. @default {swim()} */
   readonly gossip?: GossipStrategy;
-  /** The key placement algorithm, run only when {@link Node.sharder} is read. @default {ring({ tokens: 512 })} */
+  /** The key placement algorithm, run when {@link Node.sharder} is read, and once on sample names to compare it with those of peers. @default {ring({ tokens: 512 })} */
   readonly sharder?: Algorithm;
   /** The initial tags: strings of at most 512 bytes together, as JSON. See {@link Node.setTags}. @default {{}} */
   readonly tags?: TagsInit;

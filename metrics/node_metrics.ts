@@ -39,6 +39,8 @@ export interface NodeMetricsOptions {
   readonly transport?: () => TransportReading;
   /** The statistics of a protocol with per-node keys, for its additional metrics. */
   readonly keyValues?: KeyValueSource;
+  /** The number of peers with another sharder, for `cluster_node_sharder_mismatches`. */
+  readonly sharderMismatches?: () => number;
   /** The number of observers, for `cluster_node_update_observers`. */
   readonly observers?: () => number;
   /**
@@ -114,6 +116,11 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
     ...to,
     help: "Fingerprint of the peer list; nodes that see the same cluster agree on it",
     read: () => [[cluster, viewHash(peers())]],
+  });
+  pulled("gauge", "cluster_node_sharder_mismatches", {
+    ...to,
+    help: "Peers whose sharder places keys differently from this node's",
+    read: () => [[cluster, options.sharderMismatches?.() ?? 0]],
   });
   pulled("gauge", "cluster_node_lamport_time", {
     ...to,

@@ -229,6 +229,11 @@ export class ScuttlebuttCore implements GossipCore {
     return this.#self.delete(key);
   }
 
+  /** See {@link GossipCore.fingerprintOf}. */
+  fingerprintOf(name: string): number | undefined {
+    return this.#table.get(name)?.fingerprint;
+  }
+
   /** See {@link GossipCore.setTags}. */
   setTags(tags: Tags): void {
     this.#self.setTags(tags);
@@ -296,7 +301,7 @@ export class ScuttlebuttCore implements GossipCore {
         this.#join(input.operation, input.addresses);
         break;
       case "changeState":
-        this.#announcer.declare(input.operation, input.state);
+        this.#announcer.declare(input.operation, input.state, input.fingerprint);
         break;
       case "leave":
         this.#leave(input.operation);

@@ -197,6 +197,11 @@ export class SwimCore implements GossipCore {
     return this.#streams.reader({ label: kind === "request" });
   }
 
+  /** See {@link GossipCore.fingerprintOf}. */
+  fingerprintOf(name: string): number | undefined {
+    return this.#states.declaredBy(name).fingerprint;
+  }
+
   /** See {@link GossipCore.setTags}. */
   setTags(tags: Tags): void {
     this.#states.setTags(tags);
@@ -249,7 +254,7 @@ export class SwimCore implements GossipCore {
         this.#exchanges.join(input.operation, input.addresses);
         break;
       case "changeState":
-        this.#changeState(input.operation, input.state);
+        this.#changeState(input.operation, input.state, input.fingerprint);
         break;
       case "leave":
         this.#leave(input.operation);
@@ -298,9 +303,9 @@ export class SwimCore implements GossipCore {
     }
   }
 
-  #changeState(operation: number, state: PeerState): void {
+  #changeState(operation: number, state: PeerState, fingerprint: number | undefined): void {
     const turn = this.#turn;
-    const error = this.#states.change(state, () => {
+    const error = this.#states.change(state, fingerprint, () => {
       if (this.#waiting.delete(operation)) turn.emit({ type: "done", operation, count: 0 });
     });
     if (error !== undefined) {

@@ -171,6 +171,8 @@ export interface StateMessage {
   readonly time: bigint;
   /** An extension, which ckit and releases before 0.5.0 skip, and drop when they relay the message. */
   readonly tags?: DeclaredTags;
+  /** Identifies the node's sharder, uint32. ckit and releases before 0.7.0 skip and drop it. */
+  readonly fingerprint?: number;
 }
 
 /** A node's tags. A relay may drop them from a declaration, so they have a time of their own. */

@@ -214,8 +214,9 @@ export class Driver {
   }
 
   /** Changes state; resolves once the update is broadcast. @throws {OperationError} When the change is illegal. */
-  changeState(state: PeerState): Promise<Outcome> {
-    return this.#operate((operation) => ({ type: "changeState", operation, state }));
+  changeState(state: PeerState, fingerprint?: number): Promise<Outcome> {
+    const change = { state, ...(fingerprint !== undefined && { fingerprint }) };
+    return this.#operate((operation) => ({ type: "changeState", operation, ...change }));
   }
 
   /** Broadcasts a leave message. @throws {OperationError} When no peer was notified in time. */

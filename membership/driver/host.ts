@@ -10,12 +10,14 @@ import type { Reports } from "../status/reports.ts";
 import { dispatchStrategyEvent } from "../view/strategy_events.ts";
 import { TagEvents } from "../view/tag_events.ts";
 import type { Tally } from "../../kit/pure/tally.ts";
+import type { SharderCheck } from "../view/sharder_check.ts";
 import type { View } from "../view/view.ts";
 import { difference } from "../view/peer_changes.ts";
 
 /** The components that receive driver callbacks. */
 export interface DriverHostParts {
   readonly view: View;
+  readonly sharders: SharderCheck;
   readonly keyValues: KeyValues;
   readonly reports: Reports;
   readonly reachability: Reachability;
@@ -49,6 +51,7 @@ export function driverHost(parts: DriverHostParts): DriverHost {
       }
       const changes = difference(before, peers);
       reports.log("debug", "the peers changed", { count: peers.length, changes });
+      reports.sharderMismatches(parts.sharders.mismatches);
       admission().update(peers.length);
       parts.isolation().update(peers.length);
       parts.reachability.update(peers.length);
@@ -81,6 +84,8 @@ export function driverHost(parts: DriverHostParts): DriverHost {
     counted(counter, by) {
       counted.add(counter, by);
       metrics().count(counter, by);
+      // A fingerprint that a relay had dropped arrives without a change of the view.
+      if (counter === "eventRemoteState") reports.sharderMismatches(parts.sharders.mismatches);
     },
     lagged: (latenessMs) => metrics().observeLag(latenessMs),
     faulted: (error) => reports.error("error", "the gossip core or the transport failed", error),

@@ -39,14 +39,14 @@ export function begin(
 
 /** Changes state; resolves once the update is broadcast. @throws {StateTransitionError} When the transition is illegal. */
 export async function declare(
-  { core, driver, metrics }: NodeParts,
+  { core, driver, metrics, sharders }: NodeParts,
   state: PeerState,
 ): Promise<void> {
   driver.run();
   const from = core.current.state;
   const propagated = metrics.stateChangeStarted();
   try {
-    await driver.changeState(state);
+    await driver.changeState(state, core.current.fingerprintOf && sharders.fingerprint);
     propagated();
   } catch (error) {
     if (error instanceof OperationError && error.reason === "illegalState") {

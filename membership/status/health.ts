@@ -61,6 +61,8 @@ export interface NodeHealth {
   readonly states: Readonly<Record<PeerState, number>>;
   /** Hash of the member list, exported as `cluster_view_hash`. Equal views have equal hashes. */
   readonly viewHash: number;
+  /** The names of the peers that own keys, and whose sharder places them differently from this node's. */
+  readonly sharderMismatches: readonly string[];
   /** Lifeguard's health score: 0 is healthy. */
   readonly healthScore: number;
   /** The last peer search; `undefined` before the first, or without seeds and discovery. */
@@ -79,6 +81,7 @@ export type LiveHealth = Pick<
   | "admitted"
   | "isolated"
   | "members"
+  | "sharderMismatches"
   | "healthScore"
   | "discovery"
   | "lastError"

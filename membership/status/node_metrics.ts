@@ -14,7 +14,7 @@ import type { Reports } from "./reports.ts";
 export function metricsOf(
   { registry, name, clusterName, gossip, transport, clock }: ResolvedNodeOptions,
   { core, driver, reports, ...readings }:
-    & Pick<NodeMetricsOptions, "peers" | "gossip" | "observers">
+    & Pick<NodeMetricsOptions, "peers" | "gossip" | "observers" | "sharderMismatches">
     & {
       readonly core: { readonly current: GossipCore };
       readonly driver: () => DriverStats;

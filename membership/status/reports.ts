@@ -6,6 +6,7 @@
 import type { Refusal } from "../../gossip/strategy.ts";
 import type { Clock } from "../../kit/clock.ts";
 import type { NameConflict } from "../view/events.ts";
+import { describeMismatches } from "../view/sharder_check.ts";
 import type { LastError } from "./health.ts";
 import { lastResort, LogThrottle } from "../../kit/logger.ts";
 import type { LogFields, Logger } from "../../kit/logger.ts";
@@ -89,6 +90,12 @@ export class Reports {
   /** Warns that more keys move than necessary. */
   sharderWarning(detail: string): void {
     this.#logThrottled("sharder", "warn", "the sharder reported a warning", { detail });
+  }
+
+  /** Warns about the peers that have another sharder, if any. */
+  sharderMismatches(names: readonly string[]): void {
+    if (names.length === 0) return;
+    this.#logThrottled("sharder mismatch", "warn", describeMismatches(names), {}, true);
   }
 
   /** Warns about a large value. */

@@ -12,6 +12,7 @@ import { Dashboard } from "../../dashboard/dashboard.ts";
 import { software } from "../../kit/release.ts";
 import type { Health, MemberStatus, Status } from "../../dashboard/status.ts";
 import { ANSWER_TIMEOUT_MS, Survey } from "../../dashboard/survey.ts";
+import { describeMismatches } from "../view/sharder_check.ts";
 import type { NodeJournal } from "./journal.ts";
 import type { NodePageOptions } from "./routes.ts";
 import { importProblem } from "../../kit/load_module.ts";
@@ -89,7 +90,16 @@ export function reportOf(journal: NodeJournal, knownView?: string): Report {
 
 /** Omits error messages, which may contain a discovery URL with a password. */
 function healthOf({ node, down }: NodeJournal): Health {
-  const { phase, admitted, isolated, minClusterSize, states, healthScore, discovery } = node.health;
+  const {
+    phase,
+    admitted,
+    isolated,
+    minClusterSize,
+    states,
+    healthScore,
+    discovery,
+    sharderMismatches,
+  } = node.health;
   const critical = [
     phase !== "started" && (phase === "created" ? "was not started yet" : "has left"),
     isolated && "looks for other nodes, and has never seen one",
@@ -98,6 +108,7 @@ function healthOf({ node, down }: NodeJournal): Health {
   ].filter((line) => line !== false);
   const degraded = [
     down.size > 0 && `unreachable: ${listed([...down.keys()], ", ")}`,
+    sharderMismatches.length > 0 && describeMismatches(sharderMismatches),
     healthScore > 0 && "responses are slow: this node or its network is overloaded",
     Boolean(discovery?.failures.length) && "the last search for peers had failures: see the log",
     importProblem(() => "this node") ?? false as const,

@@ -38,6 +38,7 @@ describe("Node health and metrics", () => {
       ],
       states: { viewer: 1, participant: 1, terminating: 0 },
       viewHash: health.viewHash,
+      sharderMismatches: [],
       healthScore: 0,
     });
     const { ageMs, ...found } = JSON.parse(JSON.stringify(b.health.discovery));

@@ -210,8 +210,8 @@ export const swimBugs: readonly PlantedBug[] = Object.freeze([
     caughtBy: ["converges", "queues-drain"],
     patches: [{
       file: "swim/members/peer_states.ts",
-      search: "known === undefined || time > known.time ? message : known;",
-      replace: "known === undefined || time !== known.time ? message : known;",
+      search: "known === undefined || supersedes(message, known) ? message : known;",
+      replace: "known === undefined || message.time !== known.time ? message : known;",
     }, {
       file: "swim/members/peer_states.ts",
       search: "if (time < known.time) return undefined;",

@@ -22,7 +22,7 @@ export class StateAnnouncer {
   }
 
   /** Declares the next state, or fails the operation. */
-  declare(operation: number, state: PeerState): void {
+  declare(operation: number, state: PeerState, fingerprint: number | undefined): void {
     const { turn, self, table } = this.#parts;
     const { record } = self;
     if (record.left || STATES.indexOf(state) !== STATES.indexOf(record.state) + 1) {
@@ -31,7 +31,7 @@ export class StateAnnouncer {
         : `Cannot change the state as only viewer to participant and participant to terminating are allowed: current value is ${record.state} to ${state}`;
       return turn.emit({ type: "failed", operation, cause: "illegalState", error });
     }
-    const version = self.declare(state);
+    const version = self.declare(state, fingerprint);
     table.list(record);
     this.#declared.push({ operation, version });
   }

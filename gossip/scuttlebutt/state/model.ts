@@ -107,3 +107,5 @@ export const COMPACT_KEY = "_internal:compact";
 export const STATE_KEY = "_internal:state";
 /** The owner's tags, encoded. Earlier releases relay the entry without reading it. */
 export const TAGS_KEY = "_internal:tags";
+/** The fingerprint of the owner's sharder, in decimal. Earlier releases relay it without reading it. */
+export const SHARDER_KEY = "_internal:sharder";

@@ -1,7 +1,14 @@
 import type { PeerState, Tags } from "../../../shard/peer.ts";
 import { decodeTags } from "../../tags.ts";
 import type { PhiEstimator } from "../../phi.ts";
-import { type Entry, type NodeMetadata, type NodeState, STATE_KEY, TAGS_KEY } from "./model.ts";
+import {
+  type Entry,
+  type NodeMetadata,
+  type NodeState,
+  SHARDER_KEY,
+  STATE_KEY,
+  TAGS_KEY,
+} from "./model.ts";
 import type { Turn } from "../turn.ts";
 import { entryBodyLength, stringLength, varintLength } from "../wire/lengths.ts";
 
@@ -103,6 +110,12 @@ export class NodeRecord {
     return entry !== undefined && entry.internal && STATES.has(entry.value)
       ? entry.value as PeerState
       : "viewer";
+  }
+
+  /** The sharder's fingerprint; `undefined` if none was declared, or an invalid one. */
+  get fingerprint(): number | undefined {
+    const text = this.entry(SHARDER_KEY)?.value ?? "";
+    return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
   }
 
   /** The tags; `undefined` if none were declared, or invalid ones. */

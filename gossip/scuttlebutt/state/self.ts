@@ -6,6 +6,7 @@ import {
   INTERNAL_PREFIX,
   LEFT_KEY,
   type LocalWrite,
+  SHARDER_KEY,
   STATE_KEY,
   TAGS_KEY,
 } from "./model.ts";
@@ -108,7 +109,10 @@ export class Self {
   }
 
   /** Declares a state and returns its entry's version. */
-  declare(state: PeerState): number {
+  declare(state: PeerState, fingerprint?: number): number {
+    if (fingerprint !== undefined && fingerprint !== this.record.fingerprint) {
+      this.#put({ key: SHARDER_KEY, value: String(fingerprint), internal: true });
+    }
     this.#put({ key: STATE_KEY, value: state, internal: true });
     return this.record.version;
   }

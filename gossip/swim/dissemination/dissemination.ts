@@ -68,10 +68,11 @@ export class Dissemination {
     return Math.max(0, bytes - this.#freeBytes(CRC_BYTES));
   }
 
-  /** Queues a node's state message. Tags that would never fit in a packet are left to push/pulls. */
+  /** Queues a node's state message. Extensions that would never fit in a packet are left to push/pulls. */
   broadcastState(state: StateMessage, finished?: () => void): void {
-    const { tags, ...untagged } = state;
-    const bytes = encodeState(tags !== undefined && this.excessBytes(state) > 0 ? untagged : state);
+    const { fingerprint: _, ...tagged } = state;
+    const { tags: __, ...plain } = tagged;
+    const bytes = encodeState([state, tagged].find((one) => this.excessBytes(one) === 0) ?? plain);
     this.#states.enqueue({ name: state.nodeName, bytes, ...(finished && { finished }) });
     this.#fresh = true;
   }

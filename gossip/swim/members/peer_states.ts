@@ -39,6 +39,7 @@ export class PeerStates implements MemberEvents {
   #localState = 0;
   /** Absent until the node has had tags, so that its messages equal ckit's. */
   #localTags: Tags | undefined;
+  #localFingerprint: number | undefined;
   /** The incarnation at the latest local declaration. */
   #declaredAt = 0;
 
@@ -111,7 +112,7 @@ export class PeerStates implements MemberEvents {
       const local = message.nodeName === this.#parts.self.name;
       // Most entries are stale, and this lookup is cheaper than finding the peer.
       const known = this.#states.get(message.nodeName);
-      const isStale = known !== undefined && message.time <= known.time;
+      const isStale = known !== undefined && !supersedes(message, known);
       if (!local && isStale && !isLater(message.tags, known.tags)) continue;
       if (this.view.named(message.nodeName) === undefined) continue;
       // ckit does not observe per-entry times. The local node's entry must be observed, so that its
@@ -144,12 +145,13 @@ export class PeerStates implements MemberEvents {
    *
    * @returns An error message if the transition is illegal; nothing changes then. `finished` is called once the update is broadcast or superseded.
    */
-  change(to: PeerState, finished: () => void): string | undefined {
+  change(to: PeerState, fingerprint: number | undefined, finished: () => void): string | undefined {
     const next = NAMES.indexOf(to);
     if (next !== this.#localState + 1) {
       return `Cannot change the state as only viewer to participant and participant to terminating are allowed: current value is ${this.localState} to ${to}`;
     }
     this.#localState = next;
+    this.#localFingerprint = fingerprint;
     this.#parts.dissemination.broadcastState(this.#declare(), finished);
     return undefined;
   }
@@ -183,12 +185,12 @@ export class PeerStates implements MemberEvents {
 
   // Applies a declaration unless it is stale, and returns the message to rebroadcast.
   #accept(message: StateMessage): StateMessage | undefined {
-    const { nodeName, time } = message;
+    const { nodeName } = message;
     if (nodeName === this.#parts.self.name) return this.#correct(message);
     const known = this.#states.get(nodeName);
     const peer = this.view.named(nodeName);
     const tags = this.#newTags(message, known, peer);
-    const latest = known === undefined || time > known.time ? message : known;
+    const latest = known === undefined || supersedes(message, known) ? message : known;
     if (latest === known && tags === undefined) return undefined;
     if (peer === undefined) this.#trackNonMember(nodeName);
     const accepted = withTags(latest, tags ?? known?.tags);
@@ -211,7 +213,9 @@ export class PeerStates implements MemberEvents {
   }
 
   // Declares the local state again if a peer's account of it could prevail.
-  #correct({ nodeName, newState, time, tags }: StateMessage): StateMessage | undefined {
+  #correct(
+    { nodeName, newState, time, tags, fingerprint }: StateMessage,
+  ): StateMessage | undefined {
     const known = this.#states.get(nodeName);
     const hasOtherTags = tags !== undefined && tags.json !== known?.tags?.json &&
       tags.generation === this.#parts.self.announcedGeneration &&
@@ -220,7 +224,8 @@ export class PeerStates implements MemberEvents {
     if (hasOtherTags) this.#localTags ??= NO_TAGS;
     else if (known !== undefined) {
       if (time < known.time) return undefined;
-      if (time === known.time && newState === known.newState) return undefined;
+      const isOwn = fingerprint === undefined || fingerprint === known.fingerprint;
+      if (time === known.time && newState === known.newState && isOwn) return undefined;
     }
     return this.#declare();
   }
@@ -229,7 +234,13 @@ export class PeerStates implements MemberEvents {
     const { name, announcedGeneration: generation, incarnation } = this.#parts.self;
     const time = this.clock.tick();
     const tags = this.#localTags && { json: encodeTags(this.#localTags), time, generation };
-    const message = withTags({ nodeName: name, newState: this.#localState, time }, tags);
+    const fingerprint = this.#localFingerprint;
+    const message = withTags({
+      nodeName: name,
+      newState: this.#localState,
+      time,
+      ...(fingerprint !== undefined && { fingerprint }),
+    }, tags);
     this.#states.set(name, message);
     this.#declaredAt = incarnation;
     const peer = this.view.named(name);
@@ -283,13 +294,20 @@ function nameOf(state: number): PeerState {
   return NAMES[state] ?? "viewer";
 }
 
+/** Whether a declaration is later, or is the same one with the fingerprint that a relay had dropped. */
+function supersedes(message: StateMessage, known: StateMessage): boolean {
+  if (message.time !== known.time) return message.time > known.time;
+  return message.newState === known.newState && known.fingerprint === undefined &&
+    message.fingerprint !== undefined;
+}
+
 function isLater(tags: DeclaredTags | undefined, than: DeclaredTags | undefined): boolean {
   return tags !== undefined && (than === undefined || tags.time > than.time);
 }
 
 function withTags(
-  { nodeName, newState, time }: StateMessage,
+  { tags: _, ...state }: StateMessage,
   tags: DeclaredTags | undefined,
 ): StateMessage {
-  return tags === undefined ? { nodeName, newState, time } : { nodeName, newState, time, tags };
+  return tags === undefined ? state : { ...state, tags };
 }

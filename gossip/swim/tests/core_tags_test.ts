@@ -129,3 +129,34 @@ describe("SwimCore tags", () => {
     assertEquals([declared(sent)[0], tagsOf(it, "p")?.v?.length], [declaration(1), 500]);
   });
 });
+
+describe("SwimCore fingerprints", () => {
+  it("round-trip with and without tags", () => {
+    const fingerprints = fc.integer({ min: 0, max: 2 ** 32 - 1 });
+    fc.assert(
+      fc.property(fingerprints, fc.constantFrom("v", undefined), (fingerprint, tag) => {
+        const message = { ...declaration(1, tag), fingerprint };
+        assertEquals(decodeStateMessage(encodeStateMessage(message)), message);
+      }),
+      { seed: SEED },
+    );
+  });
+
+  it("survive a relay that drops them, and end with their declaration", () => {
+    const it = withPeer();
+    const whole = { ...declaration(1), fingerprint: 9 };
+    const known = [declaration(1), whole, declaration(1), declaration(2), whole].map((message) => {
+      it.declare(message);
+      return it.core.fingerprintOf("p");
+    });
+    assertEquals(known, [undefined, 9, 9, undefined, undefined]);
+  });
+
+  it("are corrected if an earlier process declared another at the same time", () => {
+    const it = withPeer();
+    const reply = (message) => declared([...it.declare(message), ...it.drain()]);
+    const [own] = reply({ ...declaration(1), nodeName: "me" });
+    assertEquals(reply(own), []);
+    assert(reply({ ...own, fingerprint: 9 })[0].time > own.time);
+  });
+});

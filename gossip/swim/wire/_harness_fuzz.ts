@@ -218,6 +218,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
         nodeName: "a",
         newState: 1,
         time: 9n,
+        fingerprint: 0xfedc_ba98,
         tags: { json: TAGS, time: 8n, generation },
       })
     ),

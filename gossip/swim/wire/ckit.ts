@@ -17,6 +17,7 @@ const CURRENT_TIME = msgpackKey("CurrentTime");
 const NEW_STATE = msgpackKey("NewState");
 const NODE_NAME = msgpackKey("NodeName");
 const NODE_STATES = msgpackKey("NodeStates");
+const SHARDER = msgpackKey("Sharder");
 const TAGS = msgpackKey("Tags");
 const TAGS_GENERATION = msgpackKey("TagsGeneration");
 const TAGS_TIME = msgpackKey("TagsTime");
@@ -29,6 +30,7 @@ const STATE_FIELDS = structFields(
   "Tags",
   "TagsTime",
   "TagsGeneration",
+  "Sharder",
 );
 const LOCAL_STATE_FIELDS = structFields("CurrentTime", "NodeStates");
 
@@ -115,14 +117,19 @@ export function decodeLocalState(
 }
 
 function writeState(writer: MsgpackWriter, state: StateMessage): void {
-  const { tags } = state;
-  writer.mapHeader(tags === undefined ? 3 : tags.generation === undefined ? 5 : 6);
+  const { tags, fingerprint } = state;
+  const tagFields = tags === undefined ? 0 : tags.generation === undefined ? 2 : 3;
+  writer.mapHeader(3 + tagFields + (fingerprint === undefined ? 0 : 1));
   writer.verbatim(NEW_STATE);
   writer.uint(state.newState);
   writer.verbatim(NODE_NAME);
   writer.string(state.nodeName);
   writer.verbatim(TIME);
   writer.uint64(state.time);
+  if (fingerprint !== undefined) {
+    writer.verbatim(SHARDER);
+    writer.uint(fingerprint);
+  }
   if (tags === undefined) return;
   writer.verbatim(TAGS);
   writer.string(tags.json);
@@ -135,16 +142,20 @@ function writeState(writer: MsgpackWriter, state: StateMessage): void {
 
 function readState(reader: MsgpackReader): StateMessage {
   let nodeName = "", newState = 0, time = 0n, tagsTime = 0n;
-  let json: string | undefined, generation: number | undefined;
+  let json: string | undefined, generation: number | undefined, fingerprint: number | undefined;
   reader.struct(STATE_FIELDS, (field) => {
     if (field === 0) nodeName = reader.string();
     else if (field === 1) newState = reader.uint(Number.MAX_SAFE_INTEGER);
     else if (field === 2) time = reader.uint64();
     else if (field === 3) json = reader.string();
     else if (field === 4) tagsTime = reader.uint64();
-    else generation = reader.uint(Number.MAX_SAFE_INTEGER);
+    else if (field === 5) generation = reader.uint(Number.MAX_SAFE_INTEGER);
+    else fingerprint = reader.uint(0xffff_ffff);
   });
-  if (json === undefined) return Object.freeze({ nodeName, newState, time });
+  const state = fingerprint === undefined
+    ? { nodeName, newState, time }
+    : { nodeName, newState, time, fingerprint };
+  if (json === undefined) return Object.freeze(state);
   const tags = Object.freeze({ json, time: tagsTime, generation });
-  return Object.freeze({ nodeName, newState, time, tags });
+  return Object.freeze({ ...state, tags });
 }
