@@ -10,6 +10,7 @@ import { Backend } from "./bullmq/api/backend.ts";
 import { Channels } from "./bullmq/api/connection.ts";
 import { assertSupportedVersion } from "./bullmq/api/errors.ts";
 import { linkTo } from "./bullmq/api/link.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 export { copyFromRedis, type CopyOptions, type CopyReport } from "./bullmq/api/copy.ts";
 export type { AdapterHost };
@@ -55,6 +56,7 @@ type BackendFactory = LibraryFactory;
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function bullmqBackend(host: BullmqHost): BackendFactory {
+  warnIgnored("bullmqBackend", arguments[1]);
   assertSupportedVersion();
   const channels = new Channels(linkTo(host), typeof host === "function");
   // BullMQ calls the factory as a method of the object under construction.

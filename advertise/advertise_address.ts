@@ -18,6 +18,7 @@ import { NoAddressError } from "./no_address_error.ts";
 import type { PassedOver } from "./no_address_error.ts";
 import type { NetworkInterface } from "./system_interfaces.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of {@link advertiseAddress}. */
 export interface AdvertiseAddressOptions extends FirstAddressOptions {
@@ -134,6 +135,21 @@ function environment(options: AdvertiseAddressOptions, passedOver: PassedOver[])
  * ```
  */
 export async function advertiseAddress(options: AdvertiseAddressOptions): Promise<string> {
+  warnIgnored("advertiseAddress", options, [
+    "port",
+    "explicit",
+    "envNames",
+    "env",
+    "seeds",
+    "resolver",
+    "route",
+    "routeTimeoutMs",
+    "interfaces",
+    "signal",
+    "names",
+    "accepts",
+    "family",
+  ]);
   const { explicit, port, interfaces, signal, routeTimeoutMs = 2000 } = options;
   signal?.throwIfAborted();
   if (!isPort(port)) {

@@ -10,6 +10,7 @@ import { assertKnown, misuse } from "../kit/pure/options.ts";
 import { type Backend, type Coordination, coordination, memberPlaces } from "./coordination.ts";
 import type { StrategyOptions } from "./strategy.ts";
 import { loadModule } from "../kit/load_module.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of {@link raft}. */
 export interface RaftCoordinationOptions {
@@ -83,6 +84,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
  * ```
  */
 export function gossip(): Coordination {
+  warnIgnored("gossip", arguments[0], [], memberPlaces());
   return coordination("gossip", GOSSIP);
 }
 

@@ -7,6 +7,7 @@ import type { Resolver } from "node:dns/promises";
 import { abortable } from "@std/async";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { loadModule } from "../kit/load_module.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of one query. */
 export interface ResolveOptions {
@@ -80,6 +81,7 @@ export interface SystemResolverOptions {
  * ```
  */
 export function systemResolver(options: SystemResolverOptions = {}): DnsResolver {
+  warnIgnored("systemResolver", options, ["servers", "timeoutMs", "lookup"]);
   const { servers, timeoutMs = 5000 } = options;
   assertRange("resolve names", "timeoutMs", timeoutMs, { min: 1, max: 60_000 });
   async function bounded<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {

@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import { isRedirect, redirected, repeatable } from "./redirect.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** A replacement for `fetch`. */
 export type FetchFunction = (
@@ -42,8 +43,10 @@ export interface MemFetchOptions {
  */
 export function memFetch(
   handler: (request: Request) => Response | Promise<Response>,
-  { baseUrl = "http://mem.invalid" }: MemFetchOptions = {},
+  options: MemFetchOptions = {},
 ): FetchFunction {
+  warnIgnored("memFetch", options, ["baseUrl"]);
+  const { baseUrl = "http://mem.invalid" } = options;
   return async (input, init) => {
     let request = new Request(
       input instanceof Request ? input : new URL(input, baseUrl),

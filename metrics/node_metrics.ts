@@ -15,6 +15,7 @@ import { type Destination, inSeconds, pulled, pulledHistogram } from "./_pulled.
 import type { Registry } from "./registry.ts";
 import { registerTransport, type TransportReading } from "./_transport_metrics.ts";
 import { viewHash } from "./view_hash.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /**
  * Options of {@link nodeMetrics}. Each scrape calls the functions, so they must be fast. If one
@@ -199,6 +200,21 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
  * ```
  */
 export function nodeMetrics(options: NodeMetricsOptions): NodeMetrics {
+  warnIgnored("nodeMetrics", options, [
+    "registry",
+    "name",
+    "clusterName",
+    "protocol",
+    "protocolVersion",
+    "peers",
+    "gossip",
+    "transport",
+    "keyValues",
+    "sharderMismatches",
+    "observers",
+    "readFailed",
+    "now",
+  ]);
   const { registry = new OwnRegistry(), clusterName, transport, keyValues } = options;
   const { now = () => performance.now() } = options;
   if (registry.getSingleMetric("cluster_node_peers") !== undefined) {

@@ -12,6 +12,7 @@ import type { MemberChange } from "./core/contract.ts";
 import type { ClusterConfig, Index, NodeId } from "./core/entry.ts";
 import type { RaftNode } from "./node/raft_node.ts";
 import type { MemberProgress } from "./core/status.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of {@link Autopilot}. All times in milliseconds. */
 export interface AutopilotOptions {
@@ -164,6 +165,20 @@ export class Autopilot implements AsyncDisposable {
 
   /** Starts the periodic checks. */
   constructor(options: AutopilotOptions) {
+    warnIgnored("Autopilot", options, [
+      "node",
+      "intervalMs",
+      "stabilizationMs",
+      "maxSilenceMs",
+      "maxTrailingEntries",
+      "deadAfterMs",
+      "minVoters",
+      "zoneOf",
+      "mayVote",
+      "onChange",
+      "logger",
+      "clock",
+    ]);
     this.#options = options;
     this.#clock = options.clock ?? systemClock();
     this.#arm();

@@ -10,6 +10,7 @@ import type { TypedEventTarget } from "../kit/typed_event_target.ts";
 import type { Peer } from "../shard/peer.ts";
 import type { Prng } from "./core/options.ts";
 import type { RaftNode } from "./node/raft_node.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of {@link forgetLostLeaders}. */
 export interface ForgetLostLeadersOptions {
@@ -51,6 +52,14 @@ const TRIES = 5;
  * ```
  */
 export function forgetLostLeaders(options: ForgetLostLeadersOptions): void {
+  warnIgnored("forgetLostLeaders", options, [
+    "raft",
+    "gossip",
+    "signal",
+    "withinMs",
+    "clock",
+    "random",
+  ]);
   const { raft, gossip, signal, withinMs = 100 } = options;
   const { clock = systemClock(), random = cryptoRandom() } = options;
   const namesOf = (peers: readonly Pick<Peer, "name">[]) => new Set(peers.map(({ name }) => name));

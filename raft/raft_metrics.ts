@@ -16,6 +16,7 @@ import {
   type Sample,
 } from "../metrics/_pulled.ts";
 import type { Registry } from "../metrics/registry.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** The parts of a node that {@link raftMetrics} reads. */
 export interface RaftReading {
@@ -63,6 +64,7 @@ const PEER_STATES = ["probe", "replicate", "snapshot"] as const;
  * @returns The registry.
  */
 export function raftMetrics(options: RaftMetricsOptions): Registry {
+  warnIgnored("raftMetrics", options, ["registry", "clusterName", "node", "readFailed"]);
   const { node, clusterName } = options;
   // Use a separate registry first, so a name conflict leaves no partial registration.
   const staging = new OwnRegistry();

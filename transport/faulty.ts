@@ -15,6 +15,7 @@ import {
 } from "./transport.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { inheritRouteGuard } from "./secure/route_guard.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of {@link faulty}. Probabilities are 0…1 and drawn independently for each packet, dial and write. */
 export interface FaultyOptions {
@@ -81,6 +82,15 @@ export interface FaultyOptions {
  * @throws {RangeError} When a probability is not within 0…1 or the delay is negative.
  */
 export function faulty(transport: Transport, options: FaultyOptions): Transport {
+  warnIgnored("faulty", options, [
+    "random",
+    "drop",
+    "duplicate",
+    "delayMs",
+    "refuse",
+    "reset",
+    "unreachable",
+  ]);
   const { random, drop = 0, duplicate = 0, delayMs = 0, refuse = 0, reset = 0 } = options;
   for (const [name, value] of Object.entries({ drop, duplicate, refuse, reset })) {
     assertRange("inject faults", name, value, { min: 0, max: 1 });

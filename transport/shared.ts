@@ -5,6 +5,7 @@
  */
 import { Protocols } from "./protocols/protocols.ts";
 import type { Transport } from "./transport.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
 
 /**
  * The two views of a shared transport. Closing one resets its connections and refuses new ones. The
@@ -52,6 +53,7 @@ export interface SharedTransport<T extends Transport> {
  * ```
  */
 export function shareTransport<T extends Transport>(transport: T): SharedTransport<T> {
+  warnIgnored("shareTransport", arguments[1]);
   const protocols = new Protocols(transport, { names: false, closesWithLast: true });
   const gossip = protocols.unnamed("gossip");
   return Object.freeze({

@@ -3,6 +3,7 @@ import { assertName } from "../core/names.ts";
 import { consensusInternals, requestLeaderOf } from "./access.ts";
 import { LEADER_TIMEOUT_MS } from "../engine/messages.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
+import { warnIgnored } from "../../kit/ignored_options.ts";
 
 /** What node-cron asks before each run of a task that is `distributed`. */
 export interface RunCoordinator {
@@ -38,6 +39,7 @@ const MIN_TIMEOUT_MS = 1_000;
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function coordinator(cluster: Cluster): RunCoordinator {
+  warnIgnored("coordinator", arguments[1]);
   const { running, early } = consensusInternals(cluster, ACTION);
   return Object.freeze({
     async shouldRun(name: string, ttlMs: number): Promise<boolean> {

@@ -46,11 +46,21 @@ export function assertKnown(
 ): void {
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;
-    const hint = places && Object.hasOwn(places, name)
-      ? `. '${name}' ${places[name]}`
-      : suggestion(name, known, prefix);
+    const hint = hintFor(name, known, prefix, places);
     throw new TypeError(unknownOption(action, prefix + name, known) + hint);
   }
+}
+
+/** The sentence that ends a message about an unknown option, or an empty string. */
+export function hintFor(
+  name: string,
+  known: readonly string[],
+  prefix: string,
+  places?: OptionPlaces,
+): string {
+  return places && Object.hasOwn(places, name)
+    ? `. '${name}' ${places[name]}`
+    : suggestion(name, known, prefix);
 }
 
 function unknownOption(action: string, name: string, known: readonly string[]): string {

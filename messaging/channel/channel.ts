@@ -20,6 +20,7 @@ import { assertChannelName, callbacksOf } from "./arguments.ts";
 import type { Channel, SubscribeOptions } from "./types.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import { MemberChannels } from "./member_channels.ts";
+import { warnIgnored } from "../../kit/ignored_options.ts";
 
 const NO_OPTIONS = Object.freeze({});
 const CALL_OPTIONS = ["signal"];
@@ -50,6 +51,7 @@ const CALL_OPTIONS = ["signal"];
  * ```
  */
 export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T> {
+  warnIgnored("channel", arguments[2]);
   const internals = internalsOf(cluster, "use a channel");
   assertChannelName(name);
   const part = internals.part("channels", channelsPart);

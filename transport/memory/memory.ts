@@ -20,6 +20,7 @@ import {
   type TransportStats,
   UnreachableError,
 } from "../transport.ts";
+import { warnIgnored } from "../../kit/ignored_options.ts";
 
 /** Options of {@link MemoryNetwork.transport}. All sizes in bytes. */
 export interface MemoryTransportOptions {
@@ -84,6 +85,7 @@ export interface MemoryNetwork {
  * ```
  */
 export function memoryNetwork(): MemoryNetwork {
+  warnIgnored("memoryNetwork", arguments[0]);
   const net = new Net();
   return Object.freeze({
     transport(address: string, options: MemoryTransportOptions = {}): Transport {
