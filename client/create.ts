@@ -17,7 +17,6 @@ import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
 import { UnusableResponseError } from "./topology.ts";
-import { loadModule } from "../kit/load_module.ts";
 
 /**
  * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
@@ -90,13 +89,15 @@ async function connect(settings: Settings): Promise<ClusterClient> {
   return clientOf(context, close, data);
 }
 
+/** Shared, as Deno 2.8.0 fails concurrent imports. A client has no health, so browsers are spared `loadModule()`. */
+let loading: Promise<Partial<typeof import("./data/open.ts")>> | undefined;
+
 async function loadData(context: ClientContext): Promise<ClientData> {
+  loading ??= import("./data/open.ts").finally(() => {
+    loading = undefined;
+  });
   // In a browser bundle the module is empty.
-  const loaded: Partial<typeof import("./data/open.ts")> = await loadModule(
-    "client/data/open",
-    () => import("./data/open.ts"),
-  );
-  const { openData } = { ...loaded };
+  const { openData } = { ...await loading };
   if (openData !== undefined) return await openData(context);
   throw new TypeError(
     "Cannot create a client with 'secret' in a browser bundle: bundle it for Node",

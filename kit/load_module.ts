@@ -1,5 +1,5 @@
 /**
- * The one way in which the library imports a module late. An import fails when no file descriptor is
+ * The one way in which a member imports a module late. An import fails when no file descriptor is
  * free or the package is being reinstalled, and the runtime may then repeat that failure until the
  * process ends. A member therefore loads at its start what others can ask of it, and its health
  * shows any other failure.
@@ -9,8 +9,8 @@
 import { wordOf } from "./pure/words.ts";
 
 const modules = /* @__PURE__ */ new Map<string, Promise<unknown>>();
-/** The cause, by the name of each module whose latest import failed. */
-const failures = /* @__PURE__ */ new Map<string, string>();
+/** The error, by the name of each module whose latest import failed. */
+const failures = /* @__PURE__ */ new Map<string, unknown>();
 let previous: Promise<unknown> | undefined;
 
 /**
@@ -28,7 +28,7 @@ export function loadModule<T>(name: string, load: () => Promise<T>): Promise<T> 
   modules.set(name, loading);
   previous = loading.then(() => failures.delete(name), (error) => {
     modules.delete(name);
-    failures.set(name, String(error?.code ?? wordOf(error)).slice(0, 200).toWellFormed());
+    failures.set(name, error);
   });
   return loading;
 }
@@ -36,6 +36,7 @@ export function loadModule<T>(name: string, load: () => Promise<T>): Promise<T> 
 /** The health reason for this thread's failed imports, if there are any. */
 export function importProblem(member: () => string): string | undefined {
   if (failures.size === 0) return undefined;
-  const [name, cause] = failures.entries().next().value!;
+  const [name, error] = failures.entries().next().value!;
+  const cause = String(Object(error).code ?? wordOf(error)).slice(0, 200).toWellFormed();
   return `${member()} could not load the module ${name}, so calls that need it fail: check its installation and its limit of open files, and restart it (${cause})`;
 }

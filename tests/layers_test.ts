@@ -120,8 +120,8 @@ describe("imports", () => {
           name !== (path[0] === "." ? posix.join(posix.dirname(file), path.slice(0, -3)) : path)
         ).map(([, , path]) => path)
       );
-    // These are optional, so the functions that loadModule() calls import them in a `try` block.
-    assertEquals(others.sort(), ["pg", "ws"]);
+    // The first fails createClient(). The others are optional, and loadModule() gets them through a `try` block.
+    assertEquals(others.sort(), ["./data/open.ts", "pg", "ws"]);
   });
 
   it("are reported in every syntax when they point upward", () => {
