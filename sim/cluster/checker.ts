@@ -64,9 +64,9 @@ export class Checker {
   }
 
   /** Records a `recover()`. The members that it gives up may have issued any token, and may return. */
-  recovered(): void {
+  recovered(cluster: string): void {
     this.#forgetTokens();
-    this.#states.mayGoneReturn = true;
+    this.#states.givenUp = cluster;
   }
 
   /** Starts checking a process. */

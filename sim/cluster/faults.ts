@@ -80,7 +80,8 @@ const FAULTS: readonly WeightedFault[] = [
     world.call(process, `drain(${name})`, async (cluster) => {
       const { bootstraps } = world;
       await cluster.drain(name);
-      if (drained !== undefined && world.bootstraps === bootstraps) drained.drained = incarnation;
+      const isKept = world.bootstraps === bootstraps && !world.isGivenUp(process);
+      if (drained !== undefined && isKept) drained.drained = incarnation;
     });
   }],
   [2, (world, process, { name }) => {

@@ -21,8 +21,8 @@ export class StateChecker {
 
   /** Whether a restored disk made a majority forget a commit: its version was issued again, or it was undone. */
   hasForgottenCommit: boolean = false;
-  /** Whether an operator has given up members, for which no proof of their end exists. */
-  mayGoneReturn: boolean = false;
+  /** The cluster that `recover()` has replaced. Its members may return, with other replicas than the state lists. */
+  givenUp: string | undefined;
 
   constructor(living: () => readonly Process[]) {
     this.#living = living;
@@ -56,7 +56,7 @@ export class StateChecker {
     const running = state.members.find(({ id, isGone }) =>
       isGone && this.#living().some(({ strategy, closing }) => !closing && strategy?.member === id)
     );
-    if (running !== undefined && !this.mayGoneReturn) {
+    if (running !== undefined && this.givenUp === undefined) {
       return `${running.id} counts as gone, although it runs`;
     }
     // The first member to reach a version has skipped no command.
@@ -77,6 +77,8 @@ export class StateChecker {
     if (closing || strategy === undefined || state === undefined || !strategy.holdsLease) {
       return undefined;
     }
+    // A member that joins the successor replays those states under its new session.
+    if (state.cluster === this.givenUp) return undefined;
     const latest = this.#latest.get(state.cluster);
     const { member, session } = strategy;
     if (latest === undefined || latest.version < session) return undefined;
@@ -151,9 +153,11 @@ export class StateChecker {
         session !== undefined && session.number === memberOf(next, id)?.session?.number ? id : []
       ),
     );
+    const mayDisksDiffer = this.#restoredVersion !== undefined ||
+      (this.givenUp !== undefined && before.recovering);
     const whole = before.inSync.filter((place) =>
       live.has(place.member) && holders.includes(place.member) &&
-      !(this.#restoredVersion !== undefined &&
+      !(mayDisksDiffer &&
         this.#living().some((process) =>
           process.strategy?.member === place.member &&
           replicaOf(process, partition)?.id !== replicaId(place)

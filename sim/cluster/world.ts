@@ -113,7 +113,7 @@ export class ClusterWorld {
   /** Records a `recover()`. That cluster may run beside its successor, to which the usual checks now apply. */
   giveUp(cluster: string): void {
     this.givenUp = cluster;
-    this.#checker.recovered();
+    this.#checker.recovered(cluster);
   }
 
   isGivenUp(process: Process): boolean {
