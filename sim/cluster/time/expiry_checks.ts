@@ -47,6 +47,10 @@ export class ExpiryChecks implements Workload {
     this.#guarantee.committed(state);
   }
 
+  checkInvariants(): undefined {
+    this.#guarantee.afterInstant();
+  }
+
   async run(process: Process, random: Prng): Promise<void> {
     if (process.closing) return;
     const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)]!;

@@ -24,6 +24,7 @@ export class TimeGuarantee {
   readonly #world: ClusterWorld;
   readonly #clocks: ClockFaults;
   readonly #knowledge = new WeakMap<Process, Knowledge>();
+  readonly #leasedStates = new WeakMap<Process, State | undefined>();
   /** The last time at which each pair of addresses was partitioned. */
   readonly #cutMs = new Map<string, number>();
   /** The first version with three members, by cluster. */
@@ -38,6 +39,16 @@ export class TimeGuarantee {
   committed({ cluster, members, version }: State): void {
     if (members.length < 3 || this.#grownVersions.has(cluster)) return;
     this.#grownVersions.set(cluster, version);
+  }
+
+  /** Judges the members whose state or lease is new, as either may last for less than a tick. */
+  afterInstant(): void {
+    for (const process of this.#world.living.values()) {
+      const state = process.sim.awake && process.strategy?.holdsLease ? process.state : undefined;
+      if (state === this.#leasedStates.get(process)) continue;
+      this.#leasedStates.set(process, state);
+      this.#judge(process);
+    }
   }
 
   #tick(): void {
