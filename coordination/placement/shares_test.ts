@@ -26,6 +26,11 @@ describe("shares with maxReplicas", () => {
     assertEquals(plannedFor("aaaabc", { c: 48 }), [30, 30, 30, 30, 84, 48]);
   });
 
+  it("require every zone unless a limit applies, also while a zone is down", () => {
+    const members = membersOf("aabbc").map((one) => ({ ...one, live: one.zone !== "c" }));
+    assertEquals(sharesOf(sortMembers("", members), 12, 3, [6, 6, 6, 6, 3]).split.min, [1, 1, 1]);
+  });
+
   it("stay large enough for two zones", () => {
     assertEquals(plannedFor("aaaab", { b: 0 }), [42, 42, 42, 42, 84]);
     assertEquals(plannedFor("aaaaaabc", { b: 0, c: 0 }).slice(-3), [28, 42, 42]);

@@ -43,4 +43,5 @@ export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, num
   },
   store: { "successor-ignored": 368 },
   workers: { "worker-ignores-suspend": 113 },
+  zones: { "zone-limit-flaps": 9 },
 };

@@ -14,6 +14,7 @@ class Site {
   nowMs = 0;
   budgets = {};
   silent = [];
+  quotas = [];
 
   constructor(zones = "aaabbbc", weight = 1) {
     for (const [i, zone] of [...zones].entries()) this.join(zone + i, weight);
@@ -36,10 +37,13 @@ class Site {
       this.nowMs += 1_000;
       const partitions = this.log.state.partitions.map((one) => ({ ...one, storeGeneration: 1 }));
       const state = { ...this.log.state, partitions };
-      const sizes = partitions.map((_, id) => [id, bytes[id] ?? bytes]);
+      const sizes = partitions.map((
+        _,
+        id,
+      ) => [id, bytes[id] ?? bytes, ...this.quotas.map(() => bytes)]);
       for (const member of state.members.filter(({ name }) => !this.silent.includes(name))) {
         const budgetBytes = this.budgets[member.zone] ?? 1_200;
-        this.limits.sizes.record(state, member, { budgetBytes, quotas: [], sizes });
+        this.limits.sizes.record(state, member, { budgetBytes, quotas: this.quotas, sizes });
       }
       const command = this.limits.next(state, this.nowMs, () => planOf(state));
       if (command === undefined) continue;
@@ -65,6 +69,21 @@ describe("ZoneLimits", () => {
     const site = new Site("aaabbbc", 2);
     assertEquals([site.run(2, 140), site.run(31, 110)], [["c 3"], ["c 4"]]);
     assertEquals(replicaCountOf(site.log.state, "c6"), 8);
+  });
+
+  it("keeps a limit that only a store's maxBytes requires", () => {
+    const site = new Site();
+    site.quotas = [["store s", 120]];
+    assertEquals([site.run(40, 14), site.run(31, 7)], [["c 6"], ["c none"]]);
+  });
+
+  it("forgets the budget of a member that is gone", () => {
+    const site = new Site();
+    site.run(1, 1);
+    const { sizes } = site.limits;
+    const state = { ...site.log.state, members: site.log.state.members.slice(1) };
+    sizes.record(state, state.members[0], { budgetBytes: 1, quotas: [], sizes: [] });
+    assertEquals(["a0", "c6"].map((name) => sizes.demandsOn(state, name)?.length), [undefined, 1]);
   });
 
   it("leaves equal zones, two zones, and a member with the most room alone", () => {
