@@ -3,20 +3,25 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { FlowProducer, Queue, Worker } from "bullmq";
 import { after, before, describe, it } from "node:test";
 import { Cluster } from "../../cluster/mod.ts";
+import { SILENT } from "../../kit/logger.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { copyFromRedis } from "../bullmq.ts";
 import { on, take } from "./_harness.ts";
 import { skip, startRedis } from "./_harness_redis.ts";
+import { READS } from "./core/commands.ts";
 
 const SLOW = { timeout: 120_000 };
 const WEEK_MS = 7 * 86_400_000;
 
 describe("copyFromRedis()", { skip }, () => {
   let redis, connection, cluster, count = 0;
+  const warnings = [];
+  const logger = { ...SILENT, warn: (message, fields) => warnings.push({ message, ...fields }) };
+  const warningsOf = (queue) => warnings.filter((one) => one.queue === queue.qualifiedName);
 
   before(async () => {
     ({ redis, connection } = await startRedis());
-    cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
+    cluster = await Cluster.join({ listen: "127.0.0.1:0", logger });
   }, SLOW);
   after(() => Promise.all([cluster?.close(), redis?.end()]), SLOW);
 
@@ -76,7 +81,7 @@ describe("copyFromRedis()", { skip }, () => {
       const client = await from.getBackend().client;
       const changes = async () => /rdb_changes_since_last_save:\d+/.exec(await client.info())[0];
       const before = await changes();
-      assertEquals(await copy(), { copied: 1_103, skipped: 0, notCopied: [] });
+      assertEquals(await copy(), { copied: 1_103, skipped: 0, notCopied: [], outdated: [] });
       assertEquals(await changes(), before);
 
       const times = [
@@ -104,10 +109,70 @@ describe("copyFromRedis()", { skip }, () => {
     await (await take(worker)).moveToCompleted(null, "token", false);
     assertEquals((await to.add("new", {})).id, "1000002");
     await from.add("straggler", {});
-    assertEquals(await copy(), { copied: 1, skipped: 1, notCopied: [] });
+    assertEquals(await copy(), { copied: 1, skipped: 1, notCopied: [], outdated: [] });
     assertEquals(await to.getRanges(["waiting"], 0, -1, true), ["1000002", "2"]);
     await to.obliterate();
     assertEquals((await copy()).copied, 2);
+  });
+
+  it("names the jobs that changed on Redis since their copy, and removes none", SLOW, async () => {
+    await using queues = pair();
+    const { from, to, oldWorker, copy } = queues;
+    const add = (jobId, opts) => from.add("job", {}, { jobId, delay: WEEK_MS, ...opts });
+    const deduplication = { id: "d", ttl: WEEK_MS, extend: true, replace: true };
+    await from.addBulk(Array(300).fill({ name: "same", opts: { delay: WEEK_MS / 2 } }));
+    const jobs = {};
+    for (const id of ["cancelled", "postponed", "edited", "urgent", "again", "ours", "reused"]) {
+      jobs[id] = await add(id);
+    }
+    await add("debounced", { deduplication });
+    await add("ran", { delay: 0 });
+    const next = await from.upsertJobScheduler("yearly", { pattern: "0 3 1 1 *" });
+    await copy();
+
+    for (const id of ["cancelled", "again", "reused"]) await jobs[id].remove();
+    await jobs.postponed.changeDelay(2 * WEEK_MS);
+    await jobs.edited.updateData({ a: 1 });
+    await jobs.urgent.changePriority({ priority: 1 });
+    await add("again");
+    await add("successor", { deduplication });
+    await take(oldWorker);
+    await from.removeJobScheduler("yearly");
+    await (await to.getJob("ours")).promote();
+    await to.remove("reused");
+    for (const jobId of ["reused", "new"]) await to.add("job", {}, { jobId });
+
+    const before = await to.count();
+    const { outdated } = await copy();
+    const idsWith = (words) =>
+      outdated.filter(({ reason }) => reason.includes(words)).map(({ id }) => id).sort();
+    assertEquals(["no longer", "rescheduled", "twice", "its scheduler"].map(idsWith), [
+      ["cancelled", "debounced"],
+      ["again", "edited", "postponed", "urgent"],
+      ["ran"],
+      [next.id],
+    ]);
+    assertEquals([await to.count(), warningsOf(to)], [before + 1, []]);
+  });
+
+  it("warns of an empty source, and takes a wrong prefix for no cancellation", SLOW, async () => {
+    await using queues = pair();
+    const { from, to, copy } = queues;
+    await from.add("job", {}, { jobId: "only" });
+    await copy();
+    assertEquals((await copy({ prefix: "wrong" })).outdated, []);
+    assertEquals(warningsOf(to).map(({ source }) => source), [`wrong:${from.name}`]);
+    await from.drain();
+    assertEquals((await copy()).outdated.map(({ id }) => id), ["only"]);
+  });
+
+  it("copies with a warning if the leader cannot list copied jobs", SLOW, async () => {
+    await using queues = pair();
+    await queues.from.add("job", {});
+    const { copied } = READS;
+    delete READS.copied;
+    assertEquals((await queues.copy().finally(() => READS.copied = copied)).copied, 1);
+    assert(warningsOf(queues.to)[0].message.includes("upgrade all members"));
   });
 
   it("continues a scheduler where it was, unless the cluster has it", SLOW, async () => {
@@ -118,7 +183,7 @@ describe("copyFromRedis()", { skip }, () => {
     await from.promoteJobs();
     await from.upsertJobScheduler("changed", { pattern: "0 3 1 1 *" });
     await to.upsertJobScheduler("changed", { pattern: "0 4 1 1 *" });
-    assertEquals(await copy(), { copied: 1, skipped: 1, notCopied: [] });
+    assertEquals(await copy(), { copied: 1, skipped: 1, notCopied: [], outdated: [] });
     await Promise.all([take(worker), take(oldWorker)]);
     assertEquals(await to.getJobScheduler("weekly"), await from.getJobScheduler("weekly"));
     assertEquals((await to.getJobScheduler("weekly")).iterationCount, 3);
@@ -172,7 +237,12 @@ describe("copyFromRedis()", { skip }, () => {
       notCopied.length > 0 && notCopied.every(({ reason }) => reason.includes("maxDataBytes")),
     );
     await queues.to.drain();
-    assertEquals(await queues.copy(), { copied: 30 - copied, skipped: copied, notCopied: [] });
+    assertEquals(await queues.copy(), {
+      copied: 30 - copied,
+      skipped: copied,
+      notCopied: [],
+      outdated: [],
+    });
   });
 
   it("rejects a queue on Redis, a Redis that is down, and an aborted signal", SLOW, async () => {

@@ -46,6 +46,6 @@ export async function bullmqCopy(project: Project): Promise<void> {
     await Promise.all([mail.close(), cluster.close()]);`,
   );
   const output = await project.run([project.node, "main.mjs"]).finally(() => redis.end());
-  assertStringIncludes(output, "mail { copied: 2, skipped: 0, notCopied: [] }");
-  assertStringIncludes(output, "mail { copied: 0, skipped: 2, notCopied: [] }");
+  assertStringIncludes(output, "mail { copied: 2, skipped: 0, notCopied: [], outdated: [] }");
+  assertStringIncludes(output, "mail { copied: 0, skipped: 2, notCopied: [], outdated: [] }");
 }

@@ -8,7 +8,7 @@ import type {
   RepeatableOptions,
   RetryOptions,
 } from "bullmq";
-import type { CopyOutcome, JobCopy } from "../core/copies.ts";
+import type { CopiedJob, CopiedPage, CopyOutcome, JobCopy } from "../core/copies.ts";
 import { numberOf } from "../core/options.ts";
 import { encodeOptions, type FinishedState, type JobState } from "../core/records.ts";
 import type { CleanCursor, DrainCursor } from "../core/removal.ts";
@@ -66,6 +66,20 @@ export class Backend extends BackendAttempts implements IQueueBackend {
       );
     }
     return outcomes;
+  }
+
+  /** For `copyFromRedis`. @throws {TypeError} When the leader is of release 0.6.0 or earlier. */
+  async *copiedJobs(state: JobState): AsyncGenerator<readonly CopiedJob[]> {
+    let page: CopiedPage | undefined;
+    do {
+      page = await this.call("copied", state, page?.cursor ?? null);
+      yield page.jobs;
+    } while (page.cursor !== null);
+  }
+
+  /** Logs through the member or client. */
+  warn(message: string, fields: Record<string, unknown>): void {
+    this.connection.link().logger?.warn(message, { queue: this.qualifiedName, ...fields });
   }
 
   async addFlow(

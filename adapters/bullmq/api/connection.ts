@@ -27,6 +27,7 @@ const READS: Readonly<Record<keyof Reads, true>> = {
   counts: true,
   priorityCounts: true,
   range: true,
+  copied: true,
   children: true,
   logs: true,
   metrics: true,

@@ -4,8 +4,9 @@
  * @module
  */
 import type { ConnectionOptions, Queue } from "bullmq";
-import type { JobCopy } from "../core/copies.ts";
+import { checksumOf, type JobCopy } from "../core/copies.ts";
 import type { Backend } from "./backend.ts";
+import { findOutdated } from "./outdated_jobs.ts";
 import { RedisSource } from "./redis_source.ts";
 import { loadModule } from "../../../kit/load_module.ts";
 
@@ -52,12 +53,18 @@ export interface CopyReport {
   readonly skipped: number;
   /** The jobs and schedulers that stay behind, each with cause and remedy. Completed jobs are not listed. */
   readonly notCopied: readonly { readonly id: string; readonly reason: string }[];
+  /**
+   * The unfinished jobs of an earlier copy that were since removed, changed or run on Redis, each with
+   * cause and remedy. They still run as they were copied. Jobs that were added in the cluster are never listed.
+   */
+  readonly outdated: readonly { readonly id: string; readonly reason: string }[];
 }
 
 /**
  * Copies the waiting, prioritized and delayed jobs and the schedulers of the queue with the same name
  * on Redis. They keep their ids, order, priorities, due times and attempts. Redis is only read, so
- * stop its workers first, or jobs run twice. For 30 days, a repeated copy adds only new jobs.
+ * stop its workers first, or jobs run twice. For 30 days, a repeated copy adds only new jobs,
+ * and reports those that have changed on Redis. It logs a warning if it finds nothing on Redis.
  *
  * @example Usage
  * ```ts
@@ -65,8 +72,8 @@ export interface CopyReport {
  * import type { Queue } from "bullmq";
  *
  * export async function moveIn(queue: Queue, url: string) {
- *   const { copied, notCopied } = await copyFromRedis(queue, { connection: { url } });
- *   console.log(`copied ${copied} jobs`, notCopied);
+ *   const { copied, notCopied, outdated } = await copyFromRedis(queue, { connection: { url } });
+ *   console.log(`copied ${copied} jobs`, notCopied, outdated);
  * }
  * ```
  *
@@ -125,6 +132,7 @@ async function copyQueue(
   const [lastId, schedulers] = [await source.lastId(), await source.schedulers()];
   const counts = { copied: 0, known: 0 };
   const notCopied: CopyReport["notCopied"][number][] = [];
+  const checksums = new Map<string, number>();
   const record = (id: string, outcome: keyof typeof counts | keyof typeof REASONS) => {
     if (outcome === "copied" || outcome === "known") counts[outcome]++;
     else notCopied.push(Object.freeze({ id, reason: REASONS[outcome] }));
@@ -144,6 +152,7 @@ async function copyQueue(
         else if (scheduler && scheduler.schedule.ic === undefined) record(id, "legacy");
         else jobs.push({ ...job, scheduler });
       }
+      for (const job of jobs) checksums.set(job.id, checksumOf(job));
       signal?.throwIfAborted();
       (await target.copyJobs(lastId, jobs)).forEach((outcome, i) => record(jobs[i]!.id, outcome));
     }
@@ -152,10 +161,26 @@ async function copyQueue(
   for (const id of await source.ids("active")) record(id, "active");
   for (const id of await source.ids("failed")) record(id, "failed");
   for (const { id } of schedulers.values()) record(id, "scheduler");
+  const isEmpty = checksums.size + notCopied.length === 0;
+  if (isEmpty) {
+    target.warn(
+      "found no jobs to copy on Redis: check the queue's name, 'prefix' and the database",
+      { source: redis.qualifiedName },
+    );
+  }
+  // With a wrong prefix, every copied job would seem to be cancelled.
+  const outdated = isEmpty && lastId === 0
+    ? []
+    : await findOutdated(redis, target, checksums, signal).catch((error) => {
+      if (signal?.aborted || !(error instanceof TypeError)) throw error;
+      target.warn("cannot look for outdated jobs: upgrade all members, and copy again", { error });
+      return [];
+    });
   return Object.freeze({
     copied: counts.copied,
     skipped: counts.known,
     notCopied: Object.freeze(notCopied),
+    outdated: Object.freeze([...outdated].map(([id, reason]) => Object.freeze({ id, reason }))),
   });
 }
 

@@ -12,6 +12,7 @@ import { assertNotClosed, internalsOf } from "../../../cluster/internals.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { type Clock, systemClockOf } from "../../../kit/clock.ts";
+import type { Logger } from "../../../kit/logger.ts";
 import { REAL_TIMERS } from "../../../kit/real_timers.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
@@ -30,6 +31,8 @@ export interface Link {
   readonly wallMs: () => number;
   readonly defer: (act: () => void) => void;
   readonly pacer: Pacer;
+  /** It is absent until the member has started, or the client has connected. */
+  readonly logger?: Logger;
   /** A client has none. */
   readonly shutdown?: Engine["shutdown"];
   /** Names this process for BullMQ's list of workers. */
@@ -68,9 +71,9 @@ export function linkTo(host: AdapterHost): () => Link {
     start.abort();
   };
   const attach = (ready: Cluster | ClusterClient): void => {
-    const send = clientInternalsOf(ready, ACTION)?.send;
-    if (send !== undefined) {
-      link = clientLink(ready as ClusterClient, send);
+    const internals = clientInternalsOf(ready, ACTION);
+    if (internals !== undefined) {
+      link = clientLink(ready as ClusterClient, internals);
       return start.abort();
     }
     internalsOf(member = ready as Cluster, ACTION).assertConsensus(ACTION);
@@ -100,11 +103,12 @@ function systemLink(send: Link["send"], startEnded?: AbortSignal): Link {
   };
 }
 
-function clientLink(client: ClusterClient, send: ClientInternals["send"]): Link {
-  return systemLink((placement, request) => {
+function clientLink(client: ClusterClient, { send, logger }: ClientInternals): Link {
+  const link = systemLink((placement, request) => {
     const partition = client.partition(placement);
     return send({ type: "bullmq", partition, request }, client.leader(partition)?.addr);
   });
+  return { ...link, logger };
 }
 
 function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link) => void): void {
@@ -115,6 +119,7 @@ function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link)
       wallMs: engine.wallMs,
       defer: engine.defer,
       pacer: engine.pacer,
+      logger: engine.logger,
       shutdown: engine.shutdown,
       get host() {
         return cluster.self.addr;

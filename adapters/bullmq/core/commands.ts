@@ -20,7 +20,7 @@ import {
 import { addFlow, addJobs } from "./add.ts";
 import { awaitChildren, finish, giveBack, postpone, retryNow } from "./attempts.ts";
 import * as claims from "./claims.ts";
-import { copyJobs } from "./copies.ts";
+import { copyJobs, readCopied } from "./copies.ts";
 import { freeId, holderOfId } from "./deduplication.ts";
 import * as edits from "./edits.ts";
 import { addLog, clearLogs, readLogs } from "./logs.ts";
@@ -182,6 +182,7 @@ export const READS = {
   counts: command(countJobs, listOf(LIST), nullable(number)),
   priorityCounts: command(countPriorities, listOf(integer)),
   range: command(readRange, LIST, integer, integer, flag),
+  copied: command(readCopied, oneOf(...JOB_STATES), nullable(record(PLACE))),
   children: command(readChildren, name, oneOf(...CHILD_STATES), integer, integer),
   logs: command(readLogs, name, integer, integer, flag),
   metrics: command(readMetrics, FINISHED, integer, integer),

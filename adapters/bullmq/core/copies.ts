@@ -4,15 +4,20 @@
  *
  * @module
  */
+import { crc32c } from "../../../kit/pure/crc32.ts";
 import { holderOfId, setHolder } from "./deduplication.ts";
+import type { Place } from "./ordered_set.ts";
 import type { Queue } from "./queue.ts";
-import { type JobFields, KIND } from "./records.ts";
+import { type JobFields, type JobState, KIND } from "./records.ts";
 import { readScheduler, type Schedule, writeScheduler } from "./schedulers.ts";
 import { delayUntil } from "./transitions.ts";
 
 /** Leaves ids to the producers that still use Redis, whose jobs a later copy brings. */
 const RESERVED_IDS = 1_000_000;
 const REMEMBERED_MS = 30 * 86_400_000;
+/** A page ends after this many jobs or characters of their data, so that it does not block its leader. */
+const MAX_PAGE_JOBS = 256;
+const MAX_PAGE_LENGTH = 1024 * 1024;
 
 /** A job that waits on Redis. */
 export interface JobCopy {
@@ -35,6 +40,56 @@ export interface JobCopy {
 /** `known`: the job was copied before, or its scheduler exists. `taken`: another job has its id. */
 export type CopyOutcome = "copied" | "known" | "taken" | "full";
 
+/** A job in the cluster that came from Redis. */
+export interface CopiedJob {
+  readonly id: string;
+  readonly checksum: number;
+  readonly isScheduled: boolean;
+}
+
+/** The result of {@link readCopied}. */
+export interface CopiedPage {
+  readonly jobs: readonly CopiedJob[];
+  /** It is `null` after the last page. */
+  readonly cursor: Place | null;
+}
+
+/** Covers the parts of a waiting job that a producer can change. */
+export function checksumOf(
+  { body, fields, score }: Pick<JobCopy, "body" | "fields" | "score">,
+): number {
+  return crc32c(
+    new TextEncoder().encode(`${fields.timestamp} ${fields.priority || 0} ${score} ${body}`),
+  );
+}
+
+/** Lists the jobs of a state that a copy has added. */
+export function readCopied(queue: Queue, state: JobState, cursor: Place | null): CopiedPage {
+  const jobs: CopiedJob[] = [];
+  let visited = 0, length = 0;
+  for (const { id, score, order } of queue.list(state).from(cursor ?? undefined)) {
+    const { fields } = queue.job(id)!;
+    const marker = holderOfId(queue, markerOf(queue, id, fields));
+    if (marker !== undefined) {
+      // Releases up to 0.6.0 stored no checksum, so the job's present form stands in.
+      const body = marker.checksum === undefined ? queue.read(KIND.body, id)! : "";
+      const checksum = marker.checksum ?? checksumOf({ body, fields, score });
+      jobs.push({ id, checksum, isScheduled: Boolean(fields.repeatJobKey) });
+      length += body.length;
+    }
+    visited++;
+    if (visited === MAX_PAGE_JOBS || length >= MAX_PAGE_LENGTH) {
+      return { jobs, cursor: { score, order } };
+    }
+  }
+  return { jobs, cursor: null };
+}
+
+/** No deduplication id of a user has a NUL. */
+function markerOf(queue: Queue, id: string, { timestamp }: JobFields): string {
+  return [queue.setting("copy"), timestamp, id].join("\0");
+}
+
 /** @param lastId The last id that Redis has generated. */
 export function copyJobs(queue: Queue, lastId: number, jobs: readonly JobCopy[]): CopyOutcome[] {
   queue.setSetting("id", Math.max(queue.setting<number>("id") ?? 0, lastId + RESERVED_IDS));
@@ -48,8 +103,7 @@ export function copyJobs(queue: Queue, lastId: number, jobs: readonly JobCopy[])
 function copyJob(queue: Queue, copy: JobCopy): CopyOutcome {
   const { id, body, fields, state, score, holder, scheduler } = copy;
   const { timestamp, deduplicationId } = fields;
-  // No deduplication id of a user has a NUL.
-  const marker = [queue.setting("copy"), timestamp, id].join("\0");
+  const marker = markerOf(queue, id, fields);
   if (holderOfId(queue, marker) !== undefined) return "known";
   if (scheduler !== undefined && readScheduler(queue, scheduler.id) !== null) return "known";
   const existing = queue.job(id);
@@ -58,7 +112,8 @@ function copyJob(queue: Queue, copy: JobCopy): CopyOutcome {
     return isSame ? "known" : "taken";
   }
   if (queue.isFull) return "full";
-  setHolder(queue, marker, { jobId: id, untilMs: queue.transaction.now.wallMs + REMEMBERED_MS });
+  const untilMs = queue.transaction.now.wallMs + REMEMBERED_MS;
+  setHolder(queue, marker, { jobId: id, untilMs, checksum: checksumOf(copy) });
   const job = queue.create(id, fields, body);
   if (state === "delayed") delayUntil(job, score);
   else {

@@ -13,6 +13,8 @@ export interface Holder {
   readonly untilMs?: number | undefined;
   /** With `keepLastIfActive`, the last duplicate that arrived while the job was active. */
   readonly next?: unknown;
+  /** In the marker of a job from Redis, its checksum at the time of the copy. */
+  readonly checksum?: number;
 }
 
 export function holderOfId(queue: Queue, id: string): Holder | undefined {
