@@ -38,6 +38,17 @@ const fail = (job) => job.moveToFailed(new Error("503 ".repeat(250)), "token", f
 const complete = (result) => (job) => job.moveToCompleted(result, "token", false);
 
 describe("BullMQ within the memory budget", needs("env", "read", "sys"), () => {
+  it("lets adds wait while replicas leave a zone's lone member", async () => {
+    const { world, join } = await clusterOf("", { ...BUDGET, partitions: 12, probationMs: 0 });
+    const names = ["a1", "a2", "a3", "b1", "b2", "c1"];
+    const [first] = await Promise.all(names.map((name) => join(name, { zone: name[0] })));
+    await world.advance(3_000);
+    await using bull = on(first);
+    const queues = range(24).map((i) => bull.queue("mail", { prefix: `{tenant-${i}}` }));
+    for (const i of range(125)) await queues[i % 24].add("job", "x".repeat(10_000));
+    assertMatch(reasonsOf(first), /add members to zone "c"/);
+  });
+
   it("keeps sessions and small queues working while a full backlog of tiny jobs fails", async () => {
     const { world, members, join } = await clusterOf("abc", BUDGET);
     await using bull = on(members[0]);

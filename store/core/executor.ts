@@ -248,9 +248,10 @@ export class Executor<Caller> {
     const { key, text, argument, request, stamp } = operation;
     const procedure = this.procedureOf(key)!;
     const full = limits.refuseGrowth(key) && limits.refuseGrowth(procedure.budgetKeyOf(operation));
+    const needsBudget = argument === NEEDS_BUDGET || full === REFUSED.busy;
     const refusal = limits.hasDiskFailed
       ? REFUSED.diskFailed
-      : (full && argument === NEEDS_BUDGET && procedure.grows(operation) ? full : undefined) ??
+      : (full && needsBudget && procedure.grows(operation) ? full : undefined) ??
         limits.refuseChange(text?.length ?? 0, request);
     if (refusal !== undefined) {
       procedure.refused?.(operation);

@@ -25,7 +25,10 @@ export interface Procedure {
   abort(operation: Operation, thrown: { readonly error: unknown } | undefined): string;
   /** Reports a call that a limit has refused. */
   refused?(operation: Operation): void;
-  /** Whether a call with {@link NEEDS_BUDGET} would take more memory. If not, a full member accepts it. */
+  /**
+   * Whether a call would take more memory. It then waits while a full member expects room, and
+   * otherwise fails if it has {@link NEEDS_BUDGET}.
+   */
   grows(operation: Operation): boolean;
   /** A key of the consumer that a call is charged to. Only a full member needs it. */
   budgetKeyOf(operation: Operation): string;

@@ -3,7 +3,7 @@ import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
 import { isNamed } from "../core/deduplication.ts";
 import type { Limits } from "../core/executor.ts";
-import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../core/keys.ts";
+import { BULLMQ, groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../core/keys.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { fitsReserve } from "../core/reserve.ts";
@@ -77,7 +77,7 @@ export class PartitionLimits implements Limits {
       full.includes(namespace) || (full.includes(ALL_DATA) && !fitsReserve(key, large));
     const throttles = ({ throttled }: Pressure) =>
       throttled.includes(namespace) || throttled.includes(ALL_DATA);
-    const canWait = !isGrouped(key) || QUEUE_NAMESPACES.includes(namespace);
+    const canWait = !isGrouped(key) || key === BULLMQ || QUEUE_NAMESPACES.includes(namespace);
     const fails = (pressure: Pressure) => refuses(pressure) && !(canWait && pressure.expectsRelief);
     if (fails(own)) return REFUSED.full;
     const { reports } = this;

@@ -239,3 +239,10 @@ function describeBug(error: unknown): string {
 function refuse(why: string): Responses {
   return [JSON.stringify(why), JSON.stringify(why)];
 }
+
+const ADDING_COMMANDS: readonly unknown[] = ["addJobs", "addFlow", "copyJobs", "upsertScheduler"];
+
+/** Whether a batch has a command that adds a job. */
+export function addsJobs(batch: string): boolean {
+  return commandsOf(batch).some((sent) => Array.isArray(sent) && ADDING_COMMANDS.includes(sent[0]));
+}

@@ -12,7 +12,7 @@ import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
 import { type Operation, operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
-import { BullmqPartition, type Step } from "../core/partition.ts";
+import { addsJobs, BullmqPartition, type Step } from "../core/partition.ts";
 import type { Queue } from "../core/queue.ts";
 import { JOB_STATES } from "../core/records.ts";
 import type { Moment } from "../core/transaction.ts";
@@ -167,8 +167,8 @@ export class BullmqLeader {
         return response;
       },
       query: (operation, { wallMs }) => step(operation, wallMs, false).response,
-      // The core refuses single commands, so that a batch with an add still completes its jobs.
-      grows: () => false,
+      // This only delays a batch. The core refuses single commands, so that the others complete their jobs.
+      grows: ({ text }) => addsJobs(text ?? ""),
       budgetKeyOf: () => BULLMQ,
     };
   }
