@@ -49,7 +49,7 @@ export class ClockFaults implements Workload {
   /** Steps a clock, unless its process is paused: a step back would hide a suspend from its lease. */
   set(slot: Slot, errorMs: number): void {
     const world = this.#world, process = world.living.get(slot.addr);
-    if (process?.sim.awake === false) return;
+    if (process !== undefined && world.time.nowMs <= process.pausedUntilMs + 1) return;
     world.report(`offsets the clock of ${slot.name} by ${errorMs}`);
     if (process && errorMs < this.errorMsOf(slot)) process.clockSetBackMs = world.time.nowMs;
     this.#errorsMs.set(slot.addr, errorMs);
