@@ -8,6 +8,7 @@
 /** Seeds that once failed, by scenario. CI runs them all, beside those in the scenarios' tests. */
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   bullmq: [204642247],
+  clocks: [990022],
   deploys: [3, 59],
   etcd: [11001070],
   lasting: [5013, 5029],
