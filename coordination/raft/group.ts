@@ -12,8 +12,8 @@ import { encodeCommand } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
 import { hasFeature } from "../core/features.ts";
-import { type MemberId, memberId, memberOf, type State } from "../core/state.ts";
-import type { StrategyOptions } from "../strategy.ts";
+import { type MemberId, memberId, memberOf, nameOf, type State } from "../core/state.ts";
+import type { ControllerInfo, StrategyOptions } from "../strategy.ts";
 import type { Controller } from "../controller/controller.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { ClusterStateMachine } from "./state_machine.ts";
@@ -160,6 +160,27 @@ export class RaftGroup {
   get position(): Position {
     const { lastIndex, lastTerm } = this.node.status;
     return lastIndex === 0 ? NO_POSITION : [this.state.baseVersion, lastTerm, lastIndex];
+  }
+
+  /** The leader and the progress of the log, if this member knows a leader. */
+  controllerInfo(sinceMs: number): ControllerInfo | undefined {
+    const { leader, id, term, role, config, lastIndex, lastTerm, commitIndex, appliedIndex } =
+      this.node.status;
+    if (leader === undefined) return undefined;
+    const member = memberOf(this.state, memberOfRaftId(leader.id));
+    return {
+      name: member?.name ?? nameOf(memberOfRaftId(leader.id)),
+      addr: member?.addr ?? leader.address ?? "",
+      self: leader.id === id,
+      term,
+      sinceMs,
+      state: role,
+      voters: config.voters.length,
+      lastIndex,
+      lastTerm,
+      commitIndex,
+      appliedIndex,
+    };
   }
 
   /** The voters and their addresses. */

@@ -27,7 +27,6 @@ import { within } from "../../kit/scheduling/clock_waits.ts";
 import { RaftIdentity } from "./identity.ts";
 import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
-import { memberOfRaftId } from "./raft_id.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
@@ -214,24 +213,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   }
 
   get controller(): ControllerInfo | undefined {
-    const { group, state } = this.#identity;
-    const { leader, id, term, role, config, lastIndex, lastTerm, commitIndex, appliedIndex } =
-      group?.node.status ?? {};
-    if (leader === undefined) return undefined;
-    const member = memberOf(state, memberOfRaftId(leader.id));
-    return {
-      name: member?.name ?? nameOf(memberOfRaftId(leader.id)),
-      addr: member?.addr ?? leader.address ?? "",
-      self: leader.id === id,
-      term: term!,
-      sinceMs: this.#ledSinceMs,
-      state: role!,
-      voters: config!.voters.length,
-      lastIndex: lastIndex!,
-      lastTerm: lastTerm!,
-      commitIndex: commitIndex!,
-      appliedIndex: appliedIndex!,
-    };
+    return this.#identity.group?.controllerInfo(this.#ledSinceMs);
   }
 
   get remembered(): Strategy["remembered"] {

@@ -1,5 +1,6 @@
 import { TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
+import { deployDuringFaults } from "../targeted_faults.ts";
 import type { ClusterWorld, Slot } from "../world.ts";
 import { type ClockFaults, HOUR_MS } from "./clock_faults.ts";
 
@@ -14,32 +15,21 @@ export class ClockDrills implements Workload {
   constructor(world: ClusterWorld, clocks: ClockFaults) {
     this.#world = world;
     this.#clocks = clocks;
-    const startMs = world.int(20_000);
-    world.slots.forEach((slot, i) =>
-      world.after(startMs + 2 * leaseMs * i, () => this.#roll(slot))
-    );
+    deployDuringFaults(world);
   }
 
   async finish(): Promise<undefined> {
     const world = this.#world;
     const wrong = world.slots[1]!;
-    await this.#wait(3 * leaseMs);
+    await world.wait(3 * leaseMs);
     this.#clocks.set(wrong, world.chance(0.6) ? HOUR_MS : -HOUR_MS);
-    await this.#wait(leaseMs);
+    await world.wait(leaseMs);
     this.#clocks.suspendAll();
-    await this.#wait(6 * leaseMs);
+    await world.wait(6 * leaseMs);
     await this.#restartAmongThree();
-    await this.#wait(3 * leaseMs);
+    await world.wait(3 * leaseMs);
     this.#clocks.endFaults();
-    while (world.unsettled() !== undefined) await this.#wait(leaseMs);
-  }
-
-  #roll(slot: Slot): void {
-    const world = this.#world, process = world.living.get(slot.addr);
-    if (process === undefined) return;
-    world.report(`deploys ${slot.name}`);
-    world.end(process, "close");
-    world.after(1.5 * leaseMs, () => world.living.has(slot.addr) || world.start(slot));
+    while (world.unsettled() !== undefined) await world.wait(leaseMs);
   }
 
   /** One member stays away. With disks, the other two may boot without it. */
@@ -47,13 +37,13 @@ export class ClockDrills implements Workload {
     const world = this.#world;
     for (const slot of world.slots.slice(3)) await this.#stop(slot, "leave");
     await this.#stop(world.slots[2]!, "close");
-    await this.#wait(1.5 * evictAfterMs * world.random());
+    await world.wait(1.5 * evictAfterMs * world.random());
     if (world.disks !== undefined) {
       world.report("boots without one member");
       for (const process of [...world.living.values()]) world.kill(process);
-      await this.#wait(leaseMs);
+      await world.wait(leaseMs);
       for (const slot of world.slots.slice(0, 2)) world.start(slot);
-      await this.#wait(4 * leaseMs);
+      await world.wait(4 * leaseMs);
     }
     world.startAll();
   }
@@ -62,11 +52,6 @@ export class ClockDrills implements Workload {
     const world = this.#world;
     world.report(`${how}s ${name}`);
     world.end(world.living.get(addr)!, how);
-    while (world.living.has(addr)) await this.#wait(100);
-  }
-
-  #wait(ms: number): Promise<void> {
-    const { time } = this.#world;
-    return new Promise((resolve) => void time.at(time.nowMs + ms, resolve));
+    while (world.living.has(addr)) await world.wait(100);
   }
 }
