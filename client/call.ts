@@ -7,10 +7,10 @@ import { ClusterError } from "../coordination/errors.ts";
 import { backoffMs, outcomeOf, pause, refusedAt, rootMessageOf } from "../cluster/http/retry.ts";
 import type { Member, Partition } from "../coordination/view.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { listed } from "../kit/pure/words.ts";
+import { listed, shown } from "../kit/pure/words.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import { type ClientContext, type MemberCall, Scope, type TimedOptions } from "./scope.ts";
-import { assertBoolean, assertRange } from "../kit/pure/arguments.ts";
+import { assertBoolean } from "../kit/pure/arguments.ts";
 
 /** Options of `client.call()`. */
 export interface RouteOptions extends TimedOptions {
@@ -83,7 +83,9 @@ function check(to: string, idempotent: boolean, retries: number): void {
     throw new TypeError(misuse("call", "'to' must be leader, replica or any", to));
   }
   assertBoolean("call", "idempotent", idempotent);
-  assertRange("call", "retries", retries, { min: 0 });
+  // `assertRange()` would exceed the size budget of the browser's bundle.
+  if (retries >= 0) return;
+  throw new RangeError(misuse("call", "'retries' must be a number of at least 0", shown(retries)));
 }
 
 function choose(

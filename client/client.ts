@@ -163,6 +163,6 @@ export interface ClusterClient extends AsyncDisposable {
     work: (lock: Held) => R,
     options: ClientExclusiveOptions,
   ): Promise<Awaited<R> | undefined>;
-  /** Ends the stream of changes, which keeps a process alive, and all calls under way. Running tasks abort and return to their queues, and the signals of locks abort. Idempotent. */
+  /** Ends the stream of changes, which keeps a process alive, and all calls under way. Calls of stores, objects, queues and channels first get up to 2 s to finish. Running tasks abort and return to their queues, and the signals of locks abort. Idempotent. */
   close(): Promise<void>;
 }

@@ -57,20 +57,21 @@ export function mayConnectLater(error: unknown): error is Error {
 }
 
 async function connect(settings: Settings): Promise<ClusterClient> {
+  const loaded = settings.secret === undefined ? undefined : await loadData();
   const cache = new Cache(settings.clusterName);
   const closed = new AbortController();
   const source = settings.etcd === undefined
-    ? new HttpSource(settings, cache, closed.signal)
+    ? new HttpSource(settings, cache, closed.signal, loaded?.fetchView)
     : etcdSource(settings, cache, closed.signal);
   const context = { settings, cache, source, scopes: new Scopes(cache) };
   let following: Promise<void> | undefined;
   let data: ClientData | undefined;
   const close = async () => {
-    const stopping = data?.drain();
-    if (stopping !== undefined) await stopping;
+    if (data !== undefined) await data.drain();
     cache.watchers.end();
     closed.abort();
-    await Promise.all([following, data?.close()]);
+    data?.close();
+    await following;
   };
   try {
     await viewWithin(context, settings, () =>
@@ -81,7 +82,7 @@ async function connect(settings: Settings): Promise<ClusterClient> {
         }, () => {});
         following = source.follow().catch(reject);
       }));
-    if (settings.secret !== undefined) data = await loadData(context);
+    data = await loaded?.openData(context);
   } catch (error) {
     await close();
     throw error;
@@ -89,16 +90,18 @@ async function connect(settings: Settings): Promise<ClusterClient> {
   return clientOf(context, close, data);
 }
 
-/** Shared, as Deno 2.8.0 fails concurrent imports. A client has no health, so browsers are spared `loadModule()`. */
-let loading: Promise<Partial<typeof import("./data/open.ts")>> | undefined;
+type DataModule = typeof import("./data/open.ts");
 
-async function loadData(context: ClientContext): Promise<ClientData> {
+/** Shared, as Deno 2.8.0 fails concurrent imports. A client has no health, so browsers are spared `loadModule()`. */
+let loading: Promise<DataModule> | undefined;
+
+async function loadData(): Promise<DataModule> {
   loading ??= import("./data/open.ts").finally(() => {
     loading = undefined;
   });
   // In a browser bundle the module is empty.
-  const { openData } = { ...await loading };
-  if (openData !== undefined) return await openData(context);
+  const loaded = { ...await loading };
+  if (loaded.openData !== undefined) return loaded;
   throw new TypeError(
     "Cannot create a client with 'secret' in a browser bundle: bundle it for Node",
   );

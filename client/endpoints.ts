@@ -1,6 +1,11 @@
 import type { Member } from "../coordination/view.ts";
 import type { Settings } from "./options.ts";
 
+/** The head start of an address over the next one, given the timeout of calls. */
+export function staggerMs(timeoutMs: number): number {
+  return Math.min(250, timeoutMs / 4);
+}
+
 /** Orders the endpoints that a client tries. */
 export class Endpoints {
   readonly #settings: Settings;

@@ -8,12 +8,14 @@ import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { HEARTBEAT_MS } from "../cluster/http/topology.ts";
 import { abortable } from "@std/async";
 import type { Cache, Source } from "./cache.ts";
-import { Endpoints } from "./endpoints.ts";
+import { Endpoints, staggerMs } from "./endpoints.ts";
 import { readMessages } from "./messages.ts";
 import type { Settings } from "./options.ts";
 import { applyMessage, UnusableResponseError } from "./topology.ts";
 
 const IDLE_TIMEOUT_MS = 2.5 * HEARTBEAT_MS;
+
+type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** Watches one member at a time, or polls when the view is stale. */
 export class HttpSource implements Source {
@@ -21,10 +23,12 @@ export class HttpSource implements Source {
   readonly #cache: Cache;
   readonly #closed: AbortSignal;
   readonly #endpoints: Endpoints;
+  readonly #fetch: Fetch | undefined;
   #refreshedMs: number = performance.now();
   #refreshing: Promise<boolean> | undefined;
 
-  constructor(settings: Settings, cache: Cache, closed: AbortSignal) {
+  constructor(settings: Settings, cache: Cache, closed: AbortSignal, fetchView?: Fetch) {
+    this.#fetch = fetchView;
     this.#settings = settings;
     this.#cache = cache;
     this.#closed = closed;
@@ -36,6 +40,7 @@ export class HttpSource implements Source {
   }
 
   async follow(): Promise<void> {
+    void this.#raceFirstView();
     const unusable = new Set<string>();
     for (let failures = 0; !this.#closed.aborted;) {
       const urls = this.#endpoints.inOrder(this.#cache.view.members);
@@ -72,6 +77,15 @@ export class HttpSource implements Source {
 
   get #watches(): boolean {
     return this.#settings.cacheTtlMs === undefined;
+  }
+
+  /** Asks the other endpoints too, so that a silent first one does not use up the start's timeout. */
+  async #raceFirstView(): Promise<void> {
+    for (const url of this.#endpoints.inOrder([]).slice(1)) {
+      await pause(staggerMs(this.#settings.timeoutMs), this.#closed);
+      if (this.#cache.received !== undefined || this.#closed.aborted) return;
+      void this.#request(url, "topology");
+    }
   }
 
   /** Coalesces concurrent refreshes. */
@@ -128,7 +142,8 @@ export class HttpSource implements Source {
     let isFirst = true;
     const target = `${url}/v1/${route}?epoch=${view?.version ?? 0}`;
     const init = { headers, signal };
-    const response = await (tls ? directFetch(target, init, tls) : fetch(target, init));
+    const response =
+      await (tls ? directFetch(target, init, tls) : (this.#fetch ?? fetch)(target, init));
     await readMessages(response, onData, (message) => {
       signal.throwIfAborted();
       const topology = applyMessage(view, message);

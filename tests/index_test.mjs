@@ -24,6 +24,7 @@ import "../cli/reading_test.ts";
 import "../client/connect_retry_test.ts";
 import "../client/data/link_test.ts";
 import "../client/data/queue_calls_test.ts";
+import "../client/data/session_test.ts";
 import "../client/data/store_test.ts";
 import "../client/data/worker_test.ts";
 import "../cluster/acceptance/background_errors_test.ts";

@@ -1,9 +1,15 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { execFile } from "node:child_process";
+import process from "node:process";
+import { promisify } from "node:util";
 import { connect, createServer } from "node:net";
 import { after, before, describe, it } from "node:test";
 import { CLIENT_PROTOCOL, REQUEST } from "../../cluster/clients/protocol.ts";
+import { served } from "../../cluster/http/_harness.ts";
+import { directFetch } from "../../cluster/http/direct_fetch.ts";
+import { internalsOf } from "../../cluster/internals.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { queue } from "../../messaging/mod.ts";
 import { Cluster } from "../../mod.ts";
@@ -52,6 +58,7 @@ async function proxyTo(addr: string) {
   return {
     addr: `127.0.0.1:${server.address().port}`,
     sent,
+    route: (to: string) => addr = to,
     mute: () => state.isMuted = true,
     reset,
     [Symbol.dispose]: () => (reset(), server.close()),
@@ -283,6 +290,75 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     await far.store("muted").set("key", 1);
     proxy.mute();
     assertEquals(await far.store("muted").get("key"), 1);
+  });
+
+  it("starts although its first endpoints are silent", async () => {
+    using first = await proxyTo(a.self.addr), second = await proxyTo(a.self.addr);
+    for (const proxy of [first, second]) proxy.mute();
+    const { random } = Math;
+    Math.random = () => 0; // It picks the first endpoint for the view.
+    const starting = clientAt([first.addr, second.addr, a.self.addr].join(), { timeoutMs: 20_000 });
+    await using far = await starting.finally(() => Math.random = random);
+    assertEquals(await far.store("silent").add("key", 1), true);
+  });
+
+  it("ignores HTTP_PROXY", needs("run"), async () => {
+    await using proxy = await served((_, response) => response.writeHead(403).end());
+    const url = `http://${proxy.addr}`;
+    const env = { ...process.env, HTTP_PROXY: url, http_proxy: url, NO_PROXY: "", no_proxy: "" };
+    const code = `import(${JSON.stringify(import.meta.resolve("../mod.ts"))})
+      .then(({ createClient }) => createClient(${
+      JSON.stringify({ endpoints: [a.self.addr], secret })
+    }))
+      .then((client) => client.store("proxied").set("key", 1).finally(client.close))`;
+    await promisify(execFile)(process.execPath, ["Deno" in globalThis ? "eval" : "-e", code], {
+      env,
+      timeout: 60_000,
+    });
+    assertEquals(await a.store("proxied").get("key"), 1);
+  });
+
+  it("outlasts an abort at the end of a response that bypassed the proxy", async () => {
+    await using server = await served((_, response) => response.writeHead(503).end("starting"));
+    for (const isRead of [true, false]) {
+      const abort = new AbortController();
+      const response = await directFetch(`http://${server.addr}/`, { signal: abort.signal });
+      if (isRead) assertEquals(await response.text(), "starting");
+      abort.abort();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  });
+
+  it("finishes unawaited writes at close()", async () => {
+    for (
+      const write of [
+        (one) => one.store("last").set("key", 1),
+        (one) => one.store("last").update("key", (old) => old + 1),
+        (one) => one.queue("last", { keepResultMs: 1 }).add(1),
+      ]
+    ) {
+      const brief = await clientAt(a.self.addr);
+      await Promise.all([write(brief), brief.close()]);
+    }
+    assertEquals([await a.store("last").get("key"), (await queue(a, "last").stats()).waiting], [
+      2,
+      1,
+    ]);
+  });
+
+  it("declares its policies in a new cluster, for the queues that have none", async () => {
+    await using next = await join();
+    using proxy = await proxyTo(a.self.addr);
+    await using far = await clientAt(proxy.addr, { discover: false });
+    for (const name of ["lost", "newer"]) await far.queue(name, { keepResultMs: 1 }).stats();
+    await queue(next, "newer", { keepResultMs: 2 }).add(1);
+    proxy.route(next.self.addr);
+    proxy.reset();
+    await far.queue("lost").add(1);
+    assertEquals(internalsOf(next, "test").running("test").state.queues, [
+      { name: "newer", policy: { keepResultMs: 2 } },
+      { name: "lost", policy: { keepResultMs: 1 } },
+    ]);
   });
 
   it("ends calls at the timeout and at close()", async () => {

@@ -2,11 +2,11 @@ import {
   type ClientRequest,
   type ClientResponse,
   PING,
+  type REFUSALS,
   REQUEST,
 } from "../../cluster/clients/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { systemClockOf } from "../../kit/clock.ts";
-import { REAL_TIMERS } from "../../kit/real_timers.ts";
+import type { Clock } from "../../kit/clock.ts";
 import { Connection } from "../../transport/rpc/connection.ts";
 import type { Method } from "../../transport/rpc/method.ts";
 import type { Conn } from "../../transport/transport.ts";
@@ -15,24 +15,80 @@ const PING_INTERVAL_MS = 1_000;
 /** Counted in intervals, so that a pause of this process is not held against the member. */
 const MAX_SILENT_INTERVALS = 5;
 const SLICE_BYTES = 1024 * 1024;
+/** After a pause of this process that is longer, the member or the network may have dropped the stream. */
+const MAX_PAUSE_MS = 3_000;
+
+/** Options of {@link Link}. */
+export interface LinkOptions {
+  readonly addr: string;
+  readonly clock: Clock;
+  /** If given, the link detects freezes. Unlike `clock`, it advances while the machine is suspended. */
+  readonly wallMs: (() => number) | undefined;
+  /** After twice this long, a call that was given up is forgotten. */
+  readonly timeoutMs: number;
+  readonly onClose: () => void;
+  /** It is called every second for as long as the member has no majority. */
+  readonly onNoMajority: () => void;
+}
 
 /** A stream to one member. It closes when the member stops responding, however long its calls take. */
 export class Link {
+  readonly addr: string;
+  /** It changes with each bootstrap. It is empty for members of release 0.6.0 or earlier. */
+  clusterId: string = "";
+  isRetired: boolean = false;
+  readonly #options: LinkOptions;
   readonly #connection: Connection;
+  /** The `reject` of each call in flight, with whether the call is movable. */
+  readonly #calls = new Map<(cause: unknown) => void, boolean>();
+  #cancelCheck: () => void;
+  #awakeAtMs: number;
   #silentIntervals = 0;
+  #suspicions = 0;
+  #clearedSuspicions = 0;
 
-  /** @param timeoutMs After twice this long, a call that was given up is forgotten. */
-  constructor(conn: Conn, timeoutMs: number, onClose: () => void) {
+  constructor(conn: Conn, options: LinkOptions) {
+    const { addr, clock, wallMs, timeoutMs, onClose } = options;
+    this.#options = options;
+    this.addr = addr;
+    this.#awakeAtMs = wallMs?.() ?? 0;
     const watched = withProgress(conn, () => this.#silentIntervals = 0);
     this.#connection = new Connection(Promise.resolve(watched), conn.remoteAddr, {
-      clock: systemClockOf(undefined, REAL_TIMERS),
+      clock,
       defer: (act) => queueMicrotask(act),
       timeoutMs: 2 * Math.max(timeoutMs, PING_INTERVAL_MS * MAX_SILENT_INTERVALS),
       services: new Map(),
       onError: () => {}, // the calls in flight get it
     });
-    const timer = setInterval(() => this.#check(), PING_INTERVAL_MS);
-    this.#connection.closeListeners.add(onClose).add(() => clearInterval(timer));
+    this.#cancelCheck = clock.setTimer(PING_INTERVAL_MS, () => this.#check());
+    this.#connection.closeListeners.add(onClose).add(() => this.#cancelCheck());
+  }
+
+  /** Whether a new call may use it. A write on a stream that is already dead would have an unknown outcome. */
+  isUsable(): boolean {
+    this.#detectPause();
+    return !this.isRetired && this.#clearedSuspicions === this.#suspicions;
+  }
+
+  /** Makes it unusable until the member responds to a later probe. */
+  suspect(): void {
+    // Otherwise a process that blocks again and again would never clear it.
+    this.#suspicions = this.#clearedSuspicions + 1;
+  }
+
+  /** Makes it unusable, and closes it once its calls have ended. */
+  retire(): void {
+    this.isRetired = true;
+  }
+
+  /** Resolves to the reason for which the member refuses calls, if it does. */
+  async probe(): Promise<keyof typeof REFUSALS | undefined> {
+    const suspicions = this.#suspicions;
+    const response = await this.#call(REQUEST, { type: "ready" });
+    if (response.type === "refused") return response.why;
+    if (response.type === "result") this.clusterId = response.value;
+    this.#detectPause();
+    this.#clearedSuspicions = suspicions;
   }
 
   /** Resolves to the name of the member's cluster. */
@@ -48,9 +104,33 @@ export class Link {
     throw new ClusterError("overloaded", message);
   }
 
-  /** After a rejection the request may have been executed. */
-  request(request: ClientRequest): Promise<ClientResponse> {
-    return this.#call(REQUEST, request);
+  /**
+   * After a rejection the request may have been executed.
+   *
+   * @param isMovable Whether another member may execute it while this one still could.
+   */
+  request(request: ClientRequest, isMovable: boolean = false): Promise<ClientResponse> {
+    return new Promise((resolve, reject) => {
+      this.#calls.set(reject, isMovable);
+      this.#connection.call(REQUEST, request, {
+        resolve: (response) => {
+          this.#calls.delete(reject);
+          resolve(response);
+        },
+        reject: (cause) => {
+          this.#calls.delete(reject);
+          reject(cause);
+        },
+      });
+    });
+  }
+
+  rejectMovable(cause: Error): void {
+    for (const [reject, isMovable] of this.#calls) {
+      if (!isMovable) continue;
+      this.#calls.delete(reject);
+      reject(cause);
+    }
   }
 
   close(cause?: Error): void {
@@ -63,9 +143,23 @@ export class Link {
     );
   }
 
+  #detectPause(): void {
+    const nowMs = this.#options.wallMs?.() ?? 0;
+    if (nowMs - this.#awakeAtMs > MAX_PAUSE_MS) this.suspect();
+    this.#awakeAtMs = nowMs;
+  }
+
   #check(): void {
-    if (++this.#silentIntervals <= MAX_SILENT_INTERVALS) this.ping().catch(() => {});
-    else this.close(new Error(`it sent nothing for ${MAX_SILENT_INTERVALS * PING_INTERVAL_MS} ms`));
+    const { clock, onNoMajority } = this.#options;
+    if (this.isRetired && this.#calls.size === 0) return this.close();
+    if (++this.#silentIntervals > MAX_SILENT_INTERVALS) {
+      return this.close(
+        new Error(`it sent nothing for ${MAX_SILENT_INTERVALS * PING_INTERVAL_MS} ms`),
+      );
+    }
+    this.#cancelCheck = clock.setTimer(PING_INTERVAL_MS, () => this.#check());
+    this.#detectPause();
+    this.probe().then((refusal) => refusal === "noMajority" && onNoMajority(), () => {});
   }
 }
 

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { REQUEST } from "../../cluster/clients/protocol.ts";
 import { nextTurn } from "../../kit/scheduling/next_turn.ts";
+import { VirtualClock } from "../../tests/support/virtual_clock.ts";
 import { Writer } from "../../transport/rpc/encoding.ts";
 import { Link } from "./link.ts";
 
@@ -10,22 +11,25 @@ const MIB = 2 ** 20;
 
 /** A link whose peer responds to no ping. In each `second()` the network may carry one read or write. */
 function slowLink() {
-  let check, read, written;
-  const { setInterval } = globalThis;
-  globalThis.setInterval = (callback) => void (check = callback);
+  let read, written;
+  const clock = new VirtualClock();
   const conn = {
     remoteAddr: "peer",
     read: () => new Promise((resolve) => read = resolve),
     write: () => new Promise((resolve) => written = resolve),
     abort() {},
   };
-  const link = new Link(conn, 60_000, () => {});
-  globalThis.setInterval = setInterval;
+  const link = new Link(conn, {
+    clock,
+    wallMs: () => clock.now(),
+    timeoutMs: 60_000,
+    onClose() {},
+  });
   const second = async (carry) => {
     await new Promise(nextTurn);
     carry({ read, written });
     await new Promise(nextTurn);
-    check();
+    clock.run(1_000);
   };
   return { link, second, [Symbol.dispose]: () => link.close() };
 }

@@ -13,42 +13,58 @@ import type { ClientInternals } from "../internals.ts";
 import type { ClientContext } from "../scope.ts";
 import { adapterStore } from "./adapter_store.ts";
 import { clientChannel } from "./channel.ts";
+import { dialerOf } from "./dialer.ts";
 import { environmentOf } from "./environment.ts";
+import type { Link } from "./link.ts";
 import { ClientLocks } from "./locks.ts";
 import { Publisher } from "./publisher.ts";
 import { clientQueue } from "./queue.ts";
-import { DeclaredPolicies } from "./queue_calls.ts";
+import { DeclaredPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
 import { clientStore } from "./store.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import type { ClientObjects } from "./types.ts";
 import { ClientWorkers } from "./workers.ts";
 
+export { fetchView } from "./view_fetch.ts";
+
+/** It is taken now, so that a test's mock of the time does not look like a freeze. */
+const realWallMs = Date.now;
+
 /** What the secret adds to a client. */
 export type ClientData =
-  & Pick<ClusterClient, "store" | "objects" | "queue" | "channel" | "close">
+  & Pick<ClusterClient, "store" | "objects" | "queue" | "channel">
   & ClientInternals
   & {
     exclusive: ClientLocks["exclusive"];
-    /** Ends the work that needs last requests. Call it while those are served. `undefined`: there is none. */
-    drain(): Promise<void> | undefined;
+    /** Ends the work that needs last requests. Call it while those are served. */
+    drain(): Promise<unknown>;
+    close(): void;
   };
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
 export async function openData(context: ClientContext): Promise<ClientData> {
-  const session = new Session(context);
+  const restore = (link: Link) => policies.restore(link);
+  const session = new Session(context, {
+    dial: dialerOf(context.settings, false),
+    wallMs: realWallMs,
+    restore,
+    // The workers of other processes need the policies, even while this client is idle.
+    staysConnected: () => !policies.isEmpty,
+  });
+  const policies: DeclaredPolicies = new DeclaredPolicies(session);
   const { signal } = context.settings;
   try {
     await session.request({ type: "ready" }, { ...(signal && { signal }), repeat: "read" });
   } catch (error) {
-    await session.close();
+    session.close();
     throw error;
   }
-  const policies = new DeclaredPolicies(session);
   const environment = environmentOf(context.settings);
   // Workers and locks have their own, so that no renewal waits behind the program's calls.
   let forLeases: Session | undefined;
-  const leaseSession = () => forLeases ??= new Session(context, true);
+  const leaseSession = () =>
+    forLeases ??= new Session(context, { dial: dialerOf(context.settings, true), restore });
   const workers = new ClientWorkers(leaseSession, environment, policies);
   const publisher = new Publisher(session);
   const subscriptions = new Subscriptions(context, environment);
@@ -70,16 +86,14 @@ export async function openData(context: ClientContext): Promise<ClientData> {
       clientQueue({ session, workers, policies, logger: environment.logger }, name, options),
     channel: (name) => clientChannel({ session, publisher, subscriptions }, name),
     exclusive: (name, work, options) => locks.exclusive(name, work, options),
-    drain() {
-      const pending = [workers.stop(), locks.stop(), publisher.drain()];
-      return pending.some(Boolean) ? Promise.all(pending).then(() => {}) : undefined;
-    },
+    drain: () => Promise.all([workers.stop(), locks.stop(), session.drain()]),
     logger: environment.logger,
     adapterStore: (name, policy) => adapterStore(session, name, policy),
     send: async (request, destination) =>
       (await leaseSession().request(request, { repeat: "deduplicated", destination })).value,
-    close: async () =>
-      void await Promise.all([session.close(), forLeases?.close(), subscriptions.close()]),
+    close() {
+      for (const part of [session, forLeases, subscriptions]) part?.close();
+    },
   };
 }
 

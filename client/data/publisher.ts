@@ -1,12 +1,6 @@
 import { ClusterError } from "../../coordination/errors.ts";
-import { systemClock } from "../../kit/clock.ts";
 import { Queue } from "../../kit/pure/queue.ts";
-import { within } from "../../kit/scheduling/clock_waits.ts";
-import {
-  MAX_DELAY_MS,
-  MAX_TURN_BYTES,
-  OUTBOX_SLICE_BYTES,
-} from "../../messaging/channel/engine/limits.ts";
+import { MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../../messaging/channel/engine/limits.ts";
 import { type Message, sizeOf } from "../../messaging/channel/engine/wire.ts";
 import type { Session } from "./session.ts";
 
@@ -44,11 +38,6 @@ export class Publisher {
     this.#bytes += bytes;
     this.#sending ??= this.#send();
     return batch.promise;
-  }
-
-  /** Waits briefly for the last messages. `undefined`: there are none. */
-  drain(): Promise<void> | undefined {
-    return this.#sending && within(systemClock(), MAX_DELAY_MS, this.#sending);
   }
 
   async #send(): Promise<void> {

@@ -3,7 +3,8 @@ import { assertName, policyOf } from "../../messaging/queue/engine/arguments.ts"
 import type { QueueOptions } from "../../messaging/queue/engine/types.ts";
 import { settingsOf } from "../../messaging/queue/api/handle.ts";
 import type { TaskHandler } from "../../messaging/queue/api/types.ts";
-import { type DeclaredPolicies, queueCalls } from "./queue_calls.ts";
+import type { DeclaredPolicies } from "./policies.ts";
+import { queueCalls } from "./queue_calls.ts";
 import type { Session } from "./session.ts";
 import type { ClientQueue } from "./types.ts";
 import type { ClientWorkers } from "./workers.ts";

@@ -1,6 +1,4 @@
-import { abortable } from "@std/async";
 import { type ClientFailedPage, pack, type QueueCall } from "../../cluster/clients/protocol.ts";
-import type { QueuePolicy } from "../../coordination/core/state.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "../../messaging/queue/engine/arguments.ts";
 import type { FoundTask, TaskOutcome } from "../../messaging/queue/core/commands.ts";
 import { encodeData } from "../../messaging/queue/engine/data.ts";
@@ -21,62 +19,13 @@ import { systemClock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
+import type { DeclaredPolicies } from "./policies.ts";
 import type { RequestOptions, Session } from "./session.ts";
 
 const ADD = "add a task";
 const RETRY_MS = 250;
-/** Twice the number of policies that a cluster holds. */
-const MAX_DECLARED = 2_048;
 /** The sessions whose cluster has served a queue call, and so is not of a release without clients. */
 const served = new WeakSet<Session>();
-
-/** The policies that a client has declared. It commits each once, and after a failure with the next call. */
-export class DeclaredPolicies {
-  readonly #session: Session;
-  readonly #declared = new Map<
-    string,
-    { readonly policy: QueuePolicy; committed: Promise<unknown> | undefined }
-  >();
-
-  constructor(session: Session) {
-    this.#session = session;
-  }
-
-  declare(queue: string, policy: QueuePolicy): void {
-    const before = this.#declared.get(queue);
-    if (JSON.stringify(before?.policy) === JSON.stringify(policy)) return;
-    this.#declared.set(queue, { policy, committed: undefined });
-    this.#commit(queue, before?.committed);
-    if (this.#declared.size > MAX_DECLARED) {
-      this.#declared.delete(this.#declared.keys().next().value!);
-    }
-  }
-
-  /** Calls `send` in call order, once the queue's declared policy is in force. Rejects if that fails. */
-  whenInForce<T>(
-    queue: string,
-    signal: AbortSignal | undefined,
-    send: () => Promise<T>,
-  ): Promise<T> {
-    const sent = this.#commit(queue)?.then(send);
-    if (sent === undefined) return send();
-    sent.catch(() => {}); // after an abort
-    return signal ? abortable(sent, signal) : sent;
-  }
-
-  #commit(queue: string, previous?: Promise<unknown>): Promise<unknown> | undefined {
-    const declared = this.#declared.get(queue);
-    if (declared === undefined || declared.committed !== undefined) return declared?.committed;
-    // An older member would drop the field silently, but refuses an unknown method.
-    const method = declared.policy.ordered === false ? "configureUnordered" : "configure";
-    const call = { method, policy: declared.policy } as const;
-    const send = () =>
-      this.#session.request({ type: "queue", queue, call }, { repeat: "deduplicated" });
-    declared.committed = previous?.then(send, send) ?? send();
-    declared.committed.catch(() => declared.committed = undefined);
-    return declared.committed;
-  }
-}
 
 /** The methods of `client.queue()` that need no worker. */
 export function queueCalls<T, R>(

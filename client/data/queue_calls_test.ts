@@ -2,7 +2,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { ClusterError } from "../../coordination/errors.ts";
-import { DeclaredPolicies, queueCalls } from "./queue_calls.ts";
+import { DeclaredPolicies } from "./policies.ts";
+import { queueCalls } from "./queue_calls.ts";
 
 const NOT_SERVED = new ClusterError("upgradePending", "Cannot finish the call to the cluster");
 const DONE = '["done","7"]';

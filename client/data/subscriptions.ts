@@ -16,6 +16,7 @@ import { Subscribers, type SubscribersContext } from "../../messaging/channel/su
 import type { Subscription } from "../../messaging/channel/types.ts";
 import { decodeError } from "../../objects/wire/errors.ts";
 import { type ClientContext, Scope } from "../scope.ts";
+import { dialerOf } from "./dialer.ts";
 import type { Link } from "./link.ts";
 import { Session } from "./session.ts";
 
@@ -26,7 +27,7 @@ export class Subscriptions {
   readonly #subscribers: Subscribers;
   readonly #closed = new AbortController();
   /** Its own, so that closing a stream fails no other call. */
-  #session: Session | undefined;
+  readonly #session: Session;
   /** The current attempt. It resolves to a stream that has been sent all counts, or to none if it was lost. */
   #opening: Promise<Link | undefined> | undefined;
   /** The stream that gets the changes of counts. */
@@ -36,6 +37,7 @@ export class Subscriptions {
 
   constructor(context: ClientContext, environment: SubscribersContext) {
     this.#context = context;
+    this.#session = new Session(context, { dial: dialerOf(context.settings, true) });
     this.#environment = environment;
     this.#subscribers = new Subscribers(environment, "client");
   }
@@ -69,10 +71,10 @@ export class Subscriptions {
     });
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.#closed.abort();
     this.#subscribers.close();
-    await this.#session?.close();
+    this.#session.close();
   }
 
   /** Resolves to whether the subscriptions to a channel are in force. */
@@ -105,7 +107,7 @@ export class Subscriptions {
     if (failures > 0) await pauseAtMost(this.#environment.clock, backoffMs(failures - 1), signal);
     if (signal.aborted) return undefined;
     try {
-      const link = this.#link = await (this.#session ??= new Session(this.#context, true))
+      const link = this.#link = await this.#session
         .linkFor({ type: "channel", request: { kind: "subscribe", counts: [] } });
       this.#failure = undefined;
       return await this.#announce(link, this.#subscribers.channels) ? link : undefined;
@@ -141,7 +143,7 @@ export class Subscriptions {
 
 /** Resolves to `undefined`, and closes the stream, if its member no longer serves it. @throws What the member threw. */
 async function send(link: Link, request: ChannelRequest): Promise<string | undefined> {
-  const response = await link.request({ type: "channel", request }).catch(() => undefined);
+  const response = await link.request({ type: "channel", request }, true).catch(() => undefined);
   if (response?.type === "result") return response.value;
   if (response?.type === "threw") throw decodeError(response);
   link.close();

@@ -4,7 +4,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/api/handle.ts";
 import type { QueueWorker } from "../../messaging/queue/api/types.ts";
 import type { WorkerSettings } from "../../messaging/queue/engine/worker.ts";
-import type { DeclaredPolicies } from "./queue_calls.ts";
+import type { DeclaredPolicies } from "./policies.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import type { Session } from "./session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";

@@ -67,6 +67,8 @@ export type QueueCall =
     readonly waitMs: number;
   }
   | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy }
+  /** Keeps any policy that the queue has. Members know it if they respond to `ready` with an id. */
+  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy }
   | { readonly method: "failed"; readonly partition: number; readonly cursor: number };
 
 /** The result of `failed`. */
@@ -77,6 +79,7 @@ export interface ClientFailedPage extends Pick<FailedPage, "tasks"> {
 
 /** `args`, `expected` and `value` are written by {@link pack}. */
 export type ClientRequest =
+  /** The result is the cluster's id. It is empty up to release 0.6.0. */
   | { readonly type: "ready" }
   | {
     readonly type: "store";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
+import { hasPolicy, isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import {
   awaitOutcome,
   findTask,
@@ -54,13 +54,18 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
         Math.min(call.waitMs, MAX_WAIT_MS),
       );
     case "configure":
+    case "configureIfAbsent":
     case "configureUnordered": {
       const action = "set the policy of a queue";
       if (!isQueuePolicy(call.policy)) throw new TypeError(`Cannot ${action} as it is malformed`);
-      return await servingContext(host, action, "queuePolicies").connect(QUEUES).configure(action, {
-        name: queue,
-        policy: call.policy,
-      }, {});
+      const context = servingContext(host, action, "queuePolicies");
+      const queues = context.connect(QUEUES);
+      if (call.method === "configureIfAbsent") {
+        // An empty change makes this member's state current, and waits for the leaders to have it.
+        await queues.configure(action, { name: queue }, {});
+        if (!hasPolicy(context.state.queues?.find(({ name }) => name === queue), {})) return;
+      }
+      return await queues.configure(action, { name: queue, policy: call.policy }, {});
     }
     case "failed": {
       const context = servingContext(host, "list failed tasks");

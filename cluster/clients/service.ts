@@ -105,7 +105,7 @@ export class ClientService {
     }
     switch (request.type) {
       case "ready":
-        return { type: "result", value: "" };
+        return { type: "result", value: state.cluster };
       case "store":
         this.#declarePolicy(request, stream);
         return { type: "result", value: pack(await this.#callStore(request)) };

@@ -41,7 +41,7 @@ export async function directFetch(
   });
   // Deno repeats any request that has this flag when its connection closes, even an aborted one.
   if ("Deno" in globalThis) outgoing.reusedSocket = false;
-  limitConnectTime(outgoing);
+  watchSocket(outgoing);
   return await new Promise((resolve, reject) => {
     const fail = (error: unknown) => {
       reject(error);
@@ -94,9 +94,11 @@ function tlsOptionsOf(url: string, tls: ClientTlsOptions): object {
   return { ca, cert, key, servername, rejectUnauthorized: tls.rejectUnauthorized ?? true };
 }
 
-function limitConnectTime(outgoing: ClientRequest): void {
+function watchSocket(outgoing: ClientRequest): void {
   outgoing.once("socket", (socket) => {
     if (!socket.connecting) return;
+    // An abort at the end of a response fails the socket after the request has stopped listening.
+    socket.on("error", () => {});
     const timer = setTimeout(() => {
       outgoing.destroy(Object.assign(new Error("connect timed out"), { syscall: "connect" }));
     }, CONNECT_TIMEOUT_MS);

@@ -18,6 +18,7 @@ import {
   type StreamConnOptions,
   type StreamRequest,
 } from "./client.ts";
+import { type DenoRuntime, type HttpClient, proxied } from "./deno_proxy.ts";
 import { connectFailure } from "./connect_failure.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
@@ -47,20 +48,6 @@ const REFUSED =
 
 /** hyper's message for requests that waited on another request's connection attempt. */
 const CONNECT_CANCELLED = "request was canceled";
-
-const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
-
-interface HttpClient {
-  close(): void;
-}
-
-interface DenoRuntime {
-  createHttpClient(options: Record<string, unknown>): HttpClient;
-  readonly env: { get(name: string): string | undefined };
-  readonly permissions: {
-    querySync(descriptor: { name: "env"; variable: string }): { state: string };
-  };
-}
 
 /** Overrides the default headers of `fetch` with the shortest possible values. */
 const HEADERS = {
@@ -343,13 +330,4 @@ function targetOf(address: string) {
   if (at < 1 || !Number.isInteger(port) || port < 1 || port > 65_535) return undefined;
   if (!URL.canParse(`http://${host}`) || /[/?#@\\\s]/.test(host)) return undefined;
   return { host, hostname: host.replace(/^\[|\]$/g, ""), port };
-}
-
-/** Whether `fetch` would send peers' traffic to a proxy. It reads the environment with or without permission. */
-function proxied(): boolean {
-  const { Deno } = globalThis as unknown as { Deno: DenoRuntime };
-  return PROXY_VARIABLES.flatMap((name) => [name, name.toLowerCase()]).some((variable) =>
-    Deno.permissions.querySync({ name: "env", variable }).state === "granted" &&
-    Deno.env.get(variable)
-  );
 }
