@@ -48,8 +48,8 @@ async function typesAgree(): Promise<boolean> {
     code.includes("Cluster.join(")
   );
   // Like `jsr:@hono/hono`, Hono 5 is a second copy, whose types differ from those of the package's.
-  const { page, code } = programs.find(({ page }) => page.endsWith("/embedding.md"))!;
-  programs.push({ page, code: code.replace('"hono"', '"npm:hono@5"') });
+  const { page, code } = skippedBlocks().find(({ page }) => page === "docs/guides/embedding.md")!;
+  programs.push({ page, code }, { page, code: code.replace('"hono"', '"npm:hono@5"') });
   using examples = writeExamples([
     ...docExamples(),
     ...programs.map(({ page, code }, i) => ({
