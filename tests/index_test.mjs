@@ -4,6 +4,7 @@
 import { it } from "node:test";
 import "../adapters/better-auth_test.ts";
 import "../adapters/bullmq/api/channel_test.ts";
+import "../adapters/bullmq/core/copies_test.ts";
 import "../adapters/bullmq/core/memory_test.ts";
 import "../adapters/bullmq/core/ordered_set_test.ts";
 import "../adapters/bullmq/core/partition_test.ts";
