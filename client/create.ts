@@ -57,11 +57,12 @@ export function mayConnectLater(error: unknown): error is Error {
 }
 
 async function connect(settings: Settings): Promise<ClusterClient> {
-  const loaded = settings.secret === undefined ? undefined : await loadData();
+  const { secret, tls } = settings;
+  const loaded = secret === undefined && tls === undefined ? undefined : await loadData();
   const cache = new Cache(settings.clusterName);
   const closed = new AbortController();
   const source = settings.etcd === undefined
-    ? new HttpSource(settings, cache, closed.signal, loaded?.fetchView)
+    ? new HttpSource(settings, cache, closed.signal, loaded?.viewFetchFor(tls))
     : etcdSource(settings, cache, closed.signal);
   const context = { settings, cache, source, scopes: new Scopes(cache) };
   let following: Promise<void> | undefined;
@@ -82,7 +83,7 @@ async function connect(settings: Settings): Promise<ClusterClient> {
         }, () => {});
         following = source.follow().catch(reject);
       }));
-    data = await loaded?.openData(context);
+    if (secret !== undefined) data = await loaded!.openData(context);
   } catch (error) {
     await close();
     throw error;
@@ -103,7 +104,7 @@ async function loadData(): Promise<DataModule> {
   const loaded = { ...await loading };
   if (loaded.openData !== undefined) return loaded;
   throw new TypeError(
-    "Cannot create a client with 'secret' in a browser bundle: bundle it for Node",
+    "Cannot create a client with 'secret' or 'tls' in a browser bundle: bundle it for Node",
   );
 }
 

@@ -4,7 +4,6 @@
  * @module
  */
 import { backoffMs, pause, rootMessageOf } from "../cluster/http/retry.ts";
-import { directFetch } from "../cluster/http/direct_fetch.ts";
 import { HEARTBEAT_MS } from "../cluster/http/topology.ts";
 import { abortable } from "@std/async";
 import type { Cache, Source } from "./cache.ts";
@@ -15,7 +14,7 @@ import { applyMessage, UnusableResponseError } from "./topology.ts";
 
 const IDLE_TIMEOUT_MS = 2.5 * HEARTBEAT_MS;
 
-type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** Watches one member at a time, or polls when the view is stale. */
 export class HttpSource implements Source {
@@ -137,13 +136,12 @@ export class HttpSource implements Source {
   }
 
   async #read(url: string, route: string, signal: AbortSignal, onData: () => void): Promise<void> {
-    const { tls, headers = {} } = this.#settings;
+    const { headers = {} } = this.#settings;
     let view = this.#cache.received?.view;
     let isFirst = true;
     const target = `${url}/v1/${route}?epoch=${view?.version ?? 0}`;
     const init = { headers, signal };
-    const response =
-      await (tls ? directFetch(target, init, tls) : (this.#fetch ?? fetch)(target, init));
+    const response = await (this.#fetch ?? fetch)(target, init);
     await readMessages(response, onData, (message) => {
       signal.throwIfAborted();
       const topology = applyMessage(view, message);

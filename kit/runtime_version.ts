@@ -20,6 +20,8 @@ const BROKEN_ON_DENO = {
   "--ca or --cert": ["0.0.0", "2.7.12"],
   "etcd()": ["0.0.0", "2.7.12"],
   "kubernetesPeers()": ["0.0.0", "2.7.12"],
+  // A response of `node:https` that breaks is an uncaught error. Other clients use `fetch` instead.
+  "a client's 'tls' with 'serverName', a proxy or no verification": ["0.0.0", "2.7.12"],
   "PostgreSQL over TLS": ["2.7.12", "2.7.12"],
 } as const;
 
@@ -46,12 +48,20 @@ export function assertDenoSupports(
   feature: keyof typeof BROKEN_ON_DENO,
   version: string | undefined = globalThis.process?.versions?.["deno"],
 ): void {
-  if (version === undefined) return;
-  const [first, last] = BROKEN_ON_DENO[feature];
-  if (rankOf(version) < rankOf(first) || rankOf(version) > rankOf(last)) return;
+  if (!isBrokenOnDeno(feature, version)) return;
   throw new Error(
     `Cannot ${action} as ${feature} does not work on Deno ${version}: upgrade to Deno ${RECOMMENDED_DENO} or later`,
   );
+}
+
+/** Whether this is a version of Deno that breaks the feature. */
+export function isBrokenOnDeno(
+  feature: keyof typeof BROKEN_ON_DENO,
+  version: string | undefined = globalThis.process?.versions?.["deno"],
+): boolean {
+  const [first, last] = BROKEN_ON_DENO[feature];
+  return version !== undefined && rankOf(version) >= rankOf(first) &&
+    rankOf(version) <= rankOf(last);
 }
 
 function rankOf(version: string): number {

@@ -26,7 +26,7 @@ import { Subscriptions } from "./subscriptions.ts";
 import type { ClientObjects } from "./types.ts";
 import { ClientWorkers } from "./workers.ts";
 
-export { fetchView } from "./view_fetch.ts";
+export { viewFetchFor } from "./view_fetch.ts";
 
 /** It is taken now, so that a test's mock of the time does not look like a freeze. */
 const realWallMs = Date.now;

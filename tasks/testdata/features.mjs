@@ -1,9 +1,10 @@
 // For `tools:check oldest old-runtimes`: tries the features that some versions of Deno break.
 import process from "node:process";
 import { Cluster, etcd, listen, postgres } from "@ck/cluster";
+import { createClient } from "@ck/cluster/client";
 import { kubernetesPeers } from "@ck/cluster/discovery";
 
-const { tls, endpoints, connectionString, kubernetes } = JSON.parse(process.env.SERVERS);
+const { tls, endpoints, connectionString, kubernetes, api } = JSON.parse(process.env.SERVERS);
 const common = {
   clusterName: `c${process.pid}`,
   listen: "127.0.0.1:0",
@@ -23,6 +24,10 @@ const features = {
     (await listen({ fetch: () => new Response(), tls: { ...tls, requestClientCert: true } })).addr,
   etcd: () => join("etcd", { coordination: etcd({ endpoints, tls }) }),
   postgres: () => join("postgres", { coordination: postgres({ connectionString }) }),
+  client: async () => {
+    const client = await createClient({ endpoints: [api], tls: { ca: tls.ca } });
+    return client.members[0].addr;
+  },
   kubernetes: () => kubernetesPeers({ service: "app", port: 1, ...kubernetes }).discover(),
 };
 // They start together, since Deno 2.8.0 fails concurrent imports.

@@ -1,4 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { abortable } from "@std/async";
+import { Hono } from "hono";
+import { Cluster, listen } from "../../mod.ts";
 import { startEtcd } from "../../coordination/etcd/client/_harness.ts";
 import { startPostgres } from "../../coordination/postgres/_harness.ts";
 import { FakeApiServer, list, slice } from "../../discovery/kubernetes/_harness.ts";
@@ -21,15 +24,29 @@ export async function checkFeatures(project: Project, runs: readonly FeatureRun[
   };
   await api.start();
   await using _ = { [Symbol.asyncDispose]: () => api.close() };
-  const SERVERS = JSON.stringify({
+  await using member = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
+  const app = new Hono().route("/cluster", member.api());
+  const serveApi = (port: number, onRequest?: () => void) =>
+    listen({
+      hostname: "127.0.0.1",
+      port,
+      tls: { cert: pem("node"), key: pem("node-key") },
+      fetch: (request) => {
+        onRequest?.();
+        return app.fetch(request);
+      },
+    });
+  const servers = {
     tls: { ca: pem("ca"), cert: pem("node"), key: pem("node-key") },
     endpoints: etcd.endpoints,
     connectionString: `${postgres.url}?sslmode=verify-full&sslrootcert=${
       encodeURIComponent(files.ca)
     }`,
     kubernetes: { apiServer: `127.0.0.1:${api.port}`, accountDir: api.accountDir },
-  });
+  };
   for (const [command, refused] of runs) {
+    await using first = await serveApi(0);
+    const SERVERS = JSON.stringify({ ...servers, api: first.addr });
     const program = project.start([...command, "features.mjs"], { SERVERS });
     const line = await program.waitFor("outcomes", () => /outcomes (.*)\n/.exec(program.out)?.[1]);
     for (const [name, outcome] of Object.entries<string>(JSON.parse(line))) {
@@ -41,6 +58,13 @@ export async function checkFeatures(project: Project, runs: readonly FeatureRun[
       assertMatch(outcome, /^127\.0\.0\.1:\d+$/, label);
       if (name === "member" || name === "listen") await assertMutual(outcome, label);
     }
+    // The client must survive the break of its watch.
+    await first.close();
+    const returned = Promise.withResolvers<void>();
+    await using _second = await serveApi(first.port, returned.resolve);
+    await abortable(returned.promise, AbortSignal.timeout(30_000)).catch(() => {
+      throw new Error(`The client on ${command[0]} did not reconnect: ${program.out}`);
+    });
     await program.end();
   }
 }
