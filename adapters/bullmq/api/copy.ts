@@ -4,7 +4,8 @@
  * @module
  */
 import type { ConnectionOptions, Queue } from "bullmq";
-import { checksumOf, type JobCopy } from "../core/copies.ts";
+import type { JobCopy } from "../core/copies.ts";
+import { checksumOf } from "../core/copy_checksum.ts";
 import type { Backend } from "./backend.ts";
 import { findOutdated } from "./outdated_jobs.ts";
 import { RedisSource } from "./redis_source.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { crc32c } from "../../../kit/pure/crc32.ts";
+import { checksumOf } from "./copy_checksum.ts";
 import { holderOfId, setHolder } from "./deduplication.ts";
 import type { Place } from "./ordered_set.ts";
 import type { Queue } from "./queue.ts";
@@ -52,15 +52,6 @@ export interface CopiedPage {
   readonly jobs: readonly CopiedJob[];
   /** It is `null` after the last page. */
   readonly cursor: Place | null;
-}
-
-/** Covers the parts of a waiting job that a producer can change. */
-export function checksumOf(
-  { body, fields, score }: Pick<JobCopy, "body" | "fields" | "score">,
-): number {
-  return crc32c(
-    new TextEncoder().encode(`${fields.timestamp} ${fields.priority || 0} ${score} ${body}`),
-  );
 }
 
 /** Lists the jobs of a state that a copy has added. */

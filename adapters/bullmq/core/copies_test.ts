@@ -2,7 +2,7 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { newJob, TestPartition } from "./_harness.ts";
-import { checksumOf } from "./copies.ts";
+import { checksumOf } from "./copy_checksum.ts";
 
 const { body } = newJob();
 
