@@ -261,6 +261,8 @@ export class ClusterWorld {
   kill(process: Process): void {
     this.living.delete(process.addr);
     this.network.kill(process.addr);
+    // A member that has halted is no longer on the network.
+    process.sim.kill();
     for (const workload of this.workloads) workload.killed?.(process);
   }
 

@@ -67,7 +67,7 @@ export class ExpiryChecks implements Workload {
       return true;
     };
     this.#clocks.resumeListeners.add((resumed) => resumed === process && act());
-    while (act()) await sleep(process, random() * 250 * this.#world.living.size);
+    while (act()) await sleep(process, random() * 250 * Math.max(1, this.#world.living.size));
   }
 
   async finish(): Promise<undefined> {
