@@ -10,6 +10,7 @@ import { type ClientInternals, clientInternalsOf } from "../client/internals.ts"
 import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
 import { levelFor } from "../coordination/core/features.ts";
+import { CALL_TIMEOUT_MS } from "../coordination/core/timing.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { levelOf } from "../coordination/protocol.ts";
 import { systemClock } from "../kit/clock.ts";
@@ -24,7 +25,6 @@ import type { ServiceKey } from "../coordination/services.ts";
 
 const CUT_OFF_TIME: ServiceKey<() => number> = { name: "cut-off time" };
 
-const DEFAULT_JOIN_TIMEOUT_MS = 30_000;
 const MAX_WAITING_CALLS = 10_000;
 /** With a short lease, an election on busy machines can outlast two leases. */
 const MIN_FAILOVER_MS = 5_000;
@@ -61,7 +61,7 @@ export class StoreCalls<V> {
     { name, evict, maxBytes, persist, timeoutMs }: AdapterOptions,
   ) {
     this.#timeoutMs = timeoutMs;
-    const joinTimeoutMs = timeoutMs ?? DEFAULT_JOIN_TIMEOUT_MS;
+    const joinTimeoutMs = timeoutMs ?? CALL_TIMEOUT_MS;
     this.#deadlines = this.#longDeadlines = systemDeadlines(joinTimeoutMs, () => {
       const why = this.#resolver.outage?.message ??
         "check the client's endpoints, or the member's log";

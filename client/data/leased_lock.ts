@@ -13,7 +13,6 @@ import { MAX_LEASED_TICKETS } from "../../jobs/core/ticket_leases.ts";
 import {
   backoffMs,
   fullError,
-  LEADER_TIMEOUT_MS,
   type LeasedTicket,
   type LeaseRequest,
   type LeaseResponse,
@@ -23,7 +22,7 @@ import { LazyAbort } from "../../kit/lazy_abort.ts";
 import { pause, pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { isOutage } from "../../messaging/queue/engine/responses.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { usableMs } from "../../coordination/core/timing.ts";
+import { CALL_TIMEOUT_MS, usableMs } from "../../coordination/core/timing.ts";
 
 export const ACTION = "take a lock";
 const RENEWALS_PER_LEASE = 10;
@@ -72,7 +71,7 @@ export class LeasedLock {
     const { name } = this.#ticket, leaseMs = this.#leaseMs;
     const waitMs = Math.min(Math.floor(leaseMs / 4), MAX_TIMEOUT_MS);
     const request = { type: "acquire", ...this.#ticket, leaseMs, waitMs, ifAvailable } as const;
-    let untilMs = clock.now() + LEADER_TIMEOUT_MS, failures = 0;
+    let untilMs = clock.now() + CALL_TIMEOUT_MS, failures = 0;
     for (;;) {
       signal.throwIfAborted();
       const sentMs = this.#now();

@@ -5,12 +5,12 @@
  * @module
  */
 import { hasFeature } from "../../coordination/core/features.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { assertName } from "../../jobs/core/names.ts";
 import { MAX_LEASE_MS, MIN_LEASE_MS } from "../../jobs/core/ticket_leases.ts";
 import { JOB_CALLS } from "../../jobs/engine/endpoint.ts";
 import {
-  LEADER_TIMEOUT_MS,
   leaderTimeoutError,
   type LeaseRequest,
   type LeaseResponse,
@@ -32,7 +32,7 @@ export async function relayLock(
     throw upgradePending(context.state, ACTION, "clientLocks");
   }
   assertRequest(request);
-  assertInteger("timeoutMs", timeoutMs, 1, LEADER_TIMEOUT_MS);
+  assertInteger("timeoutMs", timeoutMs, 1, CALL_TIMEOUT_MS);
   const partition = host.partition(request.name);
   const response = await context.calls.run(
     ACTION,

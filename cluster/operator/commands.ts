@@ -5,12 +5,13 @@
  */
 import { assertConsensus } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import type { ManualRun } from "../../jobs/core/runs.ts";
 import { jobServiceOf } from "../../jobs/engine/job_service.ts";
-import { LEADER_TIMEOUT_MS, leaderTimeoutError } from "../../jobs/engine/messages.ts";
+import { leaderTimeoutError } from "../../jobs/engine/messages.ts";
 import { assertInteger } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { checkKey, checkName } from "../../store/client/arguments.ts";
@@ -118,7 +119,7 @@ async function runJob(name: string, { cluster, runtime, signal }: CommandContext
   const response = await jobServiceOf(runtime).requestLeader<ManualRun>(
     partition,
     { type: "run", name, by: crypto.randomUUID() },
-    { timeoutMs: LEADER_TIMEOUT_MS, signal },
+    { timeoutMs: CALL_TIMEOUT_MS, signal },
   );
   if (typeof response === "number") return response;
   if (response === null) {

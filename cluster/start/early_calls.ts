@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { Clock } from "../../kit/clock.ts";
@@ -10,7 +11,6 @@ import { captureContext } from "../../kit/context.ts";
 import { copyArguments } from "./copy_data.ts";
 
 const MAX_CALLS = 10_000;
-const TIMEOUT_MS = 30_000;
 
 interface EarlyCall {
   run(): void;
@@ -59,7 +59,7 @@ export class EarlyCalls {
   hold<T>(
     call: () => T | Promise<T>,
     options?: CallOptions,
-    timeoutMs: number = TIMEOUT_MS,
+    timeoutMs: number = CALL_TIMEOUT_MS,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       const signal = options?.signal;
@@ -135,7 +135,7 @@ export class EarlyCalls {
         );
         const call = () => method(...copies);
         if (typeof kind === "number") return this.hold(call, args[kind]);
-        return this.holdIterator(call, args[0], kind === "scan" ? TIMEOUT_MS : Infinity);
+        return this.holdIterator(call, args[0], kind === "scan" ? CALL_TIMEOUT_MS : Infinity);
       };
     }
     return Object.freeze(Object.defineProperties({}, properties)) as T;

@@ -10,13 +10,14 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { Pauses } from "../../kit/scheduling/clock_waits.ts";
 import type { Command, Outcome } from "../core/commands.ts";
 import { hasSessionEnded } from "../core/state.ts";
+import { CALL_TIMEOUT_MS } from "../core/timing.ts";
 import { ClusterError } from "../errors.ts";
 import { type SessionOptions, SessionRenewal } from "./renewal.ts";
 
 const WARN_INTERVAL_MS = 30_000;
-const COMMAND_TIMEOUT_MS = 30_000;
-const NO_MAJORITY =
-  "Cannot change the cluster as no majority answered within 30 s: see health.reasons";
+const NO_MAJORITY = `Cannot change the cluster as no majority answered within ${
+  CALL_TIMEOUT_MS / 1_000
+} s: see health.reasons`;
 
 /** The membership of one process. */
 export class MemberSession {
@@ -108,7 +109,7 @@ export class MemberSession {
   send(command: Command, signal?: AbortSignal): Promise<Outcome> {
     const { identity, controller, clock, timing } = this.#options;
     return this.#calls.run("change the cluster", signal ? { signal } : {}, async (scope) => {
-      const untilMs = isUserCommand(command) ? clock.now() + COMMAND_TIMEOUT_MS : Infinity;
+      const untilMs = isUserCommand(command) ? clock.now() + CALL_TIMEOUT_MS : Infinity;
       do {
         scope.throwIfAborted();
         const { cluster } = identity.state;

@@ -5,6 +5,12 @@
  * @module
  */
 
+/**
+ * A call waits this long for a leader, a majority or its member's join, whatever the lease is.
+ * Clients send it with their requests for locks, and released members refuse a longer one.
+ */
+export const CALL_TIMEOUT_MS = 30_000;
+
 /** Each lasts `leases`, or fits `perLease` times into one, within its bounds. */
 const INTERVALS = {
   // Sessions

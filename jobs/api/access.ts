@@ -6,16 +6,12 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import { assertNotClosed, type Internals, internalsOf } from "../../cluster/internals.ts";
 import { redeclare } from "../../cluster/start/redeclarations.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { misuse } from "../../kit/pure/options.ts";
 import type { Declaration } from "../core/declarations.ts";
 import { assertName } from "../core/names.ts";
-import {
-  fullError,
-  LEADER_TIMEOUT_MS,
-  type LeaderRequest,
-  leaderTimeoutError,
-} from "../engine/messages.ts";
+import { fullError, type LeaderRequest, leaderTimeoutError } from "../engine/messages.ts";
 import { keyOf, type Work } from "../engine/runner.ts";
 import { JOB_CALLS } from "../engine/endpoint.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
@@ -93,7 +89,7 @@ export async function requestLeaderOf<T>(
   cluster: Cluster,
   action: string,
   request: Extract<LeaderRequest, { readonly name: string }>,
-  { timeoutMs = LEADER_TIMEOUT_MS, ...options }: CallOptions & { readonly timeoutMs?: number },
+  { timeoutMs = CALL_TIMEOUT_MS, ...options }: CallOptions & { readonly timeoutMs?: number },
 ): Promise<T> {
   const { running, waiting, early } = consensusInternals(cluster, action);
   if (early.isHolding) await early.hold(() => {}, options);

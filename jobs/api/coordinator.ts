@@ -1,7 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { assertName } from "../core/names.ts";
 import { consensusInternals, requestLeaderOf } from "./access.ts";
-import { LEADER_TIMEOUT_MS } from "../engine/messages.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 import { warnIgnored } from "../../kit/ignored_options.ts";
 
@@ -46,7 +46,7 @@ export function coordinator(cluster: Cluster): RunCoordinator {
       assertName(ACTION, name);
       assertRange(ACTION, "ttlMs", ttlMs, { type: "finite number", above: 0 });
       // A call that retried for longer could arrive after another member's claim has expired.
-      const timeoutMs = Math.min(LEADER_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, ttlMs));
+      const timeoutMs = Math.min(CALL_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, ttlMs));
       if (early.isHolding) await early.hold(() => {});
       const by = running(ACTION).uniqueName();
       return await requestLeaderOf<boolean>(cluster, ACTION, { type: "claim", name, ttlMs, by }, {

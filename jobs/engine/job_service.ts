@@ -6,6 +6,7 @@
 import { setMaxListeners } from "node:events";
 import { backendOf } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import type { DataContext } from "../../store/partition_data.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
@@ -28,7 +29,6 @@ import { LockWaits } from "./lock_waits.ts";
 import {
   backoffMs,
   type HeldLocksRequest,
-  LEADER_TIMEOUT_MS,
   type LeaderRequest,
   leaderTimeoutError,
 } from "./messages.ts";
@@ -178,7 +178,7 @@ export class JobService {
       const { signal } = check = new AbortController();
       const request = { type: "isBlocked", session, id } as const;
       const isBlocked = await this.requestLeader(partition, request, {
-        timeoutMs: LEADER_TIMEOUT_MS,
+        timeoutMs: CALL_TIMEOUT_MS,
         signal,
       });
       if (!signal.aborted) {

@@ -1,5 +1,6 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import { type MemberId, memberOf, type State } from "../../coordination/core/state.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Declaration } from "../core/declarations.ts";
 import type { AnyGrant, LockGrant } from "../core/grant.ts";
@@ -8,7 +9,6 @@ import { dataGenerationOf, latestLoadOf } from "./grants.ts";
 import {
   backoffMs,
   fullError,
-  LEADER_TIMEOUT_MS,
   leaderTimeoutError,
   type SendRequest,
   type UpdateResponse,
@@ -268,7 +268,7 @@ export class LockClient {
     const { context: { clock, state }, partition } = this.#options;
     const nowMs = clock.now();
     for (const [id, sinceMs] of this.#unacknowledged) {
-      if (nowMs - sinceMs < LEADER_TIMEOUT_MS) break;
+      if (nowMs - sinceMs < CALL_TIMEOUT_MS) break;
       const { name } = this.#waiters.get(id)!;
       this.cancel(id, leaderTimeoutError("take a lock", name, { state, partition }));
     }

@@ -88,9 +88,6 @@ export type JobsRequest =
  */
 export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<T | null>;
 
-/** How long a call tries to reach a leader. */
-export const LEADER_TIMEOUT_MS = 30_000;
-
 /** The warning of a member or client. */
 export const LOCK_LOST =
   "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { tuple } from "../../kit/pure/tuple.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
@@ -31,8 +32,6 @@ import { ReadPacer } from "./read_pacer.ts";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
 import { SendWindow } from "./window.ts";
 
-/** How long a call is retried. */
-export const TIMEOUT_MS = 30_000;
 /** Well within the five minutes for which leaders remember a write. */
 const MAX_RETRY_AGE_MS = 60_000;
 const TICK_MS = 20;
@@ -364,7 +363,7 @@ export class StoreClient {
     const overdue: [Call, ClusterError][] = [];
     for (
       let call = this.#calls.oldest;
-      call && nowMs - call.startedMs >= TIMEOUT_MS;
+      call && nowMs - call.startedMs >= CALL_TIMEOUT_MS;
       call = call.newer
     ) {
       overdue.push([call, failureOf(call, this.#context)]);
@@ -375,7 +374,7 @@ export class StoreClient {
         this.#timeout = {
           partition: call.partition,
           message: error.message,
-          untilMs: nowMs + TIMEOUT_MS,
+          untilMs: nowMs + CALL_TIMEOUT_MS,
         };
       }
       this.#fail(

@@ -3,10 +3,10 @@
  *
  * @module
  */
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Replica } from "../core/replica.ts";
 import { END_CURSOR } from "../table/table.ts";
-import { TIMEOUT_MS } from "./client.ts";
 import type { StoreContext, StoreHost } from "./member.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -62,14 +62,16 @@ export async function* localEntries(
     const isExpected = () =>
       (data.replica(partition) !== undefined || isLoading()) &&
       (!led || leaderships.of(partition) !== undefined);
-    for (const untilMs = clock.now() + TIMEOUT_MS; find() === undefined && isExpected();) {
+    for (const untilMs = clock.now() + CALL_TIMEOUT_MS; find() === undefined && isExpected();) {
       if (requests.isClosed) throw context.calls.errorOf("read", false);
       signal?.throwIfAborted();
       if (clock.now() >= untilMs) {
         const cause = isLoading() ? "is still loading from PostgreSQL" : "waits for a commit";
         throw new ClusterError(
           isLoading() ? "databaseUnavailable" : "timeout",
-          `Read from partition ${partition} timed out after 30 s: its replica on this member ${cause}. See cluster.health.`,
+          `Read from partition ${partition} timed out after ${
+            CALL_TIMEOUT_MS / 1_000
+          } s: its replica on this member ${cause}. See cluster.health.`,
         );
       }
       await pause(clock, POLL_MS);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { detached } from "../../../kit/context.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
@@ -21,8 +22,6 @@ const MAX_BATCH_LENGTH = 128 * 1024;
 const MAX_WAITING_LENGTH = 256 * 1024 * 1024;
 /** The heap of a waiting command beside its text. */
 const COMMAND_OVERHEAD_LENGTH = 300;
-/** How long a caller that is not patient waits for the end of an outage. */
-const TIMEOUT_MS = 30_000;
 /** With a member's own retries, this stays within the five minutes for which leaders remember a batch. */
 const MAX_RETRY_AGE_MS = 180_000;
 const MAX_BACKOFF_MS = 1_000;
@@ -189,7 +188,9 @@ export class Channel {
       if (isStopped(cause)) return pending.reject(closedError("the member or client", cause));
       // It could fail the next leader too.
       if (isSent && (cause as ClusterError).reason === "leaderFailed") return pending.reject(cause);
-      if (!(isSent && isFinal) && !isMistake(cause) && nowMs - pending.sinceMs < TIMEOUT_MS) return;
+      if (!(isSent && isFinal) && !isMistake(cause) && nowMs - pending.sinceMs < CALL_TIMEOUT_MS) {
+        return;
+      }
       if (!pending.caller.isPatient) {
         return pending.reject(withOutcome(cause, isSent && isOpen && !pending.isRead));
       }

@@ -13,6 +13,7 @@ import {
   policyAt,
 } from "../../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../../coordination/core/state.ts";
+import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import { levelOf, upgradePending } from "../../../coordination/protocol.ts";
@@ -27,7 +28,6 @@ import type { ServiceKey } from "../../../coordination/services.ts";
 const QUEUE_POLICIES: ServiceKey<Policies> = { name: "queue policies" };
 
 const CONFIGURE = "set the policy of a queue";
-const TIMEOUT_MS = 30_000;
 const RETRY_MS = 250;
 
 type Change = Omit<ConfigureQueue, "type">;
@@ -223,12 +223,12 @@ export class Policies {
     const { clock, calls, local } = this.#context;
     const ended = new AbortController();
     const late = Promise.withResolvers<void>();
-    const cancel = clock.setTimer(TIMEOUT_MS, () => {
+    const cancel = clock.setTimer(CALL_TIMEOUT_MS, () => {
       const [reason, cause] = local.hasQuorum
         ? ["timeout", "a leader has not confirmed it"]
         : ["noMajority", "this member cannot reach a majority"];
       const message = `Cannot ${action} within ${
-        TIMEOUT_MS / 1_000
+        CALL_TIMEOUT_MS / 1_000
       } s as ${cause}: see cluster.health`;
       late.reject(new ClusterError(reason, message, { outcome }));
     });
