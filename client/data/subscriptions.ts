@@ -9,7 +9,7 @@ import type { ClusterError } from "../../coordination/errors.ts";
 import { detached } from "../../kit/context.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import type { Delivery } from "../../messaging/channel/engine/inboxes.ts";
+import type { Delivery } from "../../messaging/channel/engine/backlogs.ts";
 import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
 import type { Callbacks } from "../../messaging/channel/subscriber.ts";
 import { Subscribers, type SubscribersContext } from "../../messaging/channel/subscribers.ts";

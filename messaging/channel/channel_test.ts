@@ -260,12 +260,23 @@ describe("a listener", () => {
 
   it("shares a bound with the member's other listeners", async () => {
     const { members: [a] } = await clusterOf("a");
-    let gaps = 0;
-    for (const _ of range(20)) {
-      await news(a).subscribe(() => new Promise(() => {}), { onGap: () => gaps++ });
+    const gaps = [];
+    for (const name of "vwxyz") {
+      await channel(a, name).subscribe(() => new Promise(() => {}), {
+        onGap: () => gaps.push(name),
+      });
+      for (const _ of range(28)) await channel(a, name).publish(large);
     }
-    for (const _ of range(8)) await news(a).publish(large);
-    assert(gaps > 0 && gaps < 20, `${gaps} gaps`);
+    assertEquals(gaps, ["v"]);
+  });
+
+  it("gets all of a burst that it shares with a thousand others", async () => {
+    const { world, members: [a] } = await clusterOf("a");
+    let count = 0;
+    await Promise.all(range(1_000).map(() => news(a).subscribe(() => Promise.resolve(count++))));
+    await Promise.all(range(50).map(() => news(a).publish("x".repeat(4_000))));
+    await world.advance(100);
+    assertEquals(count, 50_000);
   });
 
   it("that throws or rejects is logged once, and goes on", async () => {

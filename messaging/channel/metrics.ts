@@ -17,6 +17,6 @@ export function metricsOf(channels: MemberChannels): OwnRegistry {
   add("delivered_total", "Messages passed to listeners on this member", () => totals.delivered);
   add("gaps_total", "Times that a subscription may have missed messages", () => totals.gaps);
   add("subscriptions", "Subscriptions on this member", () => subscribers.size);
-  add("backlog_bytes", "Messages that wait for busy listeners", () => totals.backlogBytes);
+  add("backlog_bytes", "Messages that wait for busy listeners", () => subscribers.backlogs.bytes);
   return registry;
 }

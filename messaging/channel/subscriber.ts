@@ -1,17 +1,13 @@
 import { callGuarded } from "../../kit/guard.ts";
-import { Queue } from "../../kit/pure/queue.ts";
 import { decodeValue } from "../../store/values.ts";
-import { MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES } from "./engine/limits.ts";
-import { sizeOf } from "./engine/wire.ts";
+import { Backlog, type Backlogs, type SharedMessage } from "./engine/backlogs.ts";
 import { detached } from "../../kit/context.ts";
 import type { Pacer } from "../../kit/scheduling/pacer.ts";
 
-/** Marks a gap in a backlog. No encoded value is empty. */
-const GAP = "";
-
 /** What all subscribers of a member share. */
 export interface SubscriberHost {
-  readonly totals: { delivered: number; gaps: number; backlogBytes: number };
+  readonly totals: { delivered: number; gaps: number };
+  readonly backlogs: Backlogs;
   readonly pacer: Pacer;
   log(level: "warn" | "error", message: string, channel: string, error?: unknown): void;
 }
@@ -29,8 +25,7 @@ export class Subscriber {
   isActive: boolean = false;
   readonly #callbacks: Callbacks;
   readonly #host: SubscriberHost;
-  #backlog: Queue<string> | undefined;
-  #backlogBytes = 0;
+  #backlog: Backlog | undefined;
   #isBusy = false;
   #isClosed = false;
 
@@ -41,36 +36,24 @@ export class Subscriber {
   }
 
   /** @param value The decoded text, if subscribers may share it. */
-  push(text: string, value: unknown): void {
+  push(shared: SharedMessage, value: unknown): void {
     if (this.#isClosed) return;
     this.isActive = true;
-    if (!this.#isBusy && this.#takeTurn()) return this.#call(text, value);
-    const { totals } = this.#host;
-    (this.#backlog ??= new Queue()).push(text);
-    this.#count(sizeOf(text));
-    if (this.#backlogBytes <= MAX_BACKLOG_BYTES && totals.backlogBytes <= MAX_TOTAL_BACKLOG_BYTES) {
-      return;
-    }
-    this.#dropBacklog();
-    this.#host.log(
-      "warn",
-      "dropped messages, as a channel's listener is too slow: make it faster, or return no promise from it",
-      this.channel,
-    );
-    this.#callOnGap();
+    if (!this.#isBusy && this.#takeTurn()) return this.#call(shared.message.text, value);
+    this.#backlog ??= new Backlog(this.#host.backlogs, () => this.#reportOverflow());
+    this.#backlog.push(shared);
   }
 
   /** Calls `onGap` after the messages that preceded the gap. */
   pushGap(): void {
     if (this.#isClosed) return;
-    const backlog = this.#backlog;
-    if (!backlog?.size) this.#callOnGap();
-    else if (backlog.at(backlog.size - 1) !== GAP) backlog.push(GAP);
+    if (this.#backlog?.size) this.#backlog.pushGap();
+    else this.#callOnGap();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#dropBacklog();
+    this.#backlog?.close();
   }
 
   #call(text: string, value: unknown): void {
@@ -102,14 +85,19 @@ export class Subscriber {
   #resume(): void {
     this.#isBusy = false;
     while (!this.#isBusy && this.#backlog?.size && this.#takeTurn()) {
-      const text = this.#backlog.shift();
-      if (text === GAP) {
-        this.#callOnGap();
-      } else {
-        this.#count(-sizeOf(text));
-        this.#call(text, undefined);
-      }
+      const message = this.#backlog.shift();
+      if (message === null) this.#callOnGap();
+      else this.#call(message.text, undefined);
     }
+  }
+
+  #reportOverflow(): void {
+    this.#host.log(
+      "warn",
+      "dropped messages, as a channel's listener is too slow: make it faster, or return no promise from it",
+      this.channel,
+    );
+    this.#callOnGap();
   }
 
   #callOnGap(): void {
@@ -120,15 +108,5 @@ export class Subscriber {
 
   #logFailure(error: unknown): void {
     this.#host.log("error", "a channel's listener failed", this.channel, error);
-  }
-
-  #dropBacklog(): void {
-    this.#backlog = undefined;
-    this.#count(-this.#backlogBytes);
-  }
-
-  #count(bytes: number): void {
-    this.#backlogBytes += bytes;
-    this.#host.totals.backlogBytes += bytes;
   }
 }

@@ -2,6 +2,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { detached } from "../../kit/context.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { decodeShared } from "../../store/values.ts";
+import { Backlogs } from "./engine/backlogs.ts";
 import { MAX_SUBSCRIPTIONS } from "./engine/limits.ts";
 import { type Callbacks, Subscriber, type SubscriberHost } from "./subscriber.ts";
 import type { Message } from "./engine/wire.ts";
@@ -14,7 +15,8 @@ export type SubscribersContext = Pick<Engine, "pacer" | "defer" | "clock" | "log
 
 /** The subscriptions of one member or client. */
 export class Subscribers implements SubscriberHost {
-  readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0, backlogBytes: 0 };
+  readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0 };
+  readonly backlogs: Backlogs = new Backlogs();
   readonly pacer: Engine["pacer"];
   size: number = 0;
   readonly #context: SubscribersContext;
@@ -66,12 +68,14 @@ export class Subscribers implements SubscriberHost {
     if (this.size === 0) return;
     detached(() => {
       this.#flushGaps();
-      for (const { channel, text } of messages) {
-        const subscribers = this.#channels.get(channel);
+      for (const message of messages) {
+        const subscribers = this.#channels.get(message.channel);
         if (subscribers === undefined) continue;
-        const value = decodeShared(text);
+        const value = decodeShared(message.text);
+        const shared = this.backlogs.share(message);
         // A copy, since a listener that subscribes again would get the same message for ever.
-        for (const subscriber of [...subscribers]) subscriber.push(text, value);
+        for (const subscriber of [...subscribers]) subscriber.push(shared, value);
+        this.backlogs.trim();
       }
     });
   }

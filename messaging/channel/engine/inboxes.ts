@@ -1,9 +1,6 @@
-import { Queue } from "../../../kit/pure/queue.ts";
-import { BATCH_BYTES, MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES } from "./limits.ts";
-import { type Message, sizeOf } from "./wire.ts";
-
-/** A message, or `null` for a gap. */
-export type Delivery = Message | null;
+import { Backlog, Backlogs, type Delivery, type SharedMessage } from "./backlogs.ts";
+import { BATCH_BYTES } from "./limits.ts";
+import type { Message } from "./wire.ts";
 
 /** The subscriptions of one client's stream, and the messages that it has not fetched yet. */
 export class Inbox {
@@ -12,55 +9,40 @@ export class Inbox {
   isActive: boolean = false;
   /** Called when there is something to fetch. */
   wake: (() => void) | undefined;
-  readonly #totals: { bytes: number };
-  #backlog = new Queue<Delivery>();
-  #bytes = 0;
+  readonly #backlog: Backlog;
 
-  constructor(totals: { bytes: number }) {
-    this.#totals = totals;
+  constructor(backlogs: Backlogs) {
+    this.#backlog = new Backlog(backlogs, () => this.pushGap());
   }
 
   get isEmpty(): boolean {
     return this.#backlog.size === 0;
   }
 
-  push(message: Message): void {
+  push(shared: SharedMessage): void {
     this.isActive = true;
-    this.#backlog.push(message);
-    this.#count(sizeOf(message.text));
-    if (this.#bytes > MAX_BACKLOG_BYTES || this.#totals.bytes > MAX_TOTAL_BACKLOG_BYTES) {
-      this.clear();
-      this.pushGap();
-    }
+    this.#backlog.push(shared);
     this.wake?.();
   }
 
   pushGap(): void {
-    const backlog = this.#backlog;
-    if (!this.isActive || (backlog.size > 0 && backlog.at(backlog.size - 1) === null)) return;
-    backlog.push(null);
+    if (!this.isActive) return;
+    this.#backlog.pushGap();
     this.wake?.();
   }
 
   /** Removes one batch. */
   take(): readonly Delivery[] {
     const batch: Delivery[] = [];
-    for (const before = this.#bytes; !this.isEmpty && before - this.#bytes < BATCH_BYTES;) {
-      const delivery = this.#backlog.shift();
-      batch.push(delivery);
-      if (delivery !== null) this.#count(-sizeOf(delivery.text));
-    }
+    const backlog = this.#backlog;
+    const remainingBytes = backlog.bytes - BATCH_BYTES;
+    while (backlog.size > 0 && backlog.bytes > remainingBytes) batch.push(backlog.shift());
     return batch;
   }
 
-  clear(): void {
-    this.#backlog = new Queue();
-    this.#count(-this.#bytes);
-  }
-
-  #count(bytes: number): void {
-    this.#bytes += bytes;
-    this.#totals.bytes += bytes;
+  close(): void {
+    this.#backlog.close();
+    this.wake?.();
   }
 }
 
@@ -72,10 +54,10 @@ export class Inboxes {
   size: number = 0;
   readonly #all = new Set<Inbox>();
   readonly #byChannel = new Map<string, Set<Inbox>>();
-  readonly #totals = { bytes: 0 };
+  readonly #backlogs = new Backlogs();
 
   open(): Inbox {
-    const inbox = new Inbox(this.#totals);
+    const inbox = new Inbox(this.#backlogs);
     this.#all.add(inbox);
     return inbox;
   }
@@ -106,15 +88,16 @@ export class Inboxes {
     const channels = [...inbox.counts.keys()];
     for (const channel of channels) this.set(inbox, channel, 0);
     this.#all.delete(inbox);
-    inbox.clear();
-    inbox.wake?.();
+    inbox.close();
     return channels;
   }
 
   deliver(messages: readonly Message[]): void {
     if (this.size === 0) return;
     for (const message of messages) {
-      for (const inbox of this.#byChannel.get(message.channel) ?? []) inbox.push(message);
+      const shared = this.#backlogs.share(message);
+      for (const inbox of this.#byChannel.get(message.channel) ?? []) inbox.push(shared);
+      this.#backlogs.trim();
     }
   }
 

@@ -12,6 +12,8 @@ export const MAX_SUBSCRIPTIONS = 100_000;
 /** The channels of all clients of one member, each counted for every client. */
 export const MAX_CLIENT_SUBSCRIPTIONS = 50_000;
 export const OVERHEAD_BYTES = 64;
+/** The cost of a waiting message for each subscriber, beyond the one copy that they share. */
+export const REFERENCE_BYTES = 8;
 /** What a member may publish in one turn of the event loop. */
 export const MAX_TURN_BYTES: number = 16 * MIB;
 /** The most that may wait in a member's outbox. */

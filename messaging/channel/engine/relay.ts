@@ -12,7 +12,8 @@ import { within } from "../../../kit/scheduling/clock_waits.ts";
 import { decodeValue } from "../../../store/values.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
 import { type Broker, CHANNELS } from "./broker.ts";
-import type { Delivery, Inbox } from "./inboxes.ts";
+import type { Delivery } from "./backlogs.ts";
+import type { Inbox } from "./inboxes.ts";
 import {
   isChannelName,
   MAX_CLIENT_SUBSCRIPTIONS,
