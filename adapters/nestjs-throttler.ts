@@ -4,12 +4,13 @@
  * @module
  */
 import { assertRange } from "../kit/pure/arguments.ts";
+import { CounterOptions, type LimiterOptions } from "./_counters.ts";
 import { storeKey } from "./_entries.ts";
 import type { AdapterHost } from "./_host.ts";
-import { type AdapterOptions, checkArguments } from "./_options.ts";
+import { checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
-export type { AdapterHost };
+export type { AdapterHost, LimiterOptions };
 export type { AdapterOptions } from "./_options.ts";
 
 /**
@@ -68,10 +69,11 @@ export interface ThrottlerStorage {
  */
 export function throttlerStorage(
   cluster: AdapterHost,
-  options: AdapterOptions = {},
+  options: LimiterOptions = {},
 ): ThrottlerStorage {
   const action = "create a storage for @nestjs/throttler";
-  checkArguments(action, cluster, options);
+  checkArguments(action, cluster, options, ["confirm"]);
+  const callOptions = new CounterOptions(action, options);
   const calls = new StoreCalls<number>(cluster, action, () => "nestjs-throttler", {
     ...options,
     persist: options.persist ?? false,
@@ -84,7 +86,8 @@ export function throttlerStorage(
       if (windowMs === 0) return recordOf(1, limit, 0);
       const stored = storeKey(`${throttlerName}:${key}`);
       return await calls.run(async (store, signal) => {
-        const { value, expiresAt } = await store.increment(stored, 1, { ttlMs: windowMs, signal });
+        const hit = callOptions.increment(windowMs, limit, signal);
+        const { value, expiresAt } = await store.increment(stored, 1, hit);
         // Any request that finds the block missing starts it, since the first one's member may crash.
         if (value > limit && value < BLOCKED && blockMs > 0) {
           await store.set(stored, BLOCKED, { ttlMs: blockMs, signal });

@@ -3,29 +3,22 @@
  *
  * @module
  */
-import type { StoreEntry } from "../cluster/mod.ts";
-import { misuse } from "../kit/pure/options.ts";
-import { AWAIT_PENDING_WRITES, checkedTtlMs } from "../store/client/arguments.ts";
+import type { StoreEntry, WriteOptions } from "../cluster/mod.ts";
+import { checkedTtlMs } from "../store/client/arguments.ts";
+import { CounterOptions, type LimiterOptions } from "./_counters.ts";
 import { storeKey } from "./_entries.ts";
 import type { AdapterHost } from "./_host.ts";
-import { type AdapterOptions, checkArguments } from "./_options.ts";
+import { checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 import { defaultName } from "./rate-limit/default_name.ts";
 import { LocalLimiter, type LocalLimiterOptions } from "./rate-limit/local_limiter.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 
-export type { AdapterHost };
+export type { AdapterHost, LimiterOptions };
 export type { AdapterOptions } from "./_options.ts";
 
 /** Options of {@link rateLimitStore}. */
-export interface RateLimitStoreOptions extends AdapterOptions {
-  /**
-   * `leader` counts a request without waiting for replication, which is faster. Counts stay exact
-   * until a leader fails; the requests of its last moments may then be forgotten.
-   *
-   * @default {"all"}
-   */
-  readonly confirm?: "all" | "leader";
+export interface RateLimitStoreOptions extends LimiterOptions {
   /**
    * The fraction of the limit by which a client may exceed it, from 0 to 1. Each member then counts
    * its share of that excess locally and sends it in batches, so that requests do not wait for the
@@ -102,11 +95,9 @@ export function rateLimitStore(
 ): RateLimitStore {
   const action = "create a rate limit store";
   checkArguments(action, cluster, options, ["confirm", "tolerance"]);
-  const { confirm = "all", tolerance = 0 } = options;
+  const { tolerance = 0 } = options;
   assertRange(action, "tolerance", tolerance, { type: "number", min: 0, max: 1 });
-  if (confirm !== "all" && confirm !== "leader") {
-    throw new TypeError(misuse(action, "'confirm' must be all or leader", confirm));
-  }
+  const callOptions = new CounterOptions(action, options);
   // Default names would follow the order of first use, which differs between copies.
   if (typeof cluster === "function" && options.name === undefined) {
     throw new TypeError(
@@ -115,6 +106,9 @@ export function rateLimitStore(
   }
   let settings = "";
   let ttlMs = 0;
+  /** The bound of a tolerance needs every count in the log, so such a limiter names no limit. */
+  let hitLimit: unknown;
+  const hitOptions = (signal: AbortSignal) => callOptions.increment(ttlMs, hitLimit, signal);
   let localOptions: LocalLimiterOptions | undefined;
   let limiter: LocalLimiter | undefined;
   const open = () =>
@@ -144,16 +138,15 @@ export function rateLimitStore(
       settings = `${windowMs}:${typeof limit === "number" ? limit : "dynamic"}`;
       calls ??= open();
       ttlMs = windowMs;
-      localOptions = localOptionsOf(limit, windowMs, tolerance, confirm);
+      hitLimit = tolerance === 0 ? limit : undefined;
+      localOptions = localOptionsOf(limit, windowMs, tolerance, callOptions.confirm);
       limiter = undefined;
       local();
     },
     async get(key) {
       local()?.flush(keyOf(key));
-      // Only the leader knows the counts that it has not replicated yet.
-      const exact = confirm === "leader" && { from: confirm, [AWAIT_PENDING_WRITES]: true };
       const entry = await counters().run((store, signal) =>
-        store.entry(keyOf(key), { signal, ...exact })
+        store.entry(keyOf(key), callOptions.read(signal))
       );
       if (entry === undefined) return undefined;
       const unsent = local()?.unsent(keyOf(key), Number(entry.expiresAt)) ?? 0;
@@ -166,12 +159,12 @@ export function rateLimitStore(
         return infoOf(counters(), { value: hit.totalHits, expiresAt: new Date(hit.endMs) }, 1);
       }
       const entry = await counters().run((store, signal) =>
-        store.increment(keyOf(key), 1, { ttlMs, confirm, signal })
+        store.increment(keyOf(key), 1, hitOptions(signal))
       );
       return infoOf(counters(), entry, 1);
     },
     async decrement(key) {
-      if (!local()?.takeBack(keyOf(key))) await decrement(counters(), keyOf(key), ttlMs, confirm);
+      if (!local()?.takeBack(keyOf(key))) await decrement(counters(), keyOf(key), hitOptions);
     },
     async resetKey(key) {
       local()?.delete(keyOf(key));
@@ -204,14 +197,14 @@ function localOptionsOf(
 function decrement(
   calls: StoreCalls<number>,
   key: string,
-  ttlMs: number,
-  confirm: "all" | "leader",
+  optionsOf: (signal: AbortSignal) => WriteOptions,
 ): Promise<void> {
   return calls.run(async (store, signal) => {
     const sentMs = Math.floor(calls.wallMs());
-    const { value, expiresAt } = await store.increment(key, -1, { ttlMs, confirm, signal });
+    const options = optionsOf(signal);
+    const { value, expiresAt } = await store.increment(key, -1, options);
     if (value >= 0) return;
-    const hasStartedWindow = Number(expiresAt) - ttlMs >= sentMs;
+    const hasStartedWindow = Number(expiresAt) - options.ttlMs! >= sentMs;
     const zero = hasStartedWindow ? undefined : 0;
     await store.update(key, (hits) => hits !== undefined && hits < 0 ? zero : hits, { signal });
   }).catch((error) => calls.tolerate("a rate limiter could not take a request back", error));

@@ -8,12 +8,13 @@ import type { RateLimiterRes, RateLimiterStoreAbstract } from "rate-limiter-flex
 import UntypedResult from "rate-limiter-flexible/lib/RateLimiterRes.js";
 import UntypedStore from "rate-limiter-flexible/lib/RateLimiterStoreAbstract.js";
 import type { StoreEntry } from "../cluster/mod.ts";
+import { CounterOptions, type LimiterOptions } from "./_counters.ts";
 import { storeKey } from "./_entries.ts";
 import type { AdapterHost } from "./_host.ts";
-import { type AdapterOptions, checkArguments } from "./_options.ts";
+import { checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
-export type { AdapterHost };
+export type { AdapterHost, LimiterOptions };
 export type { AdapterOptions } from "./_options.ts";
 
 const LIBRARY_OPTIONS = [
@@ -45,7 +46,7 @@ type LibraryLimiter = RateLimiterStoreAbstract;
 
 /** Options of {@link flexibleLimiter}: those of the adapters, and the library's own, whose durations are in seconds. */
 export type FlexibleLimiterOptions =
-  & AdapterOptions
+  & LimiterOptions
   & Omit<
     LibraryOptions,
     "storeClient" | "storeType" | "dbName" | "tableName" | "tableCreated"
@@ -60,6 +61,7 @@ const Store = UntypedStore as unknown as new (options: object) => RateLimiterSto
 /** The methods that the library's base class requires of a store. A key is a number if `keyPrefix` is empty. */
 class ClusterLimiter extends Store {
   readonly #calls: StoreCalls<number>;
+  readonly #callOptions: CounterOptions;
 
   constructor(
     cluster: AdapterHost,
@@ -67,6 +69,7 @@ class ClusterLimiter extends Store {
     options: FlexibleLimiterOptions,
   ) {
     super(options);
+    this.#callOptions = new CounterOptions(action, options);
     this.#calls = new StoreCalls(cluster, action, () => "rate-limiter-flexible", {
       ...options,
       persist: options.persist ?? false,
@@ -84,7 +87,8 @@ class ClusterLimiter extends Store {
     const ttlMs = durationMs > 0 ? durationMs : Infinity;
     return await this.#calls.run(async (store, signal) => {
       if (!isOverwrite) {
-        return this.#countOf(await store.increment(stored, amount, { ttlMs, signal }));
+        const options = this.#callOptions.increment(ttlMs, this.points, signal);
+        return this.#countOf(await store.increment(stored, amount, options));
       }
       await store.set(stored, amount, { ttlMs, signal });
       return [amount, ttlMs < Infinity ? ttlMs : -1];
@@ -93,7 +97,9 @@ class ClusterLimiter extends Store {
 
   async _get(key: unknown): Promise<Count | null> {
     const stored = storeKey(String(key));
-    const entry = await this.#calls.run((store, signal) => store.entry(stored, { signal }));
+    const entry = await this.#calls.run((store, signal) =>
+      store.entry(stored, this.#callOptions.read(signal))
+    );
     return entry === undefined ? null : this.#countOf(entry);
   }
 
@@ -144,6 +150,6 @@ export function flexibleLimiter(
   options: FlexibleLimiterOptions,
 ): LibraryLimiter {
   const action = "create a limiter for rate-limiter-flexible";
-  checkArguments(action, cluster, options, LIBRARY_OPTIONS);
+  checkArguments(action, cluster, options, ["confirm", ...LIBRARY_OPTIONS]);
   return new ClusterLimiter(cluster, action, options);
 }

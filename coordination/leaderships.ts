@@ -90,6 +90,11 @@ export class Leaderships {
     return this.#led.size;
   }
 
+  /** Whether a leadership has begun and was not given up. Unlike {@link of}, it ignores the lease. */
+  has(partition: number): boolean {
+    return this.#led.has(partition);
+  }
+
   /** The leadership of a partition, if it is held and the lease is valid now. */
   of(partition: number, tier: Tier = "services"): Held | undefined {
     const leadership = this.#led.get(partition);

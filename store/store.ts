@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { checkPolicy, IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
+import { checkPolicy, HIT_LIMIT, IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
 import type { StoreHost } from "./client/member.ts";
 import type { Listing } from "./client/prefix_calls.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./client/store_calls.ts";
@@ -72,9 +72,13 @@ export function storeOf<V>(
     take: (key, options = NO_OPTIONS) =>
       calls.write("take", key, undefined, options).then(decode<V>),
     touch: (key, options = NO_OPTIONS) => calls.write("touch", key, undefined, options),
-    async increment(key, amount = 1, options = NO_OPTIONS) {
+    async increment(
+      key,
+      amount = 1,
+      options: WriteOptions & { readonly [HIT_LIMIT]?: number } = NO_OPTIONS,
+    ) {
       if (!Number.isFinite(amount)) invalid("'amount' must be a finite number", amount);
-      const result = await calls.write("increment", key, undefined, options, amount);
+      const result = await calls.write("increment", key, options?.[HIT_LIMIT], options, amount);
       if (typeof result === "string") return entryOf(...JSON.parse(result) as [number, number?]);
       throw new TypeError(
         `Cannot increment ${

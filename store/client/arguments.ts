@@ -58,6 +58,8 @@ export function checkPolicy({ evict, maxBytes, persist }: StorePolicyOptions): v
 export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
 /** An internal option of `set`, from protocol level 3 on: an absent key stays absent. */
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
+/** An internal option of a leader-only `increment`: a rate limiter's limit. The leader may then count in memory. */
+export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");
 
 /** Logs a message once for each member. */
 export function warnOnce(context: Pick<Engine, "services" | "logger">, message: string): void {

@@ -1,5 +1,6 @@
 // @ts-nocheck: test code
 import { keyHash } from "../table/hash.ts";
+import type { Limits } from "./executor.ts";
 import { Leader, type LeaderEffect, type LeaderInput } from "./leader.ts";
 import type { Append, Assignment, ReplicaResponse } from "./messages.ts";
 import type { Operation, Result } from "./operation.ts";
@@ -12,6 +13,7 @@ export const newReplica = (isComplete = true): Replica =>
 /** A leader whose messages the test delivers. */
 export class TestLeader {
   readonly core: Leader<Result[]>;
+  readonly limits: Limits;
   nowMs: number;
   readonly #appends = new Map<string, Append>();
 
@@ -26,14 +28,16 @@ export class TestLeader {
       minInSync: 2,
       ...changes,
     };
-    const limits = {
+    this.limits = {
       refuseChange: () => undefined,
       refuseGrowth: () => undefined,
+      allowsPendingHit: () => true,
+      usage: new Usage(),
       hasDiskFailed: false,
       storesResults: true,
     };
     this.nowMs = nowMs;
-    this.core = new Leader({ replica, assignment, limits, leaseMs: 1_000 }, nowMs);
+    this.core = new Leader({ replica, assignment, limits: this.limits, leaseMs: 1_000 }, nowMs);
   }
 
   /** Returns the effects other than appends and responses. */

@@ -93,8 +93,8 @@ function evaluateClear(tail: LogTail, operation: Operation, now: Now): Outcome {
 }
 
 function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
-  const { type, key, text, argument, ttlMs } = operation;
-  const expiresAtMs = ttlMs === 0 ? Infinity : now.wallMs + ttlMs;
+  const { type, key, text, argument } = operation;
+  const expiresAtMs = expiryOf(operation, now);
   if (type === "set") return { writes: tuple(writeOf(key, text, expiresAtMs)), result: null };
   const old = current(tail, key, now);
   const exists = old.text !== null;
@@ -116,15 +116,25 @@ function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
       };
     case "increment": {
       const sum = Number(old.text ?? 0) + argument;
-      if (!(Math.abs(sum) <= Number.MAX_SAFE_INTEGER)) return { writes: [], result: null };
-      const result = keptExpiryMs === Infinity ? `[${sum}]` : `[${sum},${keptExpiryMs}]`;
-      return { writes: [writeOf(key, String(sum), keptExpiryMs)], result };
+      const result = incrementResultOf(sum, keptExpiryMs);
+      return { writes: result === null ? [] : [writeOf(key, String(sum), keptExpiryMs)], result };
     }
     case "count":
       return evaluateCount(operation, old, now.wallMs);
     default:
       throw new TypeError(`Cannot evaluate '${type}' as it is not a write`);
   }
+}
+
+/** The wall time at which an entry expires that an operation creates. */
+export function expiryOf({ ttlMs }: Operation, now: Now): number {
+  return ttlMs === 0 ? Infinity : now.wallMs + ttlMs;
+}
+
+/** The result of an `increment`; `null` if the sum is no number or too large. */
+export function incrementResultOf(sum: number, expiresAtMs: number): string | null {
+  if (!(Math.abs(sum) <= Number.MAX_SAFE_INTEGER)) return null;
+  return expiresAtMs === Infinity ? `[${sum}]` : `[${sum},${expiresAtMs}]`;
 }
 
 /** Whether writes add to the size of the data. */

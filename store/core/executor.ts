@@ -9,6 +9,7 @@ import {
   ABSENT,
   AWAIT_COMMIT,
   done,
+  isHit,
   type Operation,
   REFUSED,
   type Refused,
@@ -16,7 +17,9 @@ import {
   unlogged,
   type Value,
 } from "./operation.ts";
+import { PendingHits } from "./pending_hits.ts";
 import { NEEDS_BUDGET, type Procedure } from "./procedure.ts";
+import type { Usage } from "./usage.ts";
 import type { WriteOrder } from "./write_order.ts";
 import { intervalOf } from "../../coordination/core/timing.ts";
 
@@ -43,6 +46,9 @@ export interface Limits {
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
   /** Why the data of this key's namespace must not grow. */
   refuseGrowth(key: string): Refused | undefined;
+  /** Whether a hit on this key may stay in memory for a while. */
+  allowsPendingHit(key: string, request: RequestId): boolean;
+  readonly usage: Usage;
   /** Of an encoded change. @default {MAX_CHANGE_BYTES} */
   readonly maxChangeBytes?: number;
   readonly hasDiskFailed: boolean;
@@ -64,6 +70,7 @@ export interface ExecutorOptions<Caller> {
 /** Executes clients' operations on a leader that holds its lease: once each, and fairly. */
 export class Executor<Caller> {
   readonly queues: KeyQueues<ClientRequest<Caller>> = new KeyQueues();
+  readonly hits: PendingHits;
   /** By namespace. Until its key has one, a `call` or `query` is refused as busy. */
   readonly procedures: Map<string, Procedure> = new Map();
   /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
@@ -80,6 +87,7 @@ export class Executor<Caller> {
   constructor(options: ExecutorOptions<Caller>) {
     this.#options = options;
     this.#tail = options.tail;
+    this.hits = new PendingHits(options.tail, options.limits.usage);
     this.#order = options.tail.replica.followers!.writeOrder;
     this.#respond = options.respond;
     this.#readyIndex = options.tail.replica.followers!.firstIndex ??= options.firstIndex;
@@ -95,6 +103,8 @@ export class Executor<Caller> {
 
   execute(input: ClientRequest<Caller>, now: Now): void {
     const { operation: { type, key, request, argument, stamp }, caller } = input;
+    if (isHit(input.operation) && this.#countInMemory(input, now)) return;
+    if (this.hits.affects(input.operation)) this.hits.flush(now.monotonicMs);
     if (type === "get") return this.#get(input, now);
     if (type === "scan") return this.#scan(input, now);
     if (type === "claim") return this.#claim(input, now);
@@ -156,6 +166,21 @@ export class Executor<Caller> {
         request,
         limits.storesResults ? result : undefined,
       );
+  }
+
+  /** Serves a hit without a change, if nothing stands in its way. Otherwise it is an ordinary increment. */
+  #countInMemory({ operation, caller }: ClientRequest<Caller>, now: Now): boolean {
+    const { key, request, stamp, leaderOnly } = operation;
+    const { limits, firstIndex } = this.#options;
+    if (!leaderOnly || this.isHandingOff || !request || !stamp) return false;
+    if (!limits.allowsPendingHit(key, request) || this.queues.blocks(key, request)) return false;
+    const isInOrder = this.#order.admit(stamp, now.monotonicMs) && this.#order.isNext(stamp);
+    if (!isInOrder || !this.#tail.isFirstSeen(request)) return false;
+    const result = this.hits.count(operation, now);
+    if (result === undefined) return false;
+    this.#order.markAppended(stamp);
+    this.#respond(caller, done(result), firstIndex);
+    return true;
   }
 
   /** A new leader has every committed change in its log, so it can serve the keys that the log's tail leaves alone. */
@@ -295,8 +320,10 @@ export class Executor<Caller> {
   #respondToRetry(request: RequestId, { operation, caller }: ClientRequest<Caller>): boolean {
     const { deduplication, log, timeMs } = this.#tail.replica;
     const known = deduplication.lookup(request, timeMs);
-    if (known === "abandoned") this.#respond(caller, REFUSED.notLeader, 0);
-    else if (known !== undefined) {
+    // A finished hit may have no record of its own.
+    if (known === "abandoned" || (isHit(operation) && this.#tail.isAbandoned(request))) {
+      this.#respond(caller, REFUSED.notLeader, 0);
+    } else if (known !== undefined) {
       const result = this.#responseTo(operation, known.result);
       this.#respond(caller, done(result, log.commitIndex, log.epochAt(log.commitIndex)), 0);
     } else {

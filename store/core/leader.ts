@@ -40,9 +40,9 @@ export type LeaderInput<Caller> =
   | ClientRequest<Caller>
   /** Appends an atomic change. */
   | { readonly type: "write"; readonly writes: readonly Write[]; readonly caller: Caller }
-  /** Deletes expired or evicted keys, except those with an uncommitted change. */
+  /** Deletes expired or evicted keys, except those with an uncommitted change or a pending hit. */
   | { readonly type: "discard"; readonly keys: readonly string[] }
-  /** Responds once everything that was appended is committed. */
+  /** Responds once everything that was accepted is committed. */
   | { readonly type: "barrier"; readonly caller: Caller }
   | {
     readonly type: "response";
@@ -148,15 +148,18 @@ export class Leader<Caller> {
   }
 
   step(input: LeaderInput<Caller>, now: LeaderTime): readonly LeaderEffect<Caller>[] {
+    const { hits } = this.executor;
     // Once a later leader has reached this replica, the log is that leader's.
     if (this.#replica.epoch > this.replicator.assignment.epoch || !this.#replica.isComplete) {
-      this.#close();
+      hits.clear();
+      this.#close(now);
     }
     if (input.type === "request" || input.type === "write" || input.type === "barrier") {
       this.#serve(input, now);
     } else if (!this.isClosed) this.#handle(input, now);
+    if (now.monotonicMs >= hits.dueMs) hits.flush(now.monotonicMs);
     const hasTimers = this.#tickedIndex < this.#replica.log.commitIndex ||
-      this.executor.queues.size > 0;
+      this.executor.queues.size > 0 || !hits.isEmpty;
     if (this.deadline === Infinity && hasTimers && !this.isClosed) {
       this.deadline = now.monotonicMs + TICK_MS;
     }
@@ -170,6 +173,7 @@ export class Leader<Caller> {
     if (this.isClosed || !now.holdsLease) return this.#respond(caller, REFUSED.notLeader, 0);
     if (input.type === "request") return this.#execute(input, now);
     if (input.type === "barrier") {
+      this.executor.hits.flush(now.monotonicMs);
       return this.#respond(caller, done(null), this.#replica.log.lastIndex);
     }
     const change = this.executor.append(
@@ -191,21 +195,20 @@ export class Leader<Caller> {
   }
 
   #handle(input: Exclude<LeaderInput<Caller>, { caller: Caller }>, now: LeaderTime): void {
-    const { replicator, tail } = this;
+    const { replicator, tail, executor: { hits } } = this;
     switch (input.type) {
       case "flush":
         return this.#flush(now.monotonicMs);
       case "response":
-        if (input.response?.type === "fenced") return this.#close();
+        if (input.response?.type === "fenced") return this.#close(now);
         replicator.receive(input.append, input.response, now.monotonicMs);
         return this.#commit();
       case "synced":
         replicator.syncedIndex = Math.max(replicator.syncedIndex, input.index);
         return this.#commit();
       case "discard": {
-        const writes = input.keys.filter((key) => tail.pendingIndex(key) === 0).map((
-          key,
-        ): Write => [key, null]);
+        const writes = input.keys.filter((key) => tail.pendingIndex(key) === 0 && !hits.has(key))
+          .map((key): Write => [key, null]);
         if (writes.length > 0 && now.holdsLease) {
           this.#announceIndex = tail.append(writes, now.monotonicMs).position;
         }
@@ -214,6 +217,7 @@ export class Leader<Caller> {
       case "transferred":
         return replicator.transferred(input.start, input.outcome, now.monotonicMs);
       case "assignment":
+        hits.flush(now.monotonicMs);
         replicator.update(input.assignment);
         this.#commit();
         return this.#heartbeat(now);
@@ -222,7 +226,7 @@ export class Leader<Caller> {
       case "tick":
         return this.#tick(now);
       case "close":
-        return this.#close();
+        return this.#close(now);
     }
   }
 
@@ -272,10 +276,10 @@ export class Leader<Caller> {
   }
 
   #heartbeat(now: LeaderTime): void {
-    if (!now.holdsLease) return this.#close();
+    if (!now.holdsLease) return this.#close(now);
     const { log, deduplication, timeMs } = this.#replica;
     const { tail } = this;
-    tail.compact();
+    tail.compact(this.executor.hits);
     // Deduplication records age with the log's time, which only changes advance.
     const dueMs = Math.max(deduplication.earliestExpiryMs, timeMs + IDLE_TIME_STEP_MS);
     if (log.commitIndex === log.lastIndex && tail.logicalTimeMs(now.monotonicMs) >= dueMs) {
@@ -285,7 +289,9 @@ export class Leader<Caller> {
     this.#commit();
   }
 
-  #close(): void {
+  #close(now: LeaderTime): void {
+    // After a lapse of the lease, this replica may lead again.
+    this.executor.hits.flush(now.monotonicMs);
     this.isClosed = true;
     this.deadline = Infinity;
     while (this.#waiting.size > 0) {

@@ -22,6 +22,8 @@ export class LogTail {
   readonly #epoch: number;
   readonly #keys = new Map<string, PendingKey>();
   readonly #requests = new Map<string, Change>();
+  /** The indexed request of each client that has the highest `oldest`. */
+  readonly #latest = new Map<string, RequestId>();
   /** The highest sequence number of each client that is in the log or was seen here. */
   readonly #highest = new Map<string, number>();
   /** The positions up to which changes are indexed. */
@@ -88,12 +90,14 @@ export class LogTail {
 
   /** The uncommitted change of a request. */
   changeOf(request: RequestId): Change | undefined {
-    const { log } = this.replica;
-    for (let at = Math.max(this.#requestsIndex, log.commitIndex); at < log.lastIndex;) {
-      const change = log.at(this.#requestsIndex = ++at)!;
-      if (change.request !== undefined) this.#requests.set(keyOf(change.request), change);
-    }
+    this.#indexRequests();
     return this.#requests.get(keyOf(request));
+  }
+
+  /** Whether an uncommitted change shows that the client no longer waits for a request. */
+  isAbandoned(request: RequestId): boolean {
+    this.#indexRequests();
+    return request[1] < this.#oldestOf(request[0]);
   }
 
   append(
@@ -120,18 +124,36 @@ export class LogTail {
       }
       if (request !== undefined && position <= this.#requestsIndex) {
         this.#requests.delete(keyOf(request));
+        if (this.#latest.get(request[0]) === request) this.#latest.delete(request[0]);
       }
     }
     this.replica.commit(index);
   }
 
   /** Forgets the clients that have nothing pending. */
-  compact(): void {
+  compact(hits: { hasClient(client: string): boolean }): void {
     const { log, deduplication } = this.replica;
     for (const [client, sequence] of this.#highest) {
+      if (hits.hasClient(client)) continue;
       if (log.commitIndex === log.lastIndex || sequence <= deduplication.highestSequence(client)) {
         this.#highest.delete(client);
       }
+    }
+  }
+
+  #oldestOf(client: string): number {
+    return this.#latest.get(client)?.[2] ?? 1;
+  }
+
+  #indexRequests(): void {
+    const { log } = this.replica;
+    for (let at = Math.max(this.#requestsIndex, log.commitIndex) + 1; at <= log.lastIndex; at++) {
+      const change = log.at(at)!;
+      const { request } = change;
+      this.#requestsIndex = at;
+      if (request === undefined) continue;
+      this.#requests.set(keyOf(request), change);
+      if (request[2] > this.#oldestOf(request[0])) this.#latest.set(request[0], request);
     }
   }
 

@@ -20,7 +20,7 @@ export const OPERATIONS = [
   "add",
   "take",
   "touch",
-  /** Adds `argument`. */
+  /** Adds `argument`. With a `text` it is a hit: see {@link isHit}. */
   "increment",
   /** Reads a page of the keys that begin with `key`, from the cursor `argument` on. */
   "scan",
@@ -111,6 +111,14 @@ export class Operation {
 /** Whether an operation only reads. */
 export function isRead(type: Operation["type"]): boolean {
   return type === "get" || type === "scan" || type === "query" || type === "survey";
+}
+
+/**
+ * Whether it is a rate limiter's increment, with the limit in `text`. If it is leader-only, the leader
+ * may count it in memory. Earlier releases ignore the limit and log it, so it needs no protocol level.
+ */
+export function isHit({ type, text }: Operation): boolean {
+  return type === "increment" && text !== null;
 }
 
 /** Creates an operation. */

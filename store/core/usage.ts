@@ -40,6 +40,8 @@ export class Usage {
   /** The part of `entryBytes` in stores with an eviction policy. */
   evictableBytes: number = 0;
   deduplicationBytes: number = 0;
+  /** The counts of rate limiters that leaders have not logged yet. */
+  pendingHitBytes: number = 0;
   /** The indexes for `list` and `clear`. They are dropped before they could fill the budget. */
   prefixIndexBytes: number = 0;
   allowsPrefixIndexes: boolean = true;
@@ -50,7 +52,7 @@ export class Usage {
   /** A logical clock for LRU: it ticks with each read and write. */
   tick: number = 0;
   /** With a database: which changes it must have. */
-  persistence: { covers(change: Change): boolean } | undefined;
+  persistence: { covers(change: Change): boolean; keeps(key: string): boolean } | undefined;
   readonly queues: QueueUsage = new QueueUsage();
   readonly bullmqQueues: QueueUsage = new QueueUsage();
   /** The replicas that have entries of BullMQ. */
@@ -58,14 +60,14 @@ export class Usage {
   readonly #namespaces = new Map<string, NamespaceUsage>();
   #evictable: ReadonlySet<string> = new Set();
 
-  /** Entries, deduplication records and prefix indexes. */
+  /** Entries, deduplication records, pending hits and prefix indexes. */
   get dataBytes(): number {
-    return this.entryBytes + this.deduplicationBytes + this.prefixIndexBytes;
+    return this.entryBytes + this.deduplicationBytes + this.pendingHitBytes + this.prefixIndexBytes;
   }
 
   /** Data that eviction cannot free. */
   get pinnedBytes(): number {
-    return this.entryBytes + this.deduplicationBytes - this.evictableBytes;
+    return this.entryBytes + this.deduplicationBytes + this.pendingHitBytes - this.evictableBytes;
   }
 
   get namespaces(): ReadonlyMap<string, Readonly<NamespaceUsage>> {

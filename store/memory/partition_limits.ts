@@ -7,6 +7,7 @@ import { BULLMQ, groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../co
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { fitsReserve } from "../core/reserve.ts";
+import type { Usage } from "../core/usage.ts";
 import type { Pressure } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 
@@ -20,6 +21,9 @@ const MAX_PARTITION_BYTES = 32 * MIB;
 const MAX_MEMBER_BYTES = 128 * MIB;
 /** A partition may always have one change of this size in flight, so that a stalled one blocks no other. */
 const SMALL_CHANGE_BYTES = 4 * 1024;
+/** Pending hits take at most this much of a member, and this share of its budget. */
+const MAX_PENDING_HIT_BYTES = 8 * MIB;
+const PENDING_HIT_SHARE = 1 / 64;
 
 /** What the memory of a partition's replicas allows its leader to accept. */
 export class PartitionLimits implements Limits {
@@ -32,6 +36,10 @@ export class PartitionLimits implements Limits {
     this.#budget = budget;
     this.#replica = replica;
     this.#record = record;
+  }
+
+  get usage(): Usage {
+    return this.#budget.replicas.usage;
   }
 
   get hasDiskFailed(): boolean {
@@ -47,6 +55,23 @@ export class PartitionLimits implements Limits {
     const { pressures } = this.#budget;
     if (pressures.size === 0) return [];
     return this.#record().inSync.flatMap(({ member }) => pressures.get(member) ?? []);
+  }
+
+  /** A flush cannot be refused, so hits near any limit go through the log one by one. */
+  allowsPendingHit(key: string, request: RequestId): boolean {
+    const { usage, maxBytes, hasDiskFailed } = this.#budget.replicas;
+    if (hasDiskFailed || (this.#replica.database && usage.persistence?.keeps(key))) return false;
+    return usage.pendingHitBytes < Math.min(MAX_PENDING_HIT_BYTES, maxBytes * PENDING_HIT_SHARE) &&
+      usage.pinnedBytes < maxBytes && !this.#mayFillStore(key) &&
+      (this.refuseGrowth(key) ?? this.refuseChange(0, request)) === undefined;
+  }
+
+  #mayFillStore(key: string): boolean {
+    const { storeLimits, replicas: { usage } } = this.#budget;
+    if (storeLimits.size === 0) return false;
+    const namespace = namespaceOf(key);
+    return !usage.isEvictable(namespace) &&
+      usage.bytesOf(namespace) + usage.pendingHitBytes >= (storeLimits.get(namespace) ?? Infinity);
   }
 
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined {

@@ -14,6 +14,7 @@ import {
   AWAIT_COMMIT,
   done,
   FOR_CLEAR,
+  isHit,
   type Operation,
   REFUSED,
   type Result,
@@ -130,7 +131,8 @@ export class Router {
       }
       // A handoff has begun its last flush, which this write would miss.
       if (
-        operation.leaderOnly && this.#host.database && !this.#host.context.leaderships.of(partition)
+        operation.leaderOnly && (this.#host.database || isHit(operation)) &&
+        !this.#host.context.leaderships.has(partition)
       ) {
         operation = { ...operation, leaderOnly: false };
       }
@@ -151,11 +153,15 @@ export class Router {
   #survey({ key, text, argument }: Operation): Result {
     const { expiryClock, context } = this.#host;
     const epochOf = context.leaderships.currentEpochs();
+    const isForClear = argument === FOR_CLEAR;
     return survey({
       prefix: new Prefix(key),
       partitions: text ?? "",
-      isForClear: argument === FOR_CLEAR,
-      find: (partition) => this.#surveyed(partition, epochOf(partition)),
+      isForClear,
+      find: (partition) =>
+        isForClear && this.#leaders.get(partition)?.core.executor.hits.hasPrefix(key)
+          ? undefined
+          : this.#surveyed(partition, epochOf(partition)),
       // A `scan` waits for the check of the clock.
       expiryMs: expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE,
     });
