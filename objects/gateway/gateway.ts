@@ -1,9 +1,11 @@
 import { type Leadership, memberOf, nameOf } from "../../coordination/core/state.ts";
 import type { Clock } from "../../kit/clock.ts";
+import { LogThrottle } from "../../kit/logger.ts";
 import { Tally } from "../../kit/pure/tally.ts";
 import { GATEWAY_TIMEOUT_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
 import { type ConnectionHost, OwnerConnection } from "./owner_connection.ts";
+import type { Target } from "./pending.ts";
 import { Route, type RouteHost } from "./route.ts";
 import type { GatewaySocket } from "./socket.ts";
 import type { Engine } from "../../coordination/engine.ts";
@@ -35,6 +37,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   readonly #lost = new Map<GatewaySocket, () => void>();
   /** Ring buffer of the latest admission times. */
   readonly #admittedMs: number[] = [];
+  readonly #throttle = new LogThrottle(10_000);
   #admitted = 0;
   #lastId = 0;
   #tickedMs: number;
@@ -134,6 +137,16 @@ export class Gateway implements ConnectionHost, RouteHost {
     socket.detach();
     const afterMs = this.#lost.size * GOLDEN_RATIO % 1 * CLOSE_SPREAD_MS;
     this.#lost.set(socket, this.clock.setTimer(afterMs, () => this.#closeForRestart(socket)));
+  }
+
+  reportUnopened({ kind, key }: Target): void {
+    if (this.#throttle.pass(kind, this.clock.now()) === undefined) return;
+    this.#context.logger.warn(
+      "an object accepted a WebSocket, but the server did not pass it on: return the response of fetch(), " +
+        "and on Bun set the server's option websocket: websocket(yours). " +
+        'With Elysia, set it in listen(), where yours is the export websocket of "elysia/ws"',
+      { kind, key },
+    );
   }
 
   /** Call when the partition table has changed. */

@@ -31,6 +31,8 @@ export interface SocketRegistry {
   readonly sockets: Map<number, GatewaySocket>;
   /** The sockets that have a deadline. */
   readonly ticking: Set<GatewaySocket>;
+  /** Logs that the server has not passed on a socket which its object accepted. */
+  reportUnopened(target: Target): void;
 }
 
 /** What a socket needs of the route to its partition. */
@@ -151,7 +153,10 @@ export class GatewaySocket implements SocketListener {
   tick(nowMs: number): void {
     if (nowMs < this.#dueMs) return;
     this.#registry.ticking.delete(this);
-    if (this.#client === undefined) return this.close(1011, "was not upgraded");
+    if (this.#client === undefined) {
+      if (!this.#isClosed) this.#registry.reportUnopened(this.target);
+      return this.close(1011, "was not upgraded");
+    }
     const waitingBytes = this.#client.bufferedBytes();
     const isStuck = this.#sentBytes - waitingBytes <= (this.#consumedBytes ?? -Infinity);
     this.#consumedBytes = undefined;

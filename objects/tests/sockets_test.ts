@@ -1,10 +1,11 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertLessOrEqual, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertLessOrEqual, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { internalsOf } from "../../cluster/internals.ts";
 import type { ObjectsOptions } from "../mod.ts";
 import { never, range, TestCluster } from "./_harness.ts";
-import { Client } from "../../sim/objects/client.ts";
+import { Client, HANDSHAKE } from "../../sim/objects/client.ts";
+import { ACCEPT } from "../../transport/websocket/env.ts";
 
 /** A room that echoes, with clients at the gateway. */
 async function room(count: number, options: ObjectsOptions = {}) {
@@ -195,6 +196,17 @@ describe("objects: sockets", () => {
     assertEquals(new Set(clients.map(({ received }) => received.pop())).size, 1);
     await env.k.number();
     assertEquals(clients.map(({ received }) => received[0]![0]), [1, 2, 3]);
+  });
+
+  it("the log names the remedy if the server does not pass a socket on", async () => {
+    const { env, client } = await room(2);
+    client.close(1000);
+    await env.advance(11_000);
+    assertEquals(env.warnings, []);
+    const request = new Request("http://localhost/", { headers: HANDSHAKE });
+    await env.k.fetch(request, { [ACCEPT]: () => new Response() });
+    await env.advance(11_000);
+    assertMatch(env.warnings.join(), /websocket: websocket\(yours\).*Elysia/);
   });
 
   it("an error in a handler affects only one socket", async () => {
