@@ -19,6 +19,8 @@ export const DRAIN_TIMEOUT_MS = 5_000;
  * How long an owner waits for the gateways, before it serves and before it releases a partition.
  */
 export const GATEWAY_TIMEOUT_MS = 1_000;
+/** An `alarm` handler that runs for this long is reported. */
+export const HUNG_ALARM_MS = 600_000;
 /** Interval at which all deadlines are checked, so that no request needs its own timer. */
 export const TICK_MS = 250;
 

@@ -13,12 +13,13 @@ import { ObjectSelf, type SelfHost } from "./self.ts";
 import type { ObjectScope, PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { OwnedSocket } from "./socket.ts";
+import type { Sleeper } from "./wakeups.ts";
 
 /** Why an object is stopped. */
 export type StopReason = Parameters<NonNullable<Handlers["stop"]>>[0];
 
 /** What an activation needs of its slot. */
-export interface ActivationSlot extends ObjectScope {
+export interface ActivationSlot extends ObjectScope, Sleeper {
   readonly sockets: ReadonlySet<OwnedSocket> | undefined;
   startFailed(error: unknown): void;
   /** Stops the activation, which is idle. */
@@ -228,6 +229,8 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
       for (const socket of this.#slot.sockets ?? []) socket.dropHandle();
       this.abort();
     });
+    if (failure !== undefined) this.#services.wakeups.retry(this.#slot);
+    else if (this.#pool.isReplaced) this.#services.wakeups.add(this.#slot);
   }
 
   #markIfIdle(): void {

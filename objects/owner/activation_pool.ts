@@ -17,6 +17,8 @@ export class ActivationPool {
   readonly kind: Kind;
   live: number = 0;
   events: number = 0;
+  /** Whether a hot reload has declared the kind again. */
+  isReplaced: boolean = false;
   /** The one that is idle for longest. */
   oldest: Pooled | undefined;
   #newest: Pooled | undefined;
@@ -60,7 +62,9 @@ export class ActivationPools {
   declare(kind: Kind): void {
     const earlier = this.#byKind.get(kind.name);
     this.#byKind.set(kind.name, new ActivationPool(kind));
-    if (earlier !== undefined) this.#replaced.add(earlier);
+    if (earlier === undefined) return;
+    earlier.isReplaced = true;
+    this.#replaced.add(earlier);
     this.#deactivateReplaced();
   }
 

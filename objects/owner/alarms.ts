@@ -6,6 +6,7 @@
 import { groupOf } from "../../store/partition_data.ts";
 import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
+import { HUNG_ALARM_MS } from "../limits.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { EventSink } from "./event.ts";
 import type { OwnerServices } from "./services.ts";
@@ -16,6 +17,8 @@ const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 300_000;
 /** The wall clock may be set while a timer runs. */
 const MAX_SLEEP_MS = 10_000;
+/** Health drops a problem that is not raised again. */
+const REPORT_INTERVAL_MS = 10_000;
 
 /** The storage key of an alarm. */
 export function alarmKey({ kind, key }: ObjectId, name: string): string {
@@ -32,7 +35,7 @@ interface Alarm extends ObjectId {
   next?: Scheduled;
 }
 
-type Clocks = Pick<OwnerServices, "clock" | "wallMs">;
+type Services = Pick<OwnerServices, "clock" | "wallMs" | "ticking" | "reportHungAlarm">;
 
 /** The object of an alarm. */
 export interface AlarmTarget extends EventSink {
@@ -40,11 +43,13 @@ export interface AlarmTarget extends EventSink {
   hasUnflushedAlarm(name: string): boolean;
 }
 
-/** Calls the handlers of alarms until they succeed. */
+/** Calls the handlers of alarms until they succeed, one at a time for each alarm. */
 export class Alarms {
-  readonly #clocks: Clocks;
+  readonly #services: Services;
   readonly #targetOf: (object: ObjectId) => AlarmTarget;
   readonly #byObject = new Map<string, Map<string, Alarm>>();
+  /** The storage keys of the alarms whose handlers are queued or running. */
+  readonly #running = new Set<string>();
   /** In wall time. */
   readonly #heap = new EventHeap();
   readonly #timer: DeadlineTimer;
@@ -52,10 +57,10 @@ export class Alarms {
   #isLoading = false;
   #isStopped = false;
 
-  constructor(clocks: Clocks, targetOf: (object: ObjectId) => AlarmTarget) {
-    this.#clocks = clocks;
+  constructor(services: Services, targetOf: (object: ObjectId) => AlarmTarget) {
+    this.#services = services;
     this.#targetOf = targetOf;
-    const { clock } = clocks;
+    const { clock } = services;
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#wake(), fired: () => {} });
   }
 
@@ -112,7 +117,7 @@ export class Alarms {
   }
 
   get #wallMs(): number {
-    return this.#clocks.wallMs();
+    return this.#services.wallMs();
   }
 
   #schedule(alarm: Alarm, atMs: number): void {
@@ -124,7 +129,7 @@ export class Alarms {
   #wakeBy(wallMs: number): void {
     if (this.#isStopped || this.#isLoading) return;
     const sleepMs = Math.min(Math.max(1, wallMs - this.#wallMs), MAX_SLEEP_MS);
-    this.#wakesAtMs = Math.min(this.#wakesAtMs, this.#clocks.clock.now() + sleepMs);
+    this.#wakesAtMs = Math.min(this.#wakesAtMs, this.#services.clock.now() + sleepMs);
     this.#timer.arm(this.#wakesAtMs);
   }
 
@@ -142,13 +147,22 @@ export class Alarms {
 
   #fire(alarm: Alarm): void {
     const { name, dueMs } = alarm;
+    const storageKey = alarmKey(alarm, name);
+    if (this.#running.has(storageKey)) return; // `end` schedules it again
+    this.#running.add(storageKey);
     alarm.hasFired = true;
     const slot = this.#targetOf(alarm);
-    const isSet = () =>
-      this.#byObject.get(idOf(alarm))?.get(name) === alarm && !slot.hasUnflushedAlarm(name);
-    const retry = () => {
-      const afterMs = Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, MAX_RETRY_MS);
-      if (isSet()) this.#schedule(alarm, this.#wallMs + afterMs);
+    const unwatch = this.#watch(alarm, slot);
+    const current = () => this.#byObject.get(idOf(alarm))?.get(name);
+    const isSet = () => current() === alarm && !slot.hasUnflushedAlarm(name);
+    const end = () => {
+      unwatch();
+      this.#running.delete(storageKey);
+      const next = current();
+      if (next === alarm) {
+        const afterMs = Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, MAX_RETRY_MS);
+        this.#schedule(alarm, this.#wallMs + afterMs);
+      } else if (next !== undefined) this.#schedule(next, next.dueMs);
     };
     slot.dispatch({
       chainStartMs: undefined,
@@ -159,13 +173,35 @@ export class Alarms {
         return handlers.alarm(name, new Date(dueMs));
       },
       returned: (_, activation) => isSet() && activation.writeAlarm(name, alarm.nextDueMs),
-      complete: () => {},
+      complete: end,
       threw: (error) => {
-        slot.warn("an alarm failed and will be retried", { name, error });
-        retry();
+        const message = isSet()
+          ? "an alarm failed and will be retried"
+          : "an alarm failed and is not retried, as it was set again or cancelled";
+        slot.warn(message, { name, error });
+        end();
       },
-      refuse: retry,
-      lose: retry,
+      refuse: end,
+      lose: end,
     });
+  }
+
+  /** Reports a handler that hangs, until the returned function is called. */
+  #watch({ kind, name }: Alarm, slot: AlarmTarget): () => void {
+    const { clock, ticking } = this.#services;
+    const hungAtMs = clock.now() + HUNG_ALARM_MS;
+    let reportAtMs = hungAtMs;
+    const watch = {
+      tick: (nowMs: number) => {
+        if (nowMs < reportAtMs) return;
+        if (reportAtMs === hungAtMs) {
+          slot.warn("an alarm cannot fire again, as its handler has not ended", { name });
+        }
+        reportAtMs = nowMs + REPORT_INTERVAL_MS;
+        this.#services.reportHungAlarm(kind);
+      },
+    };
+    ticking.add(watch);
+    return () => void ticking.delete(watch);
   }
 }

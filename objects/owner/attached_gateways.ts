@@ -2,6 +2,7 @@ import type { Message } from "../wire/messages.ts";
 import { OwnedSocket, type SocketGateway, type SocketSlot } from "./socket.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { ObjectId } from "./slot_id.ts";
+import type { Sleeper } from "./wakeups.ts";
 
 /** What a partition needs of the connection to a gateway. */
 export interface AttachedGateway extends SocketGateway {
@@ -16,7 +17,7 @@ export interface AttachmentHost extends Pick<PartitionScope, "phase"> {
   readonly partition: number;
   /** Whether any activation has ended in this leader epoch. */
   readonly hasDeactivated: boolean;
-  slot(object: ObjectId): SocketSlot;
+  slot(object: ObjectId): SocketSlot & Sleeper;
   /** Re-evaluates the condition that the partition is waiting for. */
   recheck(): void;
 }
@@ -49,6 +50,7 @@ export class AttachedGateways {
     if (phase !== "starting") {
       gateway.link.send({ type: phase === "serving" ? "ready" : "leaving", partition, attempt });
     }
+    const slots = new Set<SocketSlot & Sleeper>();
     for (const announced of sockets) {
       if (gateway.adopt(announced.socket)) continue;
       const slot = owned.slot(announced);
@@ -57,7 +59,9 @@ export class AttachedGateways {
         owned.hasDeactivated;
       const socket = new OwnedSocket(slot, gateway, announced);
       if (hasMissed && !announced.resends) socket.lose();
+      slots.add(slot);
     }
+    for (const slot of slots) slot.services.wakeups.add(slot);
     owned.recheck();
   }
 

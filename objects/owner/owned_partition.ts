@@ -84,6 +84,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
       this.phase = "serving";
       gateways.notify("ready");
       this.#advance();
+      for (const slot of this.slots) this.#services.wakeups.add(slot);
     }
     await this.#until(() => this.phase !== "serving");
     if (this.checkLease()) await this.#drain();

@@ -5,8 +5,9 @@ import { type Loads, loadsOf } from "../../jobs/engine/loads.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
-import { TICK_MS } from "../limits.ts";
+import { HUNG_ALARM_MS, TICK_MS } from "../limits.ts";
 import type { ObjectId } from "./slot_id.ts";
+import { Wakeups } from "./wakeups.ts";
 import type { Engine } from "../../coordination/engine.ts";
 
 /** Blocking the event loop for this long is logged. */
@@ -38,6 +39,7 @@ export class OwnerServices {
   readonly fail: Engine["fail"];
   readonly logger: Logger;
   readonly loads: Loads;
+  readonly wakeups: Wakeups;
   /** Everything that has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
@@ -59,6 +61,7 @@ export class OwnerServices {
     this.fail = context.fail;
     this.logger = context.logger;
     this.loads = loadsOf(context);
+    this.wakeups = new Wakeups(context.clock);
     this.#tickedMs = this.clock.now();
   }
 
@@ -75,6 +78,18 @@ export class OwnerServices {
       `method of ${kind}`,
       `object kind ${shown(kind)} has no method ${shown(method)} on ${nameOf(local.member)}: ` +
         "deploy a method to all members before you call it",
+    );
+  }
+
+  /** Shows in health that an `alarm` handler hangs. Health is public, so only the log names the key. */
+  reportHungAlarm(kind: string): void {
+    const { monitor, local } = this.#context;
+    monitor.raise(
+      `alarm of ${kind}`,
+      `an alarm of object kind ${shown(kind)} has run for over ${HUNG_ALARM_MS / 60_000} min on ` +
+        `${
+          nameOf(local.member)
+        }: find its key in that member's log, and add a timeout to what hangs`,
     );
   }
 
@@ -107,5 +122,6 @@ export class OwnerServices {
     this.#tickedMs = nowMs;
     this.#lastCopy = undefined;
     for (const item of [...this.ticking]) if (this.ticking.has(item)) item.tick(nowMs);
+    this.wakeups.tick(nowMs);
   }
 }

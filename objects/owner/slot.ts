@@ -9,6 +9,7 @@ import type { ActivationPools } from "./activation_pool.ts";
 import type { AlarmTarget } from "./alarms.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
+import type { Sleeper } from "./wakeups.ts";
 import { groupOf } from "../../store/core/keys.ts";
 import type { StoredEntries } from "../engine/data.ts";
 import type { OwnedData } from "./owned_data.ts";
@@ -25,7 +26,7 @@ interface QueuedEvent {
 }
 
 /** The state of one object that outlives its activations: queued events and sockets. */
-export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
+export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   readonly services: OwnerServices;
   readonly partition: PartitionScope;
   readonly kind: string;
@@ -54,6 +55,11 @@ export class Slot implements ActivationSlot, AlarmTarget, SocketSlot {
     this.partition = partition;
     this.kind = kind;
     this.key = key;
+  }
+
+  get needsWakeup(): boolean {
+    return Boolean(this.sockets?.size) && this.activation?.phase !== "live" &&
+      this.partition.phase === "serving";
   }
 
   dispatch(event: ObjectEvent): void {

@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertLessOrEqual, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertLessOrEqual, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
@@ -87,12 +87,64 @@ describe("objects: alarms", () => {
     assertEquals(fired.map(({ lateMs }) => Math.round(lateMs / 1_000)), [0, 1, 3, 7]);
   });
 
+  it("one that is set again during its handler fires after it, and delays no other alarm", async () => {
+    const events: string[] = [];
+    const env = await new TestCluster(({ alarm }, { sleep }) => ({
+      set: (name: string) => alarm(name, new Date(0)),
+      cancel: (name: string) => alarm(name, undefined),
+      async alarm(name) {
+        events.push(`+${name}`);
+        await sleep(1_000);
+        events.push(`-${name}`);
+      },
+    })).start(1);
+    for (const call of ["set a", "set a", "cancel a", "set a", "set b", "set b", "cancel b"]) {
+      const [method, name] = call.split(" ");
+      await env.k[method](name);
+      await env.advance(50);
+    }
+    await env.advance(5_000);
+    assertEquals(events, ["+a", "+b", "-a", "+a", "-b", "-a"]);
+  });
+
+  it("the log promises a retry only if the failed handler has not set a successor", async () => {
+    let firings = 0;
+    const env = await new TestCluster(({ alarm }) => ({
+      set: () => alarm("a", new Date(0)),
+      alarm(name) {
+        if (++firings === 2) alarm(name, new Date("2200-01-01"));
+        throw new Error("failed");
+      },
+    })).start(1);
+    await env.k.set();
+    await env.advance(10_000);
+    assertEquals(firings, 2);
+    assertMatch(env.warnings.join(), /will be retried.*is not retried, as it was set again/);
+  });
+
+  it("health names the kind of a handler that has run for 10 minutes, until it ends", async () => {
+    const env = await new TestCluster(({ alarm }, { sleep }) => ({
+      set: () => alarm("poll", new Date(0)),
+      alarm: () => sleep(700_000),
+    })).start(1);
+    const { cluster } = env.owner;
+    await env.k.set();
+    await env.advance(590_000);
+    assertEquals(cluster.health.status, "healthy");
+    await env.advance(100_000);
+    assertMatch(cluster.health.reasons.join(), /kind "thing" has run for over 10 min on m0/);
+    assertEquals(env.warnings.filter((line) => line.includes('"key":"k","name":"poll"')).length, 1);
+    await env.advance(50_000);
+    assertEquals(cluster.health.status, "healthy");
+  });
+
   it("after a day it is still tried each 5 minutes", async () => {
     const time = new VirtualTime();
     const triedMs: number[] = [];
     const clocks = {
       clock: new SimProcess(time).clock,
       wallMs: () => time.nowMs,
+      ticking: new Set(),
     };
     const slot = () => ({
       warn() {},
