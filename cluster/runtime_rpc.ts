@@ -3,19 +3,17 @@
  *
  * @module
  */
-import { serveBullmq } from "../adapters/bullmq/engine/endpoint.ts";
+import { serveBullmq } from "../adapters/bullmq/engine/service.ts";
 import { hasFeature } from "../coordination/core/features.ts";
 import { JOBS } from "../jobs/engine/method.ts";
-import { serveQueues } from "../messaging/queue/engine/method.ts";
+import { serveQueues } from "../messaging/queue/engine/leader.ts";
 import type { StoreContext } from "../store/client/member.ts";
 import type { DataContext } from "../store/partition_data.ts";
 import { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import { PAGE } from "./handoff/entries.ts";
 import type { RuntimeContext } from "./runtime_context.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
-import { createService } from "../adapters/bullmq/engine/service.ts";
 import { jobServiceOf } from "../jobs/engine/job_service.ts";
-import { createQueueLeader } from "../messaging/queue/engine/leader.ts";
 
 /** Until all members support binary RPC, requests go through the strategy. */
 export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeOptions): MemberRpc {
@@ -40,6 +38,6 @@ export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeO
 export function serveModules(context: StoreContext & DataContext): void {
   // A partition's leader coordinates its locks and jobs, even if this process declares none.
   context.rpc.respond(JOBS, async (request) => await jobServiceOf(context).handle(request));
-  serveQueues(context, createQueueLeader);
-  serveBullmq(context, createService);
+  serveQueues(context);
+  serveBullmq(context);
 }

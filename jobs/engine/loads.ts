@@ -12,7 +12,7 @@ const FAILED_LOAD_PAUSE_MS = 5_000;
 interface Load {
   readonly slices: Iterator<number>;
   readonly isWanted: () => boolean;
-  readonly resolve: () => void;
+  resolve(value: unknown): void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -60,11 +60,11 @@ export class Loads {
   }
 
   /**
-   * Resolves when the load has ended or is no longer wanted.
+   * Resolves to what the load returns, or to `undefined` once it is no longer wanted.
    *
    * @param slices Yields the number of entries in each slice.
    */
-  run(slices: Iterator<number>, isWanted: () => boolean): Promise<void> {
+  run<T>(slices: Iterator<number, T>, isWanted: () => boolean): Promise<T | undefined> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ slices, isWanted, resolve, reject });
       this.#advance();
@@ -76,7 +76,7 @@ export class Loads {
       const { slices, isWanted } = this.#waiting.at(0)!;
       try {
         const slice = isWanted() ? slices.next() : undefined;
-        if (slice === undefined || slice.done) this.#waiting.shift().resolve();
+        if (slice === undefined || slice.done) this.#waiting.shift().resolve(slice?.value);
         else this.#spent += slice.value;
       } catch (error) {
         this.#waiting.shift().reject(error);

@@ -16,10 +16,10 @@ export interface Procedure {
   call(operation: Operation, now: Now, isFull: boolean): Outcome;
   /**
    * The last call has thrown, or its outcome is too large to replicate. None of its writes is appended, and the
-   * executor has removed the procedure, whose indexes are now wrong. Its owner must load another, as
+   * executor has removed the procedure, whose indexes are now wrong. Its host loads another, as
    * a new leader does.
    *
-   * @param thrown A bug, which the procedure must report. Stopping the member would pass it on to the next leader.
+   * @param thrown A bug, which the host reports. Stopping the member would pass it on to the next leader.
    * @returns The result that is logged instead. It must lead the sender to an end, not to the same call.
    */
   abort(operation: Operation, thrown: { readonly error: unknown } | undefined): string;

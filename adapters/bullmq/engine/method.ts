@@ -4,6 +4,7 @@
  * @module
  */
 import type { ServiceKey } from "../../../coordination/services.ts";
+import type { HostingService } from "../../../jobs/engine/procedure_host.ts";
 import type { BullmqQueueStatus } from "../../../kit/pure/bullmq_status.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import type { QueueEvent } from "../core/event_stream.ts";
@@ -34,14 +35,12 @@ export type Wakeup = readonly QueueEvent[] | number | null;
 export type BullmqRequest = Batch | Wait;
 
 /** A member's side of BullMQ. */
-export interface BullmqService {
+export interface BullmqService extends HostingService {
   readonly queues: readonly BullmqQueueStatus[];
   /** Sends a request to a partition's leader. @param isRelayed Whether it comes from a client. */
   send(partition: number, request: BullmqRequest, isRelayed: boolean): Promise<string>;
   /** Serves a wait as the leader. `false`: this member is none. */
   wait(partition: number, wait: Wait): Promise<Wakeup | false>;
-  /** Starts or stops serving a partition, to match the member's leadership. */
-  update(partition: number, isCalled: boolean): void;
 }
 
 export const BULLMQ_SERVICE: ServiceKey<BullmqService> = { name: "bullmq" };

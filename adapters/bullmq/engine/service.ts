@@ -1,33 +1,50 @@
-import { detached } from "../../../kit/context.ts";
+import {
+  ProcedureHost,
+  type ProcedureKind,
+  serveProcedure,
+} from "../../../jobs/engine/procedure_host.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
-import { BullmqLeader } from "./leader.ts";
-import type { BullmqService } from "./method.ts";
+import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
+import { BullmqPartition } from "../core/partition.ts";
+import { FACTORY, serviceOf } from "./endpoint.ts";
+import { BullmqLeader, CALL_SUBJECT, type SingleSteps } from "./leader.ts";
+import { BULLMQ_SERVICE, type BullmqService, WAIT } from "./method.ts";
 import { sendRequest } from "./send.ts";
 
-/** Creates a member's {@link BullmqService}. It keeps a leader for each led partition that has BullMQ's jobs. */
-export function createService(context: StoreContext): BullmqService {
-  const { data, watchers } = context;
-  const leaders = new Map<number, BullmqLeader>();
-  let isClosed = false;
-  watchers.subscribe(() => {}, () => {
-    isClosed = true;
-    for (const leader of leaders.values()) leader.close();
+const KIND: ProcedureKind = {
+  group: BULLMQ,
+  loadSubject: "loading BullMQ's jobs",
+  callSubject: CALL_SUBJECT,
+  isEager: false,
+};
+
+/** Lets a member lead BullMQ's jobs, even if its program does not use them. */
+export function serveBullmq(context: StoreContext): void {
+  const { rpc, services } = context;
+  services.get(FACTORY, () => createService);
+  rpc.respond(WAIT, async ([partition, wait]) => await serviceOf(context).wait(partition, wait));
+  serveProcedure(context, KIND, BULLMQ_SERVICE, createService);
+}
+
+function createService(context: StoreContext): BullmqService {
+  const singleSteps = new WeakMap<PartitionLeader, SingleSteps>();
+  const host = new ProcedureHost(context, KIND, function* (led) {
+    const { leader } = led;
+    const core = new BullmqPartition((key) => leader.core.tail.get(key).text);
+    yield* core.load(leader.replica.entries);
+    if (!singleSteps.has(leader)) singleSteps.set(leader, new Map());
+    return new BullmqLeader(context, led, core, singleSteps.get(leader)!);
   });
-  data.budget.onBullmqPressure = () => leaders.forEach((leader) => leader.trimEvents());
+  context.data.budget.onBullmqPressure = () => {
+    for (const leader of host.values()) leader.trimEvents();
+  };
   return {
+    host,
     get queues() {
-      return [...leaders.values()].flatMap(({ queues }) => queues);
+      return [...host.values()].flatMap(({ queues }) => queues);
     },
     send: (partition, request, isRelayed) => sendRequest(context, partition, request, isRelayed),
-    wait: (partition, wait) => leaders.get(partition)?.wait(wait) ?? Promise.resolve(false),
-    update(partition, isCalled) {
-      const current = data.leaderOf(partition);
-      if (isClosed || leaders.get(partition)?.store === current) return;
-      leaders.get(partition)?.close();
-      leaders.delete(partition);
-      if (current === undefined || !(isCalled || current.replica.entries.tableOf(BULLMQ))) return;
-      leaders.set(partition, detached(() => new BullmqLeader(context, partition, current)));
-    },
+    wait: (partition, wait) => host.get(partition)?.wait(wait) ?? Promise.resolve(false),
   };
 }

@@ -1,10 +1,12 @@
 // @ts-nocheck: test code
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused, clusterOf, range } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { queue } from "../../mod.ts";
+import { PartitionQueues } from "../core/partition_queues.ts";
 import { UnrecoverableError } from "../engine/unrecoverable_error.ts";
+import { Watches } from "../engine/watches.ts";
 import { EMPTY, gated } from "./_harness.ts";
 
 const limitChanges = (leader) => runtimeOf(leader).data.leaderOf(0).limits.maxChangeBytes = 4_000;
@@ -65,4 +67,77 @@ describe("a queue's command that is too large to replicate", () => {
       assertEquals(await mail.stats(), EMPTY);
     });
   }
+});
+
+/** Makes a method throw once, after it has done its work. */
+function throwOnce({ prototype }, name, matches) {
+  const method = prototype[name], restore = () => prototype[name] = method;
+  prototype[name] = function (...args) {
+    const result = method.apply(this, args);
+    if (!matches(...args)) return result;
+    restore();
+    throw new TypeError("a bug");
+  };
+  return { [Symbol.dispose]: restore };
+}
+
+describe("a queue's command that throws in its leader", () => {
+  const failNext = (matches) => throwOnce(PartitionQueues, "step", matches);
+
+  for (
+    const [maxProtocol, ofAdd, ofChange] of [[6, "full", false], [
+      7,
+      "leaderFailed",
+      "leaderFailed",
+    ]]
+  ) {
+    it(`changes nothing, and is reported as ${ofAdd} at level ${maxProtocol}`, async () => {
+      const { world, members: [a, b] } = await clusterOf("abc", { partitions: 1, maxProtocol });
+      const mail = queue(b, "q"), outcomes = [];
+      await mail.add(1, { id: "kept", key: "k" });
+      const calls = {
+        add: () => mail.add(2, { id: "new" }),
+        addBatch: () => mail.add(3),
+        remove: () => mail.remove("kept"),
+        retry: () => mail.retry("kept", { key: "k" }),
+      };
+      for (const [name, call] of Object.entries(calls)) {
+        using _ = failNext(({ type }) => type === name);
+        outcomes.push(
+          await call().catch(({ reason, outcome }) => outcome === "not-done" ? reason : outcome),
+        );
+      }
+      assertEquals(outcomes, [ofAdd, ofAdd, ofChange, ofChange]);
+      assertEquals(await mail.stats(), { ...EMPTY, waiting: 1 });
+      await world.advance(1_000);
+      assertMatch(a.health.reasons.join(), /a command of a queue failed on a/);
+    });
+  }
+
+  it("ends a task whose report it was, and names the cause", async () => {
+    const { world, members: [a] } = await clusterOf("a", { partitions: 1 });
+    const mail = queue(a, "q", { keepResultMs: 60_000 });
+    const { started, handler } = gated();
+    await mail.add(1, { id: "task" });
+    mail.work(handler, { concurrency: 2 });
+    await world.advance(100);
+    using _ = failNext(({ type }) => type === "report");
+    started[0].finish("ok");
+    await assertRefused(mail.result("task"), "resultNotStored", "its leader failed");
+  });
+
+  it("is followed by another load if the first cannot announce its tasks", async () => {
+    const { world, members: [a] } = await clusterOf("a", { partitions: 1 });
+    const mail = queue(a, "q"), { started, handler } = gated();
+    await mail.add(1);
+    using _step = failNext(() => true);
+    using _start = throwOnce(Watches, "update", (_queue, _partition, index) => index);
+    await assertRefused(mail.add(2), "leaderFailed");
+    mail.work(handler, { concurrency: 2 });
+    await world.advance(1_000);
+    assertMatch(a.health.reasons.join(), /loading tasks failed/);
+    assertEquals(started.length, 0);
+    await world.advance(6_000);
+    assertEquals(started.map(({ data }) => data), [1]);
+  });
 });

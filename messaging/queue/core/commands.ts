@@ -56,7 +56,10 @@ export function lengthOfReport(report: Report): number {
 }
 
 /** The result of an `add` that was refused. */
-export type AddRefusal = "tooMany" | "duplicate" | "full";
+export type AddRefusal = "tooMany" | "duplicate" | "full" | typeof LEADER_FAILED;
+
+/** From protocol level 7, this is the result of an `add`, `retry` or `remove` that has thrown in its leader. */
+export const LEADER_FAILED = "leaderFailed";
 
 interface AddSettings {
   readonly queue: string;

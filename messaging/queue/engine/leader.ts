@@ -7,15 +7,21 @@
 import { setMaxListeners } from "node:events";
 import { hasFeature } from "../../../coordination/core/features.ts";
 import type { State } from "../../../coordination/core/state.ts";
+import {
+  type Hosted,
+  type LedPartition,
+  ProcedureHost,
+  type ProcedureKind,
+  serveProcedure,
+} from "../../../jobs/engine/procedure_host.ts";
 import { detached } from "../../../kit/context.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
-import { namespaceOf, TASKS } from "../../../store/core/keys.ts";
+import { TASKS } from "../../../store/core/keys.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import { MAX_SHARE } from "../../../store/core/reserve.ts";
 import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
-import { type Loads, loadsOf, startLoad } from "../../../jobs/engine/loads.ts";
 import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";
 import { loadTasks } from "../core/load.ts";
 import { abortedResultOf, smallerReports } from "../core/oversized.ts";
@@ -24,7 +30,14 @@ import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/qu
 import { stateKey, taskKey, type TaskState } from "../core/records.ts";
 import { LARGE_PACE_SHARE } from "../core/room.ts";
 import { failureOf } from "./failures.ts";
-import type { LedQueue, QueueLeader, Ready, Watch } from "./method.ts";
+import {
+  type LedQueue,
+  QUEUE_SERVICE,
+  type QueueLeader,
+  type Ready,
+  WATCH,
+  type Watch,
+} from "./method.ts";
 import { policiesOf } from "./policies.ts";
 import { Recovery } from "./recovery.ts";
 import { ENDED, ResultWaiters, type TaskAddress } from "./results.ts";
@@ -36,30 +49,44 @@ import { runStep } from "../../../kit/faults.ts";
 
 /** Timers do not follow the wall clock, so due times are checked at least this often. */
 const MAX_TIMER_MS = 1_000;
-/** Per queue, partition and turn of the event loop. */
+/** A queue lets this many tasks come due in one partition and turn of the event loop. */
 const MAX_PROMOTED = 1_024;
 const RETRY_MS = 50;
 
-interface Led {
-  readonly partition: number;
-  readonly leader: PartitionLeader;
-  /** Set once the tasks are loaded. */
-  queues: PartitionQueues | undefined;
+const KIND: ProcedureKind = {
+  group: TASKS,
+  loadSubject: "loading tasks",
+  callSubject: "a command of a queue",
+  // Workers send no command to a partition before its leader has announced a task.
+  isEager: true,
+};
+
+interface Led extends LedPartition {
+  readonly queues: PartitionQueues;
   /** The queues with an `expire` in flight. */
   readonly expiring: Set<string>;
-  /** 1 once a step that takes as many tasks as it can was too large to replicate. */
-  readonly maxTasks: number;
 }
 
-/** For `queueLeaderOf`. */
-export function createQueueLeader(context: StoreContext): QueueLeader {
+/** Returns the member's queue leader, created on first use. */
+export function queueLeaderOf(context: StoreContext): QueueLeader {
+  return context.services.get(QUEUE_SERVICE, () => createLeader(context));
+}
+
+/** Lets a member lead tasks, even if its program uses no queue. */
+export function serveQueues(context: StoreContext): void {
+  context.rpc.respond(WATCH, (request) => queueLeaderOf(context).watch(request));
+  serveProcedure(context, KIND, QUEUE_SERVICE, createLeader);
+}
+
+function createLeader(context: StoreContext): QueueLeader {
   return detached(() => new Leader(context));
 }
 
 class Leader implements QueueLeader {
+  readonly host: ProcedureHost<Led & Hosted>;
   readonly #context: StoreContext;
-  readonly #led = new Map<number, Led>();
-  readonly #loads: Loads;
+  /** These leaders take one task in a step, since a step that took as many as it could was aborted. */
+  readonly #singleStepping = new WeakSet<PartitionLeader>();
   readonly #watches: Watches;
   readonly #closed = new AbortController();
   readonly #recovery: Recovery;
@@ -70,20 +97,17 @@ class Leader implements QueueLeader {
 
   constructor(context: StoreContext) {
     this.#context = context;
-    this.#loads = loadsOf(context);
     this.#watches = new Watches(context.clock, context.local.leaseMs);
     setMaxListeners(0, this.#closed.signal);
     this.#recovery = new Recovery(context, this.#closed.signal);
     this.#waiters = new ResultWaiters(context.clock, context.local.leaseMs);
     context.rpc.respond(ENDED, (task) => this.#ended(task));
     context.watchers.subscribe(() => this.#checkPolicies(), () => this.#close());
-    for (const partition of context.state.partitions.keys()) this.update(partition);
+    this.host = new ProcedureHost(context, KIND, (led) => this.#load(led));
   }
 
   get queues(): readonly LedQueue[] {
-    const indexes = [...this.#led.values()].flatMap(({ queues }) => [
-      ...queues?.indexes.values() ?? [],
-    ]);
+    const indexes = [...this.host.values()].flatMap(({ queues }) => [...queues.indexes.values()]);
     return [...Map.groupBy(indexes, ({ queue }) => queue)].map(([name, parts]) => {
       const sum = { name, bytes: 0, waiting: 0, delayed: 0, active: 0, failed: 0 };
       let sinceMs = Infinity;
@@ -101,8 +125,8 @@ class Leader implements QueueLeader {
 
   lastFailureOf(queue: string): ReturnType<QueueLeader["lastFailureOf"]> {
     let atMs = -Infinity, text: string | null = null;
-    for (const { queues, leader } of this.#led.values()) {
-      const task = queues?.indexes.get(queue)?.latestFailed;
+    for (const { queues, leader } of this.host.values()) {
+      const task = queues.indexes.get(queue)?.latestFailed;
       if (task === undefined || task.timeMs <= atMs) continue;
       atMs = task.timeMs;
       text = leader.core.tail.get(stateKey(queue, task.name)).text;
@@ -118,70 +142,44 @@ class Leader implements QueueLeader {
     return isServed ? this.#watches.watch(request) : Promise.resolve(null);
   }
 
-  update(partition: number): void {
-    const leader = this.#context.data.leaderOf(partition);
-    if (this.#led.get(partition)?.leader !== leader) this.#reload(partition, leader, Infinity);
-  }
-
-  #reload(partition: number, leader: PartitionLeader | undefined, maxTasks: number): void {
-    const before = this.#led.get(partition);
-    this.#led.delete(partition);
-    this.#recovery.delete(partition);
-    for (const queue of before?.queues?.indexes.keys() ?? []) {
-      this.#watches.update(queue, partition, undefined);
-    }
-    if (before?.queues?.indexes.size) this.#waiters.checkAll();
-    if (leader === undefined) return;
-    const led = { partition, leader, queues: undefined, expiring: new Set<string>(), maxTasks };
-    this.#led.set(partition, led);
-    // After an abort, the same leader may have commands that are not committed yet.
-    const lastIndex = before?.leader === leader ? leader.replica.log.lastIndex : 0;
-    detached(() =>
-      startLoad(this.#context, {
-        what: "loading tasks",
-        load: () => this.#load(led, lastIndex),
-        isWanted: () => this.#isCurrent(led),
-        signal: this.#closed.signal,
-      })
-    );
-  }
-
-  #isCurrent(led: Led): boolean {
-    return this.#led.get(led.partition) === led && !led.leader.core.isClosed &&
-      !this.#closed.signal.aborted;
-  }
-
-  /** Until this ends the partition refuses commands, so its committed entries show the end of its log. */
-  async #load(led: Led, lastIndex: number): Promise<void> {
-    const { partition, leader } = led;
-    const context = this.#context;
-    const { log } = leader.replica;
-    while (
-      await context.data.lead(partition, leader.epoch) !== leader || log.commitIndex < lastIndex
-    ) {
-      if (!this.#isCurrent(led)) return;
-      await pauseAtMost(context.clock, RETRY_MS, this.#closed.signal);
-    }
+  *#load({ partition, leader, isCurrent }: LedPartition): Generator<number, Led & Hosted> {
     const queues = new PartitionQueues(
       leader.epoch,
       (key) => leader.core.tail.get(key).text,
-      policiesOf(context).recordOf,
+      policiesOf(this.#context).recordOf,
     );
-    await this.#loads.run(loadTasks(leader.replica.entries, queues), () => this.#isCurrent(led));
-    if (!this.#isCurrent(led)) return;
-    led.queues = queues;
-    for (const queue of queues.indexes.keys()) this.#publish(led, queue);
-    leader.core.executor.procedures.set(namespaceOf(TASKS), this.#procedureOf(led, queues));
-    // Commands can run by now, so an error must not repeat the load.
-    runStep(
-      () => this.#recovery.add(partition, queues, () => this.#isCurrent(led)),
-      (error) => context.tolerate("recovering tasks", error),
-    );
+    yield* loadTasks(leader.replica.entries, queues);
+    const led = { partition, leader, isCurrent, queues, expiring: new Set<string>() };
+    return {
+      ...led,
+      procedure: this.#procedureOf(led),
+      start: () => {
+        for (const queue of queues.indexes.keys()) this.#publish(led, queue);
+        // The other tasks can run without the recovery, so its error must not fail the load.
+        runStep(
+          () => this.#recovery.add(partition, queues, isCurrent),
+          (error) => this.#context.tolerate("recovering tasks", error),
+        );
+      },
+      close: () => {
+        this.#recovery.delete(partition);
+        for (const queue of queues.indexes.keys()) {
+          this.#watches.update(queue, partition, undefined);
+        }
+        if (queues.indexes.size > 0) this.#waiters.checkAll();
+      },
+      describe({ text }) {
+        const { queue, type } = decodeCommand(text!)!;
+        return { queue, type };
+      },
+    };
   }
 
-  #procedureOf(led: Led, queues: PartitionQueues): Procedure {
+  #procedureOf(led: Led): Procedure {
     const { data } = this.#context;
-    const { tail } = led.leader.core;
+    const { queues, leader } = led;
+    const { tail } = leader.core;
+    const maxTasks = this.#singleStepping.has(leader) ? 1 : Infinity;
     const { isAbandoned } = this.#recovery;
     return {
       call: ({ text }, { wallMs }, isFull) => {
@@ -198,7 +196,7 @@ class Leader implements QueueLeader {
           isFull,
           share: this.#shareOf(led),
           budgetBytes: data.replicas.maxBytes,
-          maxTasks: led.maxTasks,
+          maxTasks,
           isAbandoned,
         });
         this.#publish(led, command.queue);
@@ -206,13 +204,8 @@ class Leader implements QueueLeader {
         this.#waiters.written(outcome.writes);
         return outcome;
       },
-      abort: ({ text }, thrown) => {
-        const command = decodeCommand(text!) as Command, { queue, type } = command;
-        const { logger, tolerate } = this.#context;
-        if (thrown !== undefined) tolerate("a command of a queue", thrown.error);
-        else logger.warn("a queue's command was too large to replicate", { queue, type });
-        return this.#abort(led, command);
-      },
+      abort: ({ text }, thrown) =>
+        this.#abort(led, decodeCommand(text!) as Command, thrown !== undefined),
       grows({ text }) {
         const command = decodeCommand(text ?? "");
         return command?.type === "add" ? queues.grows(command) : command?.type === "addBatch";
@@ -240,16 +233,17 @@ class Leader implements QueueLeader {
     };
   }
 
-  #abort({ partition, leader, maxTasks }: Led, command: Command): string {
+  #abort({ partition, leader }: Led, command: Command, hasThrown: boolean): string {
     const { type, queue } = command;
     const isDivisible = type === "claim" || type === "expire" || type === "recover";
-    this.#reload(partition, leader, isDivisible ? 1 : maxTasks);
-    for (const report of smallerReports(command)) {
+    if (isDivisible) this.#singleStepping.add(leader);
+    for (const report of smallerReports(command, hasThrown)) {
       detached(() => this.#repeat(partition, queue, report)).catch((error) =>
         this.#context.tolerate("reporting a task", error)
       );
     }
-    return JSON.stringify(abortedResultOf(command));
+    const reportsFailure = hasThrown && hasFeature(this.#context.data, "commandFailures");
+    return JSON.stringify(abortedResultOf(command, reportsFailure));
   }
 
   /** If this member stops first, the next leader finds that no worker holds the claim. */
@@ -261,15 +255,15 @@ class Leader implements QueueLeader {
   }
 
   #ended(task: TaskAddress): boolean | Promise<boolean> {
-    const led = this.#led.get(task.partition);
-    if (led?.queues === undefined || !this.#isCurrent(led)) return false;
+    const led = this.host.get(task.partition);
+    if (led === undefined) return false;
     return this.#waiters.wait(task, () => {
-      const status = led.queues!.indexes.get(task.queue)?.tasks.get(task.name)?.status;
-      return status === undefined || status === "failed" || this.#led.get(task.partition) !== led;
+      const status = led.queues.indexes.get(task.queue)?.tasks.get(task.name)?.status;
+      return status === undefined || status === "failed" || !led.isCurrent();
     });
   }
 
-  /** Of the fullest member with a replica. The others report only whether their budget and their reserve are used up. */
+  /** Returns the share of the fullest member with a replica. The others report only whether their budget and their reserve are used up. */
   #shareOf({ leader }: Led): number {
     const { usage, maxBytes } = this.#context.data.replicas;
     let share = (usage.pinnedBytes + usage.uncommittedBytes) / maxBytes;
@@ -285,8 +279,8 @@ class Leader implements QueueLeader {
   }
 
   #publish({ partition, queues, expiring }: Led, queue: string): void {
-    const index = queues!.indexes.get(queue);
-    index?.configure(queues!.recordOf(queue));
+    const index = queues.indexes.get(queue);
+    index?.configure(queues.recordOf(queue));
     this.#watches.update(queue, partition, index);
     if (index === undefined) return;
     const dueMs = Math.min(index.nextDueMs, expiring.has(queue) ? Infinity : index.nextExpiryMs);
@@ -305,11 +299,13 @@ class Leader implements QueueLeader {
     if (wallMs === -Infinity) return expiryClock.afterCheck(this.#promote);
     expiryClock.check();
     this.#timerDueMs = Infinity;
-    for (const led of this.#led.values()) {
-      for (const index of led.queues?.indexes.values() ?? []) {
+    for (const led of this.host.values()) {
+      for (const index of led.queues.indexes.values()) {
         if (index.pace && this.#shareOf(led) < LARGE_PACE_SHARE) index.pace = undefined;
         index.promote(wallMs, MAX_PROMOTED);
         if (index.nextExpiryMs <= wallMs) this.#expire(led, index.queue).catch(this.#context.fail);
+        // The `expire` may have been aborted, which leaves these indexes wrong.
+        if (!led.isCurrent()) break;
         this.#publish(led, index.queue);
       }
     }
@@ -322,13 +318,15 @@ class Leader implements QueueLeader {
     // Spaces the retries, and lets tasks that expire close together share a command.
     await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal);
     led.expiring.delete(queue);
-    if (this.#led.get(led.partition) === led) this.#publish(led, queue);
+    if (led.isCurrent()) this.#publish(led, queue);
   }
 
   #checkPolicies(): void {
-    if (this.#records === (this.#records = this.#context.state.queues)) return;
-    for (const led of this.#led.values()) {
-      for (const queue of led.queues?.indexes.keys() ?? []) this.#publish(led, queue);
+    const previous = this.#records;
+    this.#records = this.#context.state.queues;
+    if (this.#records === previous) return;
+    for (const led of this.host.values()) {
+      for (const queue of led.queues.indexes.keys()) this.#publish(led, queue);
     }
   }
 

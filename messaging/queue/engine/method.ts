@@ -1,16 +1,14 @@
 /**
- * What every member knows of queues. It creates its queue leader when it first leads tasks, or is asked for them.
+ * The requests of queues' workers, and the service that responds to them in a member.
  *
  * @module
  */
-import { namespaceOf, TASKS } from "../../../store/core/keys.ts";
-import type { StoreContext } from "../../../store/client/member.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import type { Backlog, TaskCounts } from "../core/commands.ts";
 import type { ServiceKey } from "../../../coordination/services.ts";
+import type { HostingService } from "../../../jobs/engine/procedure_host.ts";
 import type { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { QueueCounters } from "./counters.ts";
-import { runStep } from "../../../kit/faults.ts";
 
 /** The member's {@link QueueLeader}. */
 export const QUEUE_SERVICE: ServiceKey<QueueLeader> = { name: "queues" };
@@ -53,32 +51,9 @@ export interface LedQueue extends TaskCounts {
 }
 
 /** The side of queues that leaders run. */
-export interface QueueLeader {
+export interface QueueLeader extends HostingService {
   readonly queues: readonly LedQueue[];
   /** The time and stack trace, without messages, of a queue's latest failed task in the partitions that this member leads. */
   lastFailureOf(queue: string): { readonly atMs: number; readonly trace: string } | undefined;
   watch(request: Watch): Promise<Ready | null>;
-  /** Starts or stops serving a partition, to match the member's leadership. */
-  update(partition: number): void;
-}
-
-type Factory = (context: StoreContext) => QueueLeader;
-
-/** Returns the member's queue leader, created on first use. */
-export function queueLeaderOf(context: StoreContext, create: Factory): QueueLeader {
-  return context.services.get(QUEUE_SERVICE, () => create(context));
-}
-
-/** Lets a member lead tasks, even if its program uses no queue. */
-export function serveQueues(context: StoreContext, create: Factory): void {
-  context.rpc.respond(WATCH, (request) => queueLeaderOf(context, create).watch(request));
-  context.data.procedureLoaders.set(namespaceOf(TASKS), (partition, isCalled) => {
-    const leader = context.services.find(QUEUE_SERVICE);
-    if (leader !== undefined) return leader.update(partition);
-    if (!isCalled && !context.data.replica(partition)?.entries.tableOf(TASKS)?.size) return;
-    runStep(
-      () => queueLeaderOf(context, create),
-      (error) => context.tolerate("loading tasks", error),
-    );
-  });
 }

@@ -91,7 +91,9 @@ export class Recovery {
   }
 
   #checkMembers(): void {
-    if (this.#members === (this.#members = this.#context.state.members)) return;
+    const previous = this.#members;
+    this.#members = this.#context.state.members;
+    if (this.#members === previous) return;
     for (const led of this.#led.values()) this.#check(led);
   }
 

@@ -10,6 +10,7 @@ import {
   type AddRefusal,
   type FailedPage,
   type FoundTask,
+  LEADER_FAILED,
   MAX_QUEUES,
   type TaskOutcome,
 } from "../core/commands.ts";
@@ -34,7 +35,18 @@ export function isOutage(error: unknown): boolean {
   return error instanceof ClusterError && OUTAGES.has(error.reason);
 }
 
+/** The error of a command that has thrown in its leader, and so has changed nothing. */
+export function leaderFailedError(verb: string, queue: string): ClusterError {
+  return new ClusterError(
+    LEADER_FAILED,
+    `Cannot ${verb} a task of ${
+      shown(queue)
+    } as its leader failed on the command: see the log of the member that cluster.health names`,
+  );
+}
+
 export function addErrorOf(refusal: AddRefusal, queue: string, id: string): ClusterError {
+  if (refusal === LEADER_FAILED) return leaderFailedError("add", queue);
   const [reason, cause] = ({
     tooMany: [
       "overloaded",

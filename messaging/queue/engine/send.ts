@@ -14,11 +14,13 @@ import {
   type Command,
   encodeCommand,
   type FailedPage,
+  LEADER_FAILED,
   type Query,
   type Renewal,
 } from "../core/commands.ts";
 import { placementOf, taskKey } from "../core/records.ts";
 import { policiesOf } from "./policies.ts";
+import { leaderFailedError } from "./responses.ts";
 
 const NO_SETTINGS: CallSettings = {};
 /** The commands that wait for a declared policy. Those of running tasks must not. */
@@ -47,9 +49,14 @@ export async function sendCommand(
     type === "add" || type === "addBatch" ? NEEDS_BUDGET : 0,
   );
   const send = () => context.requests.run(partition, call, settings, resultOf);
-  return await (FOLLOW_POLICY.has(type)
-    ? policiesOf(context).whenInForce(command.queue, settings, send)
-    : send());
+  const result =
+    await (FOLLOW_POLICY.has(type)
+      ? policiesOf(context).whenInForce(command.queue, settings, send)
+      : send());
+  if ((type === "retry" || type === "remove") && result === JSON.stringify(LEADER_FAILED)) {
+    throw leaderFailedError(type, command.queue);
+  }
+  return result;
 }
 
 /** Resolves to `undefined` if the queue has no task in the partition. Rejects as a read from a store does. */

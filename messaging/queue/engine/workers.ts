@@ -2,8 +2,7 @@ import { setMaxListeners } from "node:events";
 import type { Report } from "../core/commands.ts";
 import { queueCountersOf } from "./counters.ts";
 import { ENDED_CLAIMS, type TaskClaim } from "./inherited_claims.ts";
-import { createQueueLeader } from "./leader.ts";
-import { queueLeaderOf } from "./method.ts";
+import { queueLeaderOf } from "./leader.ts";
 import type { WorkerHost } from "./worker_host.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
@@ -41,7 +40,7 @@ export class Workers {
     this.#context = context;
     this.#host = memberHost(context, this.#stopped.signal);
     setMaxListeners(0, this.#stopped.signal);
-    queueLeaderOf(context, createQueueLeader);
+    queueLeaderOf(context);
     context.rpc.respond(
       ENDED_CLAIMS,
       ({ session, claims }) => session === context.local.session ? this.#ended(claims) : [],
