@@ -69,20 +69,20 @@ describe("a queue's command that is too large to replicate", () => {
   }
 });
 
-/** Makes a method throw once, after it has done its work. */
-function throwOnce({ prototype }, name, matches) {
+/** Makes a method throw a number of times, each after it has done its work. */
+function throwing({ prototype }, name, matches, times = 1) {
   const method = prototype[name], restore = () => prototype[name] = method;
   prototype[name] = function (...args) {
     const result = method.apply(this, args);
     if (!matches(...args)) return result;
-    restore();
+    if (--times === 0) restore();
     throw new TypeError("a bug");
   };
   return { [Symbol.dispose]: restore };
 }
 
 describe("a queue's command that throws in its leader", () => {
-  const failNext = (matches) => throwOnce(PartitionQueues, "step", matches);
+  const failNext = (matches) => throwing(PartitionQueues, "step", matches);
 
   for (
     const [maxProtocol, ofAdd, ofChange] of [[6, "full", false], [
@@ -119,9 +119,10 @@ describe("a queue's command that throws in its leader", () => {
     const mail = queue(a, "q", { keepResultMs: 60_000 });
     const { started, handler } = gated();
     await mail.add(1, { id: "task" });
-    mail.work(handler, { concurrency: 2 });
+    mail.work(handler);
     await world.advance(100);
-    using _ = failNext(({ type }) => type === "report");
+    // The report first rides on a claim, and is then repeated alone.
+    using _ = throwing(PartitionQueues, "step", ({ reports }) => reports?.length > 0, 2);
     started[0].finish("ok");
     await assertRefused(mail.result("task"), "resultNotStored", "its leader failed");
   });
@@ -131,7 +132,7 @@ describe("a queue's command that throws in its leader", () => {
     const mail = queue(a, "q"), { started, handler } = gated();
     await mail.add(1);
     using _step = failNext(() => true);
-    using _start = throwOnce(Watches, "update", (_queue, _partition, index) => index);
+    using _start = throwing(Watches, "update", (_queue, _partition, index) => index);
     await assertRefused(mail.add(2), "leaderFailed");
     mail.work(handler, { concurrency: 2 });
     await world.advance(1_000);
