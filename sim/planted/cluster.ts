@@ -15,6 +15,11 @@ export function bug(
   return { name, what, patches: [{ file, search, replace }] };
 }
 
+/** Bugs that the same check must find. */
+export function tripping(trips: string, bugs: readonly ClusterBug[]): ClusterBug[] {
+  return bugs.map((one) => ({ ...one, trips }));
+}
+
 /** The bugs of `Cluster` that the simulator must find. */
 export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {

@@ -22,7 +22,7 @@ const MAX_MEMBER_BYTES = 128 * MIB;
 /** A partition may always have one change of this size in flight, so that a stalled one blocks no other. */
 const SMALL_CHANGE_BYTES = 4 * 1024;
 /** Pending hits take at most this much of a member, and this share of its budget. */
-const MAX_PENDING_HIT_BYTES = 8 * MIB;
+export const MAX_PENDING_HIT_BYTES: number = 8 * MIB;
 const PENDING_HIT_SHARE = 1 / 64;
 
 /** What the memory of a partition's replicas allows its leader to accept. */

@@ -1,4 +1,4 @@
-import { bug, type ClusterBug } from "../../planted/cluster.ts";
+import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
 import { Limits } from "../limits/workload.ts";
 import type { Scenario } from "../scenario.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
@@ -6,9 +6,6 @@ import { mixedVersions } from "../store/mixed_versions.ts";
 const CORE = "adapters/rate-limit/core/local_counts.ts";
 const HOLDER = "adapters/rate-limit/share_holder.ts";
 const LEADER = "store/core/window_count.ts";
-
-const tripping = (trips: string, bugs: readonly ClusterBug[]): ClusterBug[] =>
-  bugs.map((one) => ({ ...one, trips }));
 
 const bugs: readonly ClusterBug[] = [
   ...tripping("counted too high", [
