@@ -2,6 +2,7 @@ import type { KeyHash } from "../table/hash.ts";
 import { SortedNumbers } from "../table/sorted_numbers.ts";
 import { END_CURSOR, type Table } from "../table/table.ts";
 import type { Prefix } from "./prefix.ts";
+import { firstPlaceOf, type PrefixColumn } from "./prefix_table.ts";
 
 /** The keys of a page, and the next cursor. */
 export interface KeyPage {
@@ -26,13 +27,22 @@ export class PrefixIndex {
   readonly table: Table;
   readonly #hash: KeyHash;
   readonly #places = new SortedNumbers();
+  readonly #openColumn: (places: SortedNumbers) => PrefixColumn;
   #builtCursor = 0;
+  /** The member's table of prefixes mirrors the index once it is finished. */
+  #column: PrefixColumn | undefined;
 
-  constructor(table: Table, hash: KeyHash, separator: string, depth: number) {
+  constructor(
+    table: Table,
+    hash: KeyHash,
+    { separator, depth }: Prefix,
+    openColumn: (places: SortedNumbers) => PrefixColumn,
+  ) {
     this.table = table;
     this.#hash = hash;
     this.separator = separator;
     this.depth = depth;
+    this.#openColumn = openColumn;
   }
 
   get bytes(): number {
@@ -42,13 +52,22 @@ export class PrefixIndex {
   /** Call after a key was added to the table. */
   add(key: string): void {
     const place = this.#placeOf(key);
-    if (place !== undefined) this.#places.add(place);
+    if (place === undefined) return;
+    this.#places.add(place);
+    this.#column?.added(place);
   }
 
   /** Call after a key was deleted from the table. */
   delete(key: string): void {
     const place = this.#placeOf(key);
-    if (place !== undefined) this.#places.delete(place);
+    if (place === undefined) return;
+    this.#places.delete(place);
+    this.#column?.deleted(place);
+  }
+
+  /** Call once when the index is dropped. */
+  close(): void {
+    this.#column?.close();
   }
 
   /** The keys with a prefix in a page of about `maxBytes`. */
@@ -59,6 +78,7 @@ export class PrefixIndex {
       if (cursor === this.#builtCursor) {
         this.#builtCursor = page.cursor;
         for (const slot of page.slots) this.add(table.keyAt(slot));
+        if (page.cursor === END_CURSOR) this.#column ??= this.#openColumn(this.#places);
       }
       return matchesOf(table, prefix, page);
     }
@@ -88,11 +108,6 @@ export class PrefixIndex {
     if (hash >= this.#builtCursor) return undefined;
     return firstPlaceOf(this.#hash(key.slice(0, end), start)) + hash;
   }
-}
-
-/** A place has 21 bits of the prefix's hash above the 32 of the key's. */
-function firstPlaceOf(prefixHash: number): number {
-  return (prefixHash >>> 11) * END_CURSOR;
 }
 
 /** The keys with a prefix among the slots of a page. */

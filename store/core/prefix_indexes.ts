@@ -42,18 +42,26 @@ export class PrefixIndexes {
       else index.delete(key);
       this.#usage.prefixIndexBytes += index.bytes - bytes;
     }
-    if (table.size === 0 && this.#byTable.delete(table)) this.#lastUsed = undefined;
+    if (table.size === 0) this.#dropAllOf(table);
   }
 
   clear(): void {
-    for (const indexes of this.#byTable.values()) {
-      for (const { bytes } of indexes) this.#usage.prefixIndexBytes -= bytes;
-    }
-    this.#byTable.clear();
+    for (const table of this.#byTable.keys()) this.#dropAllOf(table);
+  }
+
+  #dropAllOf(table: Table): void {
+    for (const index of this.#byTable.get(table) ?? []) this.#drop(index);
+    this.#byTable.delete(table);
     this.#lastUsed = undefined;
   }
 
-  #indexFor(table: Table, { separator, depth }: Prefix): PrefixIndex | undefined {
+  #drop(index: PrefixIndex): void {
+    this.#usage.prefixIndexBytes -= index.bytes;
+    index.close();
+  }
+
+  #indexFor(table: Table, prefix: Prefix): PrefixIndex | undefined {
+    const { separator, depth } = prefix;
     if (table.size < MIN_INDEXED_KEYS || !this.#usage.allowsPrefixIndexes) return undefined;
     if (depth === 0) return undefined;
     const last = this.#lastUsed;
@@ -61,13 +69,17 @@ export class PrefixIndexes {
     const indexes = this.#byTable.get(table) ?? [];
     const at = indexes.findIndex((index) => index.separator === separator && index.depth === depth);
     const index = at < 0
-      ? new PrefixIndex(table, this.#hash, separator, depth)
+      ? new PrefixIndex(
+        table,
+        this.#hash,
+        prefix,
+        (places) => this.#usage.prefixTable.open(prefix, this.#hash, this, places),
+      )
       : indexes.splice(at, 1)[0]!;
-    if (indexes.push(index) > MAX_INDEXES_PER_TABLE) {
-      this.#usage.prefixIndexBytes -= indexes.shift()!.bytes;
-    }
+    if (indexes.push(index) > MAX_INDEXES_PER_TABLE) this.#drop(indexes.shift()!);
     this.#byTable.set(table, indexes);
-    return this.#lastUsed = index;
+    this.#lastUsed = index;
+    return index;
   }
 }
 

@@ -10,6 +10,7 @@ import { PAGE_BYTES } from "./evaluate.ts";
 import { CLAIMS } from "./keys.ts";
 import type { ScanPosition, Survey } from "./operation.ts";
 import type { Prefix } from "./prefix.ts";
+import type { PrefixTable } from "./prefix_table.ts";
 import type { Replica } from "./replica.ts";
 
 /** A page ends after the entry that fills it. A caller collects all members' surveys, so they leave out large entries. */
@@ -26,6 +27,7 @@ export function encodePartitions(partitions: readonly number[]): string {
 /** Options of {@link survey}. */
 export interface SurveyOptions {
   readonly prefix: Prefix;
+  readonly prefixTable: PrefixTable;
   /** As {@link encodePartitions} returns them. */
   readonly partitions: string;
   readonly isForClear: boolean;
@@ -35,7 +37,9 @@ export interface SurveyOptions {
 }
 
 /** Evaluates a survey. It visits about one page in all. */
-export function survey({ prefix, partitions, isForClear, find, expiryMs }: SurveyOptions): Survey {
+export function survey(options: SurveyOptions): Survey {
+  const { prefix, prefixTable, partitions, isForClear, find, expiryMs } = options;
+  const mayHold = prefixTable.lookup(prefix);
   const entries: [string, string][] = [];
   const remaining: ScanPosition[] = [];
   const claimsPrefix = CLAIMS + prefix.text;
@@ -45,6 +49,7 @@ export function survey({ prefix, partitions, isForClear, find, expiryMs }: Surve
   const visit = (replica: Replica): number => {
     if (isForClear && hasHiddenMatches(replica, prefix.text, claimsPrefix)) return 0;
     const committed = replica.entries;
+    if (!mayHold(committed.prefixIndexes)) return END_CURSOR;
     const table = committed.tables.get(prefix.namespace);
     if (table === undefined) return END_CURSOR;
     let cursor = 0;

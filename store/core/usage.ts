@@ -1,4 +1,5 @@
 import type { Change } from "./change.ts";
+import { PrefixTable } from "./prefix_table.ts";
 
 /** The memory of one namespace, over all replicas of a member. */
 export interface NamespaceUsage {
@@ -45,6 +46,8 @@ export class Usage {
   /** The indexes for `list` and `clear`. They are dropped before they could fill the budget. */
   prefixIndexBytes: number = 0;
   allowsPrefixIndexes: boolean = true;
+  /** It summarises those indexes, and its memory counts among theirs. */
+  readonly prefixTable: PrefixTable = new PrefixTable(this);
   /** All changes in logs. */
   logBytes: number = 0;
   /** The part of `logBytes` that is not known to be committed. */

@@ -71,9 +71,11 @@ export class LocalReads {
     const prefix = new Prefix(text);
     const now = { monotonicMs, wallMs: this.#context.wallMs() };
     if (prefix.depth === 0 || !this.#mayRead(now)) return undefined;
+    this.#listedPartitions ??= encodePartitions([...this.#state.partitions.keys()]);
     const found = survey({
       prefix,
-      partitions: this.#listedPartitions ??= encodePartitions([...this.#state.partitions.keys()]),
+      prefixTable: this.#replicas.usage.prefixTable,
+      partitions: this.#listedPartitions,
       isForClear: false,
       find: (partition) => {
         const replica = this.#confirmed(partition);

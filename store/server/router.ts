@@ -156,6 +156,7 @@ export class Router {
     const isForClear = argument === FOR_CLEAR;
     return survey({
       prefix: new Prefix(key),
+      prefixTable: this.#host.replicas.usage.prefixTable,
       partitions: text ?? "",
       isForClear,
       find: (partition) =>

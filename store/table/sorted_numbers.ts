@@ -15,6 +15,10 @@ export class SortedNumbers {
     return this.#blocks.length * BLOCK_BYTES;
   }
 
+  get size(): number {
+    return this.#sizes.reduce((sum, size) => sum + size, 0);
+  }
+
   add(value: number): void {
     if (this.#blocks.length === 0) this.#insertBlock(0, new Float64Array(BLOCK_SIZE), 0);
     const number = lowerBound(this.#lasts, this.#lasts.length - 1, value);

@@ -66,6 +66,26 @@ export const prefixBugs: readonly ClusterBug[] = [
     "found === undefined ? 0",
     "found === undefined ? END_CURSOR",
   ]),
+  {
+    ...bug("prefix-table-misses-write", "The table of prefixes does not learn of a new key.", [
+      "store/core/prefix_index.ts",
+      "this.#column?.added(place);",
+      "",
+    ]),
+    trips: "indexed partition",
+  },
+  {
+    ...bug(
+      "prefix-table-forgets-sibling",
+      "One deletion removes a prefix that other keys still have.",
+      [
+        "store/core/prefix_table.ts",
+        "this.#nextRowOf(column, row) > row",
+        "true",
+      ],
+    ),
+    trips: "indexed partition",
+  },
   bug("survey-before-ready", "A new leader surveys without the keys in its log's tail.", [
     "store/server/router.ts",
     "isCurrent && core.isReady",

@@ -163,6 +163,27 @@ const severalPages: Drill = async ({ caller, prefix }) => {
   }
 };
 
+/** Partition 0 has enough keys for an index, so the tables of prefixes rule it out until it gets the prefix. */
+const indexedPartition: Drill = async ({ caller, leader, prefix, key }) => {
+  const store = storeOn(leader), sibling = keyIn(0, `${prefix}sibling`);
+  const others = Array.from({ length: 40 }, (_, at) => keyIn(0, `other${at}:`));
+  await Promise.all(others.map((other) => store.set(other, 1)));
+  const steps: readonly (readonly [change: () => unknown, keys: number])[] = [
+    [() => keysOn(leader, prefix), 0],
+    [() => Promise.all([store.set(key, 1), store.set(sibling, 1)]), 2],
+    [() => store.delete(sibling), 1],
+  ];
+  for (const [change, count] of steps) {
+    await change();
+    for (const process of [leader, caller]) {
+      if ((await keysOn(process, prefix)).length !== count) {
+        return "list missed a key of an indexed partition";
+      }
+    }
+  }
+  await store.clear();
+};
+
 const DRILLS = [
   delayedFirstAttempt,
   delayedRetry,
@@ -173,6 +194,7 @@ const DRILLS = [
   unappliedDeletion,
   expiredKey,
   severalPages,
+  indexedPartition,
 ];
 
 /** Runs the drills, and returns the first violation. */

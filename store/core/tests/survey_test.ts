@@ -9,6 +9,7 @@ import { CLAIMS } from "../keys.ts";
 import { operation } from "../operation.ts";
 import { Prefix } from "../prefix.ts";
 import { encodePartitions, survey } from "../survey.ts";
+import { Usage } from "../usage.ts";
 
 const NOW_MS = 100;
 
@@ -23,6 +24,7 @@ function leaderWith(committed, uncommitted = []) {
 const run = (leaders, prefix, isForClear = false, partitions = [...leaders.keys()]) =>
   survey({
     prefix: new Prefix(prefix),
+    prefixTable: new Usage().prefixTable,
     partitions: encodePartitions(partitions),
     isForClear,
     find: (partition) => leaders[partition]?.core?.tail.replica ?? leaders[partition],

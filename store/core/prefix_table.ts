@@ -1,0 +1,185 @@
+/**
+ * A member's table of the replicas that may hold a prefix, so that a survey searches few of their
+ * indexes. It may name too many replicas, never too few: it rules out only a replica whose finished
+ * index it mirrors. Like the indexes, it knows only committed keys.
+ *
+ * @module
+ */
+import { assert } from "../../kit/pure/assert.ts";
+import type { KeyHash } from "../table/hash.ts";
+import type { SortedNumbers } from "../table/sorted_numbers.ts";
+import { END_CURSOR } from "../table/table.ts";
+import type { Prefix } from "./prefix.ts";
+
+const PREFIX_HASHES = 2 ** 21;
+/** A lookup names about one in this many of the replicas that lack the prefix. */
+const BITS_PER_KEY = 16;
+/** One lookup copies at most this many bits from the indexes, so that it never blocks the member. */
+const MAX_COPIED_BITS = 4_096;
+
+/** A key's place in an index has 21 bits of its prefix's hash above the 32 of its own. */
+export function firstPlaceOf(prefixHash: number): number {
+  return (prefixHash >>> 11) * END_CURSOR;
+}
+
+/** The part of the table that mirrors one index. */
+export interface PrefixColumn {
+  /** Call after a place was added to the index. */
+  added(place: number): void;
+  /** Call after a place was deleted from the index. */
+  deleted(place: number): void;
+  /** Call once when the index is dropped. */
+  close(): void;
+}
+
+interface Column {
+  readonly places: SortedNumbers;
+  /** Each row has the column's bit at this offset. */
+  offset: number;
+  /** Below this row, a bit is set exactly if the index has a place in its row. The later bits mean nothing. */
+  copiedRows: number;
+}
+
+interface MemoryCounter {
+  prefixIndexBytes: number;
+}
+
+/** The table has a section for each store, separator and depth for which an index is finished. */
+export class PrefixTable {
+  readonly #memory: MemoryCounter;
+  readonly #sections = new Map<string, Section>();
+
+  constructor(memory: MemoryCounter) {
+    this.#memory = memory;
+  }
+
+  /** Mirrors a finished index of prefixes like this one. @param owner Stands for its replica in lookups. */
+  open(prefix: Prefix, hash: KeyHash, owner: object, places: SortedNumbers): PrefixColumn {
+    const name = sectionNameOf(prefix);
+    const section = this.#sections.get(name) ?? new Section(this.#memory, hash);
+    assert(!section.columns.has(owner), "a replica has one index in each section");
+    const column = { places, offset: 0, copiedRows: 0 };
+    this.#sections.set(name, section);
+    section.reset();
+    section.columns.set(owner, column);
+    return {
+      added: (place) => section.added(column, place),
+      deleted: (place) => section.deleted(column, place),
+      close: () => {
+        section.reset();
+        section.columns.delete(owner);
+        if (section.columns.size === 0) this.#sections.delete(name);
+      },
+    };
+  }
+
+  /** Returns a test of whether a replica may hold the prefix. It is valid until the next lookup. */
+  lookup(prefix: Prefix): (owner: object) => boolean {
+    return this.#sections.get(sectionNameOf(prefix))?.lookup(prefix) ?? (() => true);
+  }
+}
+
+function sectionNameOf({ namespace, separator, depth }: Prefix): string {
+  return namespace + separator + depth;
+}
+
+/** A matrix of bits, with a column for each index and a row for each range of prefix hashes. */
+class Section {
+  readonly columns: Map<object, Column> = new Map();
+  readonly #memory: MemoryCounter;
+  readonly #hash: KeyHash;
+  /** Only a lookup allocates and fills them, so no write pays for a resize. */
+  #bits: Uint8Array | undefined;
+  #hashesPerRow = 1;
+  /** The bits were allocated for this many keys. */
+  #plannedKeys = 0;
+  #keys = 0;
+  /** These columns have rows left to copy. */
+  #uncopied: Column[] = [];
+
+  constructor(memory: MemoryCounter, hash: KeyHash) {
+    this.#memory = memory;
+    this.#hash = hash;
+  }
+
+  lookup(prefix: Prefix): (owner: object) => boolean {
+    if (this.#bits === undefined) this.#allocate();
+    this.#copy();
+    const row = this.#rowOf(firstPlaceOf(prefix.hashBy(this.#hash)));
+    return (owner) => {
+      const column = this.columns.get(owner);
+      return column === undefined || row >= column.copiedRows || this.#isSet(column, row);
+    };
+  }
+
+  added(column: Column, place: number): void {
+    if (this.#bits === undefined) return;
+    this.#write(column, this.#rowOf(place), true);
+    this.#keys++;
+    if (this.#keys > 2 * this.#plannedKeys) this.reset();
+  }
+
+  deleted(column: Column, place: number): void {
+    if (this.#bits === undefined) return;
+    const row = this.#rowOf(place);
+    if (this.#nextRowOf(column, row) > row) this.#write(column, row, false);
+    this.#keys--;
+    if (this.#keys < this.#plannedKeys / 2) this.reset();
+  }
+
+  /** Frees the bits. Every replica may then hold every prefix, until lookups have copied them again. */
+  reset(): void {
+    if (this.#bits === undefined) return;
+    this.#memory.prefixIndexBytes -= this.#bits.length;
+    this.#bits = undefined;
+    this.#uncopied = [];
+    for (const column of this.columns.values()) column.copiedRows = 0;
+  }
+
+  #allocate(): void {
+    const columns = [...this.columns.values()];
+    for (const [offset, column] of columns.entries()) column.offset = offset;
+    this.#uncopied = columns;
+    this.#keys = columns.reduce((sum, { places }) => sum + places.size, 0);
+    this.#plannedKeys = this.#keys;
+    const rows = Math.min(
+      PREFIX_HASHES,
+      1 + Math.floor(BITS_PER_KEY * this.#keys / columns.length),
+    );
+    this.#hashesPerRow = Math.ceil(PREFIX_HASHES / rows);
+    this.#bits = new Uint8Array(Math.ceil(rows * columns.length / 8));
+    this.#memory.prefixIndexBytes += this.#bits.length;
+  }
+
+  #copy(): void {
+    for (let copied = 0; copied < MAX_COPIED_BITS && this.#uncopied.length > 0; copied++) {
+      const column = this.#uncopied.at(-1)!;
+      const row = this.#nextRowOf(column, column.copiedRows);
+      column.copiedRows = row + 1;
+      if (row === Infinity) this.#uncopied.pop();
+      else this.#write(column, row, true);
+    }
+  }
+
+  /** Returns the first row from this one on in which the index has a place, or `Infinity`. */
+  #nextRowOf({ places }: Column, row: number): number {
+    return this.#rowOf(places.ceiling(row * this.#hashesPerRow * END_CURSOR));
+  }
+
+  /** A single division could round the last places of a row up into the next. */
+  #rowOf(place: number): number {
+    return Math.floor(Math.floor(place / END_CURSOR) / this.#hashesPerRow);
+  }
+
+  #isSet({ offset }: Column, row: number): boolean {
+    const bit = row * this.columns.size + offset;
+    return (this.#bits![Math.floor(bit / 8)]! & 1 << (bit & 7)) !== 0;
+  }
+
+  #write({ offset }: Column, row: number, isSet: boolean): void {
+    const bit = row * this.columns.size + offset;
+    const at = Math.floor(bit / 8), mask = 1 << (bit & 7);
+    if (isSet) this.#bits![at]! |= mask;
+    else this.#bits![at]! &= ~mask;
+  }
+}
