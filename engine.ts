@@ -27,6 +27,7 @@ import { CHANNELS } from "./messaging/channel/engine/broker.ts";
 import { WORKERS } from "./messaging/queue/engine/workers.ts";
 import { OBJECT_DATA } from "./objects/engine/data.ts";
 import { PIPES } from "./objects/engine/pipes.ts";
+import { OBJECT_HANDOFFS } from "./objects/engine/handoffs.ts";
 import { OBJECT_QUERIES } from "./objects/engine/queries.ts";
 import { STORES } from "./store/client/endpoint.ts";
 import { unpackBatch } from "./cluster/thread/bridge/packing.ts";
@@ -38,6 +39,7 @@ const ENDPOINTS: readonly Endpoint<unknown>[] = [
   CHANNELS,
   JOB_CALLS,
   OBJECT_DATA,
+  OBJECT_HANDOFFS,
   OBJECT_QUERIES,
   PIPES,
   QUEUES,

@@ -9,7 +9,7 @@ import { detached } from "../kit/context.ts";
 import type { Clock } from "../kit/clock.ts";
 import type { Faults } from "../kit/faults.ts";
 import type { Logger } from "../kit/logger.ts";
-import type { State } from "./core/state.ts";
+import { memberOf, type State } from "./core/state.ts";
 import { changedPartitions } from "./core/replicas/changed_partitions.ts";
 import { runStep } from "../kit/faults.ts";
 
@@ -59,6 +59,10 @@ interface Leadership {
   readonly epoch: number;
   /** Created on first use. */
   readonly scopes: Partial<Record<Tier, Scope>>;
+  /** Set while a requested handoff waits for {@link Leaderships.prepareHandoff}. */
+  preparing?: Promise<void> | undefined;
+  /** Whether a handoff must skip that wait. */
+  isUrgent?: boolean;
   /** Set while its tiers stop one after another. */
   cancelWindDown?: () => void;
 }
@@ -67,6 +71,8 @@ const END_MESSAGE = "Another member leads this partition, or will";
 
 /** The leaderships of one member. */
 export class Leaderships {
+  /** Delays a voluntary handoff for a bounded time, in which all tiers keep working. */
+  prepareHandoff: ((partition: number) => void | Promise<void>) | undefined;
   readonly #options: LeadershipsOptions;
   readonly #led = new Map<number, Leadership>();
   /** Tokens that were given up and whose release is not committed yet. */
@@ -155,8 +161,9 @@ export class Leaderships {
       const given = this.#givenUp.get(partition);
       if (given !== undefined && given.epoch !== leader?.epoch) this.#givenUp.delete(partition);
       if (own === undefined || given?.epoch === own) return;
-      if (nextLeader !== undefined) this.#handOff(partition, own);
+      if (nextLeader !== undefined) this.#requestHandoff(partition, own);
       else if (!this.#led.has(partition)) this.#hold(partition, own);
+      else before!.preparing = undefined; // any handoff was cancelled
     });
     this.#watch();
   }
@@ -167,6 +174,16 @@ export class Leaderships {
     if (leadership === undefined) return;
     this.#givenUp.set(partition, { epoch: leadership.epoch, requested: true });
     this.#end(partition, leadership);
+  }
+
+  /** Lets nothing delay the handoff of a partition that this member cannot serve. */
+  markUrgent(partition: number): void {
+    const leadership = this.#led.get(partition);
+    if (leadership === undefined) return;
+    leadership.isUrgent = true;
+    if (leadership.preparing === undefined) return;
+    // The caller is in the middle of a step, which must not run the listeners of signals.
+    this.#handOffAfter(partition, leadership, Promise.resolve());
   }
 
   /** Gives up all leaderships for shutdown. */
@@ -226,6 +243,36 @@ export class Leaderships {
     this.#ending.set(partition, ending);
   }
 
+  #requestHandoff(partition: number, epoch: number): void {
+    const leadership = this.#led.get(partition);
+    if (leadership === undefined || !this.#isVoluntary(partition, leadership)) {
+      return this.#handOff(partition, epoch);
+    }
+    if (leadership.preparing !== undefined || leadership.cancelWindDown !== undefined) return;
+    const preparing = this.#prepare(partition);
+    if (preparing === undefined) this.#handOff(partition, epoch);
+    else this.#handOffAfter(partition, leadership, preparing);
+  }
+
+  #isVoluntary(partition: number, { isUrgent }: Leadership): boolean {
+    const state = this.#state!;
+    const own = memberOf(state, state.partitions[partition]!.leader!.member);
+    return !isUrgent && own?.disk !== "fails" && own?.quarantine === undefined;
+  }
+
+  /** The call rejects if the application's thread has ended, which leaves nothing to wait for. */
+  #prepare(partition: number): Promise<void> | undefined {
+    return this.prepareHandoff?.(partition)?.catch(() => {});
+  }
+
+  #handOffAfter(partition: number, leadership: Leadership, preparing: Promise<void>): void {
+    leadership.preparing = preparing;
+    preparing.then(() => {
+      if (this.#led.get(partition) !== leadership || leadership.preparing !== preparing) return;
+      this.#handOff(partition, leadership.epoch);
+    }).catch(this.#options.fail);
+  }
+
   #handOff(partition: number, epoch: number): void {
     const leadership = this.#led.get(partition);
     // Locks must be served while an application on another thread is blocked.
@@ -245,7 +292,14 @@ export class Leaderships {
     for (const tier of ["application", "objects"] as const) {
       const { abort, tasks } = this.#scope(partition, leadership, tier);
       abort.abort(new Error(END_MESSAGE));
-      if (tasks.size > 0) await Promise.all(tasks);
+      if (tasks.size === 0) continue;
+      await Promise.all(tasks);
+      if (tier === "objects" || this.#led.get(partition) !== leadership) continue;
+      // Objects have served while the application's tasks ended, so handlers may be running again.
+      const preparing = this.#options.isShuttingDown() &&
+        this.#isVoluntary(partition, leadership) &&
+        this.#prepare(partition);
+      if (preparing) await preparing;
     }
     if (this.#led.get(partition) === leadership) this.#giveUp(partition, leadership.epoch);
   }

@@ -66,7 +66,7 @@ export interface MemberContext extends Environment, Faults {
   readonly watchers: Pick<Watchers, "subscribe">;
   readonly leaderships: Pick<
     Leaderships,
-    "of" | "epochOf" | "has" | "currentEpochs" | "countOf" | "add" | "abandon"
+    "of" | "epochOf" | "has" | "currentEpochs" | "countOf" | "add" | "abandon" | "markUrgent"
   >;
   /** What members report about themselves. */
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise" | "exits">;

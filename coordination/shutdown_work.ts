@@ -6,9 +6,10 @@
  */
 
 /**
- * In order: tasks, jobs and hooks; the locks that are held when those have ended; the running
- * handlers of objects; their `stop()`; the locks that were taken meanwhile. Streamed HTTP responses
- * are outside this order: they stop when the application's server does.
+ * In order: tasks, jobs and hooks; the wait for a moment without running handlers of objects; the
+ * locks that are held then; the handlers that still run; the objects' `stop()`; the locks that were
+ * taken meanwhile. Streamed HTTP responses are outside this order: they stop when the application's
+ * server does.
  *
  * The work of `standby` prolongs a standby, and `close()` does not wait for it. That stage stops as
  * soon as the shutdown has a deadline.
@@ -16,6 +17,7 @@
 export type ShutdownStage =
   | "standby"
   | "callbacks"
+  | "quiet"
   | "locks"
   | "handlers"
   | "objects"
@@ -33,6 +35,8 @@ export interface StageWork {
 export class ShutdownWork {
   /** True from `close()` or a signal on. */
   hasBegun: boolean = false;
+  /** The end of `drainTimeoutMs`, counted from the first signal or `close()`. */
+  deadlineMs: number = Infinity;
   readonly #work = new Set<StageWork & { readonly stage: ShutdownStage }>();
   readonly #stopped = new Set<ShutdownStage>();
 
@@ -46,6 +50,11 @@ export class ShutdownWork {
     this.#work.add(entry);
     if (this.#stopped.has(stage)) work.stop?.();
     return () => void this.#work.delete(entry);
+  }
+
+  /** Sets {@link deadlineMs}, unless it is earlier already. */
+  endBy(deadlineMs: number): void {
+    this.deadlineMs = Math.min(this.deadlineMs, deadlineMs);
   }
 
   stop(stage: ShutdownStage): void {

@@ -8,7 +8,7 @@ import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";
 import { Owner } from "./owner/owner.ts";
 import { LocalLink } from "./wire/link.ts";
 import { serveLinks } from "./wire/pipe_link.ts";
-import type { Engine } from "../coordination/engine.ts";
+import type { MemberEngine } from "../cluster/runtime_context.ts";
 import { OBJECT_QUERIES } from "./engine/queries.ts";
 import { callForClient } from "./gateway/client_call.ts";
 
@@ -18,11 +18,11 @@ const DRAIN_POLL_MS = 5;
 export class Host {
   readonly gateway: Gateway;
   readonly owner: Owner;
-  readonly #context: Engine;
+  readonly #context: MemberEngine;
   #cancelTick: () => void = () => {};
   #hasWarned = false;
 
-  constructor(context: Engine) {
+  constructor(context: MemberEngine) {
     const { watchers, drains } = context;
     this.#context = context;
     this.owner = new Owner(context);
@@ -76,6 +76,14 @@ export class Host {
   #joinShutdown(): void {
     const { gateway, owner } = this;
     const { shutdown } = this.#context;
+    let busyPartitions = 0;
+    shutdown.add("quiet", {
+      stop: () => {
+        busyPartitions = owner.ownedPartitions.size;
+        owner.ownedPartitions.forEach(({ handlers }) => handlers.whenQuiet(() => busyPartitions--));
+      },
+      isRunning: () => busyPartitions > 0,
+    });
     const stop = () => {
       gateway.isDraining = true;
       const partitions = [...owner.ownedPartitions.values()];
@@ -88,20 +96,25 @@ export class Host {
   /** Runs after handoff: completes the requests in flight, then stops the remaining objects. */
   async #drain(signal: AbortSignal): Promise<void> {
     const { gateway, owner } = this;
-    const { clock } = this.#context;
-    const waitWhile = async (isBusy: () => boolean, limitMs: number) => {
-      const untilMs = clock.now() + limitMs;
+    const { clock, shutdown } = this.#context;
+    const waitWhile = async (isBusy: () => boolean) => {
       do {
         gateway.closeSockets();
         await pause(clock, DRAIN_POLL_MS);
-      } while (isBusy() && clock.now() < untilMs && !signal.aborted);
+      } while (isBusy() && !signal.aborted);
     };
     gateway.isDraining = true;
     const isResponding = () =>
       owner.gateways.values().some(({ activeFetches }) => activeFetches.size > 0);
-    await waitWhile(() => gateway.isBusy || isResponding(), DRAIN_TIMEOUT_MS);
+    // A stream may never end, whereas a slow call gets nearly all the time that is left.
+    const streamsUntilMs = clock.now() + DRAIN_TIMEOUT_MS;
+    await waitWhile(() =>
+      clock.now() < streamsUntilMs
+        ? gateway.isBusy || isResponding()
+        : gateway.awaitsResponse && clock.now() < shutdown.deadlineMs - DRAIN_TIMEOUT_MS
+    );
     owner.leave();
-    await waitWhile(() => owner.ownedPartitions.size > 0, Infinity);
+    await waitWhile(() => owner.ownedPartitions.size > 0);
   }
 
   #close(): void {

@@ -52,6 +52,7 @@ export class Shutdown {
     this.#discoveryDeadlineMs = refreshed ? clock.now() + DISCOVERY_TIMEOUT_MS : -Infinity;
     void refreshed?.then(() => this.#discoveryDeadlineMs = -Infinity);
     shutdown.hasBegun = true;
+    shutdown.endBy(clock.now() + drainTimeoutMs);
     for (const listener of runtime.shutdownListeners) listener(drainTimeoutMs);
   }
 
@@ -192,6 +193,8 @@ export class Shutdown {
     await waitWhileServing(() => hasCallbacks() && clock.now() < halfwayMs);
     await this.#drainRequests(wait, deadlineMs);
     await waitInTime(hasCallbacks);
+    shutdown.stop("quiet");
+    await waitInTime(() => shutdown.isRunning("quiet"));
     shutdown.stop("locks");
     await waitInTime(() => shutdown.isRunning("locks"));
     this.#progress = "handlers";

@@ -128,6 +128,7 @@ export async function closeAfterSignal(
       drainTimeoutMs / 1_000
     } s for a member that takes its data; a second SIGINT ends it at once`,
   );
+  runtime.shutdown.endBy(clock.now() + drainTimeoutMs);
   const cancel = clock.setTimer(drainTimeoutMs, () => limit.abort());
   await runtime.until((state) => !isLast(state, local.member), "close", signal).catch(() => {});
   await cluster.close({ signal }).finally(cancel);

@@ -83,6 +83,11 @@ export class Gateway implements ConnectionHost, RouteHost {
       this.#owners.values().some(({ pending, bodies }) => pending.size + bodies.size > 0);
   }
 
+  /** Whether an owner has yet to respond to a request. */
+  get awaitsResponse(): boolean {
+    return this.#owners.values().some(({ pending }) => pending.size > 0);
+  }
+
   get readers(): Pick<Engine, "state"> {
     return this.#context;
   }

@@ -43,6 +43,8 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
   idleSinceMs: number;
   /** Running handlers and uncommitted changes. */
   #busy = 0;
+  /** The handlers whose promises are pending. */
+  #running = 0;
   /** Events that have run but are not complete, in order. */
   #pendingEvents: Set<ObjectEvent> | undefined;
   /** Streaming responses. They prevent idling, but no handoff waits for them. */
@@ -229,6 +231,7 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
       for (const socket of this.#slot.sockets ?? []) socket.dropHandle();
       this.abort();
     });
+    this.#partition.handlers.remove(this.#running);
     if (failure !== undefined) this.#services.wakeups.retry(this.#slot);
     else if (this.#pool.isReplaced) this.#services.wakeups.add(this.#slot);
   }
@@ -256,10 +259,14 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
   ): void {
     const sinceMs = this.#services.clock.now();
     const chain: Pick<ObjectEvent, "chainStartMs"> = { chainStartMs: chainStartMs ?? sinceMs };
+    let isCounted = false;
     const finish = (notify: (value: unknown) => unknown, value: unknown) => {
       chain.chainStartMs = undefined;
       this.#services.reportIfBlocked(this.#slot, sinceMs);
       notify(value);
+      if (!isCounted || this.isGone) return;
+      this.#running--;
+      this.#partition.handlers.remove(1);
     };
     const failed = (error: unknown) => {
       const buffering = bufferResponseOf(error);
@@ -272,6 +279,12 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
       try {
         result = chains.run(chain, code);
         if (isPromise(result)) {
+          // No move waits for `make`, since the queued events can go to the next owner.
+          isCounted = !this.isStarting && !this.isGone;
+          if (isCounted) {
+            this.#running++;
+            this.#partition.handlers.add();
+          }
           this.#services.reportIfBlocked(this.#slot, sinceMs);
           return void Promise.resolve(result).then((value) => finish(returned, value), failed)
             .catch(this.#services.fail);

@@ -8,19 +8,22 @@ import {
   AttachedGateways,
   type AttachmentHost,
 } from "./attached_gateways.ts";
+import { RunningHandlers } from "./running_handlers.ts";
 import { Slot } from "./slot.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { ActivationPools } from "./activation_pool.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { SocketQuery } from "./socket_query.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { Engine, Returned } from "../../coordination/engine.ts";
 import { OwnedData } from "./owned_data.ts";
 import { startLoad } from "../../jobs/engine/loads.ts";
 import { runStep } from "../../kit/faults.ts";
 
 /** The age of a request does not count its time on the network. */
 const AGE_SLACK_MS = 100;
+/** A quiet partition serves again after this long if its handoff was cancelled, or waits for a hook. */
+const HOLD_MS = 250;
 
 /** What the owned partitions of a member share. */
 export interface OwnedPartitionOptions {
@@ -41,6 +44,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   readonly token: number;
   readonly gateways: AttachedGateways = new AttachedGateways(this);
   readonly alarms: Alarms;
+  readonly handlers: RunningHandlers;
   phase: PartitionScope["phase"] = "starting";
   data: OwnedData | undefined;
   /** Objects with a running handler or an uncommitted change. */
@@ -51,6 +55,9 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   readonly #slots = new Map<string, Slot>();
   readonly #ended = new AbortController();
   #isOpeningData = false;
+  #cancelHold: (() => void) | undefined;
+  /** The calls of older chains wait for the next owner. */
+  #minChainStartMs = -Infinity;
   #recheck: (() => void) | undefined;
 
   constructor(options: OwnedPartitionOptions, partition: number, token: number) {
@@ -59,6 +66,11 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     this.partition = partition;
     this.token = token;
     this.alarms = new Alarms(options.services, (object) => this.slot(object));
+    this.handlers = new RunningHandlers(options.services);
+  }
+
+  get holdsEvents(): boolean {
+    return this.#cancelHold !== undefined;
   }
 
   get hasDeactivated(): boolean {
@@ -104,7 +116,8 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   admits(gateway: AttachedGateway, { chainStartMs = Infinity }: ObjectEvent): boolean {
     if (!this.gateways.has(gateway)) return false;
     return this.phase === "serving" ||
-      (this.phase === "draining" && chainStartMs <= this.drainStartMs + AGE_SLACK_MS);
+      (this.phase === "draining" && chainStartMs >= this.#minChainStartMs &&
+        chainStartMs <= this.drainStartMs + AGE_SLACK_MS);
   }
 
   slot(object: ObjectId): Slot {
@@ -140,6 +153,15 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     }).catch(this.#services.fail);
   }
 
+  /**
+   * Serves until the partition is quiet, within a bound. It then holds new events back, as a caller
+   * in a loop would start its next slow call before the handoff has begun.
+   */
+  prepareHandoff(): Returned<void> {
+    if (this.handlers.isQuiet) return this.#hold();
+    return new Promise((resolve) => this.handlers.whenQuiet(() => resolve(this.#hold())));
+  }
+
   /** Starts draining, as the leadership is being handed off or has ended. */
   leave(): void {
     if (!this.checkLease() || this.phase === "draining") return;
@@ -147,12 +169,18 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     else {
       this.phase = "draining";
       this.drainStartMs = this.#services.clock.now();
+      // An older chain is a slow handler elsewhere, not a `stop`, and its call may be as slow.
+      if (this.holdsEvents) this.#minChainStartMs = this.drainStartMs - DRAIN_TIMEOUT_MS;
       this.alarms.stop();
       this.gateways.notify("leaving");
       for (const slot of this.#slots.values()) {
-        slot.refuse("moving", ({ event }) => !event.isNested);
+        slot.refuse(
+          "moving",
+          ({ event }) => !event.isNested || event.chainStartMs! < this.#minChainStartMs,
+        );
         slot.activation?.abort();
       }
+      this.#endHold();
     }
     this.recheck();
   }
@@ -175,6 +203,19 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
 
   recheck(): void {
     this.#recheck?.();
+  }
+
+  #hold(): void {
+    if (this.phase !== "serving" || !this.handlers.isQuiet) return;
+    this.#cancelHold?.();
+    this.#cancelHold = this.#services.clock.setTimer(HOLD_MS, () => this.#endHold());
+  }
+
+  #endHold(): void {
+    if (this.#cancelHold === undefined) return;
+    this.#cancelHold();
+    this.#cancelHold = undefined;
+    this.#advance();
   }
 
   async #drain(): Promise<void> {
@@ -204,6 +245,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   #end(isClean: boolean): void {
     this.phase = "ended";
     this.#ended.abort();
+    this.#cancelHold?.();
     this.alarms.stop();
     for (const slot of this.slots) {
       slot.refuse("moving", () => true);

@@ -1,5 +1,6 @@
 import { memberNamed } from "../../coordination/core/state.ts";
 import type { Held } from "../../coordination/leaderships.ts";
+import { OBJECT_HANDOFFS } from "../engine/handoffs.ts";
 import type { Link } from "../wire/link.ts";
 import { OwnerServices } from "./services.ts";
 import { SocketQuery } from "./socket_query.ts";
@@ -8,7 +9,7 @@ import { ActivationLimit } from "./activation_limit.ts";
 import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { MemberEngine } from "../../cluster/runtime_context.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 import { type ProcessMemory, processMemory } from "../../store/memory/default_budget.ts";
 
@@ -21,11 +22,11 @@ export class Owner implements ConnectionOwner {
   readonly pools: ActivationPools;
   readonly ownedPartitions: Map<number, OwnedPartition> = new Map();
   readonly gateways: Set<GatewayConnection> = new Set();
-  readonly #context: Engine;
+  readonly #context: MemberEngine;
   readonly #partitionOptions: OwnedPartitionOptions;
   #isClosed = false;
 
-  constructor(context: Engine) {
+  constructor(context: MemberEngine) {
     this.#context = context;
     this.services = new OwnerServices(context);
     this.pools = new ActivationPools(
@@ -47,6 +48,9 @@ export class Owner implements ConnectionOwner {
       isClosing: () => this.#isClosing,
     };
     context.leaderships.add((partition, held) => this.#lead(partition, held), "objects");
+    context.connect(OBJECT_HANDOFFS)
+      .guard((partition) => this.ownedPartitions.get(partition)?.prepareHandoff())
+      .catch(() => {}); // the engine has ended
   }
 
   get #isClosing(): boolean {

@@ -5,6 +5,7 @@
  */
 import type { Alarms } from "./alarms.ts";
 import type { EventSink } from "./event.ts";
+import type { RunningHandlers } from "./running_handlers.ts";
 import type { OwnerServices } from "./services.ts";
 import type { ObjectId } from "./slot_id.ts";
 import type { StoredEntries } from "../engine/data.ts";
@@ -17,6 +18,9 @@ export interface PartitionScope {
   /** `Infinity` until the partition drains. */
   readonly drainStartMs: number;
   readonly alarms: Alarms;
+  readonly handlers: RunningHandlers;
+  /** Whether events must stay queued, since a handoff is about to begin. */
+  readonly holdsEvents: boolean;
   /** Set once the data can be read and written. */
   readonly data: OwnedData | undefined;
   /** Requests {@link data}. A partition whose objects never do stays empty, and moves without a transfer. */

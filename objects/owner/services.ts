@@ -5,16 +5,17 @@ import { type Loads, loadsOf } from "../../jobs/engine/loads.ts";
 import { shown } from "../../kit/pure/words.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../kit/logger.ts";
-import { HUNG_ALARM_MS, TICK_MS } from "../limits.ts";
+import { HUNG_ALARM_MS, SHUTDOWN_RESERVE_MS, TICK_MS } from "../limits.ts";
 import type { ObjectId } from "./slot_id.ts";
 import { Wakeups } from "./wakeups.ts";
 import type { Engine } from "../../coordination/engine.ts";
+import type { MemberEngine } from "../../cluster/runtime_context.ts";
 
 /** Blocking the event loop for this long is logged. */
 const BLOCKED_MS = 1_000;
 
 type Context = Pick<
-  Engine,
+  MemberEngine,
   | "clock"
   | "wallMs"
   | "dateMs"
@@ -26,6 +27,8 @@ type Context = Pick<
   | "services"
   | "pacer"
   | "fail"
+  | "options"
+  | "shutdown"
 >;
 
 /** Time, logging and counters, shared by all objects on a member. */
@@ -69,6 +72,15 @@ export class OwnerServices {
   get isStarting(): boolean {
     const { monitor, local } = this.#context;
     return !monitor.hasStarted(local.member);
+  }
+
+  get drainTimeoutMs(): number {
+    return this.#context.options.drainTimeoutMs;
+  }
+
+  /** The time at which a shutdown stops waiting for quiet partitions. It is `Infinity` before a shutdown. */
+  get quietDeadlineMs(): number {
+    return this.#context.shutdown.deadlineMs - SHUTDOWN_RESERVE_MS;
   }
 
   /** Shows in health that an object lacks a method, as it does while a rollout adds one. */

@@ -186,10 +186,10 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       this.#stopDeadlineMs === undefined;
   }
 
-  /** Returns whether user code may run now. Otherwise the slot advances in a later slice. */
+  /** Returns whether user code may run now. Otherwise the slot advances later. */
   #takeTurn(): boolean {
     const { pacer } = this.services;
-    if (this.#awaitsTurn) return false;
+    if (this.#awaitsTurn || this.partition.holdsEvents) return false;
     if (pacer.hasTime) return true;
     this.#awaitsTurn = true;
     this.partition.retain(); // a handoff waits for the queued events of nested calls

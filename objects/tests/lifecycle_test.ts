@@ -178,7 +178,7 @@ describe("objects: lifecycle and limits", () => {
     assertLessOrEqual(env.nowMs - nowMs, 200);
   });
 
-  it("a stop or a handler that hangs is abandoned after 5 s; the others still stop", async () => {
+  it("a stop or a handler that hangs is abandoned 5 s after drainTimeoutMs; the others still stop", async () => {
     const signals: AbortSignal[] = [];
     const env = await new TestCluster(({ key, signal, storage }) => {
       signals.push(signal);
@@ -193,7 +193,7 @@ describe("objects: lifecycle and limits", () => {
     await Promise.all([env.k.size(), healthy!.size()]);
     const { nowMs } = env;
     await Promise.all([env.move(env.third), call]);
-    assertLessOrEqual(Math.abs(env.nowMs - nowMs - 5_100), 100);
+    assertLessOrEqual(Math.abs(env.nowMs - nowMs - 30_200), 200);
     assert(signals.every(({ aborted }) => aborted));
     assertEquals(await healthy!.size(), 1);
     assertStringIncludes(env.warnings.join(), "did not stop within 5 s");

@@ -25,6 +25,7 @@ export class Proposals {
     { type, replica, version: expectedVersion }: Proposal,
     { inSync, lagging }: Pick<Assignment, "inSync" | "lagging">,
   ): void {
+    if (type === "yield") this.#context.leaderships.markUrgent(partition);
     // A handoff can take long, and each new version would prompt another request. A successor that
     // is behind yields in turn.
     if (type === "yield" && this.#context.state.partitions[partition]!.nextLeader) return;

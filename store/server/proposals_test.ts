@@ -7,8 +7,10 @@ describe("a leader's proposals", () => {
   it("request no second handoff while one is pending", async () => {
     const record = { version: 1 };
     const changes = [];
+    const urgent = new Set();
     const proposals = new Proposals({
       state: { members: [], partitions: [record] },
+      leaderships: { markUrgent: (partition) => urgent.add(partition) },
       defer: (task) => queueMicrotask(task),
       propose({ changes: [change] }) {
         changes.push(change.nextLeader ?? change.inSync);
@@ -24,7 +26,7 @@ describe("a leader's proposals", () => {
     };
 
     for (const replica of ["b#1", "b#1", "c#1"]) await propose("yield", replica);
-    assertEquals(changes, ["b"]);
+    assertEquals([changes, [...urgent]], [["b"], [0]]);
 
     await propose("demote", "b#1");
     record.nextLeader = undefined;

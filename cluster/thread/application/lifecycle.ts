@@ -194,7 +194,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     const run = drain &&
       (async (): Promise<void> => void await inCallerContext(() => drain({ needsServer: false })));
     const isRunning = this.#started !== undefined && this.#terminated === undefined;
-    if (this.runtime !== undefined) this.runtime.shutdown.hasBegun = true;
+    this.#beginShutdown();
     this.early.fail(new StoppedError("complete a call"));
     if (run && !isRunning) {
       callGuarded(run, (error) => this.options.logger.error("drain() failed", { error }));
@@ -231,9 +231,17 @@ export class ThreadLifecycle implements MemberLifecycle {
   async #standBy(): Promise<void> {
     const { runtime } = this;
     if (runtime === undefined || this.#closing !== undefined) return;
-    runtime.isShutdownPending = runtime.shutdown.hasBegun = true;
+    runtime.isShutdownPending = true;
+    this.#beginShutdown();
     await this.waiting(this.#control.standBy());
     if (this.#closing === undefined) this.#keepAlive.unref();
+  }
+
+  #beginShutdown(): void {
+    if (this.runtime === undefined) return;
+    const { shutdown, clock } = this.runtime;
+    shutdown.hasBegun = true;
+    shutdown.endBy(clock.now() + this.options.drainTimeoutMs);
   }
 
   #application(): Application {

@@ -31,7 +31,7 @@ export function relayObjects(
   shared: SharedMemory,
 ): void {
   relayLeaderships(runtime, application, shared, "objects");
-  for (const stage of ["handlers", "objects"] as const) {
+  for (const stage of ["quiet", "handlers", "objects"] as const) {
     let isRunning = true;
     const end = (): boolean => isRunning = false;
     runtime.shutdown.add(stage, {
