@@ -27,7 +27,7 @@ const SLOW: readonly RegExp[] = [
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
   /^tests\/security\//,
-  /^cluster\/(monitoring\/inventory\/|thread\/surroundings_test)/,
+  /^cluster\/(monitoring\/inventory\/|operator\/|thread\/surroundings_test)/,
   /^kit\/lock\//,
   /^(adapters\/socket\.io|messaging\/channel\/(channel|sockets))_test/,
   /^messaging\/queue\/api\/failures_test/,
@@ -40,7 +40,7 @@ const SLOW: readonly RegExp[] = [
   /^sim\/campaign\/(campaign|churn|determinism|shrink)_test/,
   /^(store\/(guarantees|wal\/rollback)|cluster\/backup\/(backup|large)|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
-  /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|sharded_cache|interop\/driver)_test/,
+  /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|interop\/driver)_test/,
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits))_test/,
 ];
 
@@ -186,7 +186,7 @@ export function isAcceptance(file: string): boolean {
     /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
     /^cluster\/acceptance\/(bad_input|callbacks|events|exits|gossip|hooks|messages|moves|protocol)_test/,
-    /^cluster\/(cluster|backup\/backup|handoff\/(durable|provide)|shutdown\/successors|start\/early_calls)_test/,
+    /^cluster\/(cluster|backup\/backup|operator\/clear|handoff\/(durable|provide)|shutdown\/successors|start\/early_calls)_test/,
     /^cluster\/(http\/(api|streams)|monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
     /^(messaging\/(channel\/(channel|faults)|queue\/api\/(?!postgres)\w+)|migrate\/migrate)_test/,
     /^(jobs\/api|objects\/tests)\/(?!cron|servers)/,

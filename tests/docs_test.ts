@@ -50,6 +50,14 @@ const WITH_SERVER = {
 
 /** Blocks that another file runs, which finds each by the same string. */
 const ELSEWHERE = [{
+  page: "docs/guides/live-updates.md",
+  blocks: ["// events.ts", "// topics.ts", "Bun.serve(", "new Elysia()", "// bridge.ts"],
+  file: "tests/recipes_test.ts",
+}, {
+  page: "docs/guides/hono.md",
+  blocks: ["// cache.ts", "sessionMiddleware"],
+  file: "tests/recipes_test.ts",
+}, {
   page: "docs/operating/thread.md",
   blocks: ["runEngine", "app.js"],
   file: "tasks/tools/thread.ts",
