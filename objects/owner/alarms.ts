@@ -111,6 +111,16 @@ export class Alarms {
     else this.#byObject.set(id, alarms);
   }
 
+  /** Drops the alarms of a kind without a write. Yields 1 for each object. */
+  *forget(kind: string): Generator<number> {
+    for (const [id, alarms] of this.#byObject) {
+      for (const alarm of alarms.values()) {
+        if (alarm.kind === kind) this.#put(id, alarm.name, undefined);
+      }
+      yield 1;
+    }
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#timer.cancel();

@@ -1,7 +1,15 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import { BULLMQ_NAMESPACE, isGrouped, namespaceOf, QUEUE_NAMESPACES, TASKS } from "./keys.ts";
+import {
+  ALARMS,
+  BULLMQ_NAMESPACE,
+  isGrouped,
+  namespaceOf,
+  QUEUE_NAMESPACES,
+  TASKS,
+} from "./keys.ts";
+import { KindSizes } from "./kind_sizes.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
 import { PrefixIndexes } from "./prefix_indexes.ts";
@@ -24,10 +32,11 @@ const TASKS_NAMESPACE = namespaceOf(TASKS);
 export class Entries {
   readonly tables: Map<string, Table> = new Map();
   readonly prefixIndexes: PrefixIndexes;
+  readonly queueBytes: QueueBytes;
+  readonly bullmqBytes: QueueBytes;
+  readonly kinds: KindSizes = new KindSizes();
   readonly #groups = new Map<string, Set<string>>();
   readonly #usage: Usage;
-  readonly #queueBytes: QueueBytes;
-  readonly #bullmqBytes: QueueBytes;
   readonly #hash: KeyHash;
   readonly #views = new Set<PointInTime>();
   #lastTable: Table | undefined;
@@ -36,8 +45,8 @@ export class Entries {
 
   constructor(usage: Usage, hash: KeyHash) {
     this.#usage = usage;
-    this.#queueBytes = new QueueBytes(usage.queues);
-    this.#bullmqBytes = new QueueBytes(usage.bullmqQueues);
+    this.queueBytes = new QueueBytes(usage.queues);
+    this.bullmqBytes = new QueueBytes(usage.bullmqQueues);
     this.prefixIndexes = new PrefixIndexes(usage, hash);
     this.#hash = hash;
   }
@@ -58,7 +67,7 @@ export class Entries {
   }
 
   bytesOfQueue(queue: string): number {
-    return this.#queueBytes.bytesOf(queue);
+    return this.queueBytes.bytesOf(queue);
   }
 
   /** No entry expires before this wall time. */
@@ -144,18 +153,19 @@ export class Entries {
       const indexBytes = table.prefix === TASKS_NAMESPACE
         ? (table.size - size) * (TASK_INDEX_BYTES + 2 * key.length)
         : 0;
-      this.#queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
+      this.queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       return this.#addIndexBytes(indexBytes);
     }
     if (isGrouped(key) && table.prefix === BULLMQ_NAMESPACE) {
       const indexBytes = (table.size - size) * BULLMQ_INDEX_BYTES;
       this.#usage.add(table.prefix, indexBytes);
-      this.#bullmqBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
+      this.bullmqBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       this.#usage.bullmqReplicas += Math.sign(table.size) - Math.sign(size);
-    } else if (table.size !== size) {
-      if (isGrouped(key)) this.#index(key, table.size - size);
-      else this.prefixIndexes.update(table, key, table.size > size);
-    }
+    } else if (isGrouped(key)) {
+      const addedBytes = table.bytes - bytes;
+      if (table.size !== size) this.#index(table.prefix, key, table.size - size, addedBytes);
+      else if (addedBytes !== 0) this.kinds.add(table.prefix, key, addedBytes, 0, 0);
+    } else if (table.size !== size) this.prefixIndexes.update(table, key, table.size > size);
     if (table.size > 0) return;
     this.tables.delete(table.prefix);
     this.#lastTable = undefined;
@@ -165,12 +175,13 @@ export class Entries {
   clear(): void {
     for (const table of this.tables.values()) this.#usage.add(table.prefix, -bytesOf(table));
     this.#addIndexBytes(-this.#indexBytes);
-    this.#queueBytes.clear();
-    this.#bullmqBytes.clear();
+    this.queueBytes.clear();
+    this.bullmqBytes.clear();
     if (this.tables.has(BULLMQ_NAMESPACE)) this.#usage.bullmqReplicas--;
     this.prefixIndexes.clear();
     this.tables.clear();
     this.#groups.clear();
+    this.kinds.clear();
     this.#views.clear();
     this.#lastTable = undefined;
   }
@@ -183,16 +194,18 @@ export class Entries {
   }
 
   /** @param sign 1 for a new key, -1 for a deleted one. */
-  #index(key: string, sign: number): void {
+  #index(namespace: string, key: string, sign: number, tableBytes: number): void {
     const group = key.slice(0, key.indexOf("\0", 1) + 1);
     const keys = this.#groups.get(group) ?? new Set();
     const { size } = this.#groups;
     if (sign > 0) this.#groups.set(group, keys.add(key));
     else if (keys.delete(key) && keys.size === 0) this.#groups.delete(group);
-    this.#addIndexBytes(
-      sign * (GROUP_KEY_OVERHEAD_BYTES + key.length) +
-        (this.#groups.size - size) * GROUP_OVERHEAD_BYTES,
-    );
+    const groups = this.#groups.size - size;
+    const keyBytes = sign * (GROUP_KEY_OVERHEAD_BYTES + key.length);
+    this.#addIndexBytes(keyBytes + groups * GROUP_OVERHEAD_BYTES);
+    // All kinds share the group of alarms.
+    const groupBytes = group === ALARMS ? 0 : groups * GROUP_OVERHEAD_BYTES;
+    this.kinds.add(namespace, key, tableBytes + keyBytes + groupBytes, sign, groups);
   }
 
   #addIndexBytes(bytes: number): void {

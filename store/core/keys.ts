@@ -26,6 +26,19 @@ export const QUEUE_NAMESPACES: readonly string[] = [TASKS, TASK_STATES, TASK_RES
 export const BULLMQ: string = groupOf("bullmq");
 export const BULLMQ_NAMESPACE: string = namespaceOf(BULLMQ);
 
+/** The namespace of the storage of objects, each of which has a group. */
+export const OBJECTS_NAMESPACE: string = /* @__PURE__ */ namespaceOf(
+  /* @__PURE__ */ groupOf("object"),
+);
+/** The group of all objects' alarms. */
+export const ALARMS: string = /* @__PURE__ */ groupOf("alarms");
+
+/** The prefixes of all keys of one kind of objects. */
+export function kindPrefixesOf(kind: string): { storage: string; alarms: string } {
+  const name = JSON.stringify(kind);
+  return { storage: `${OBJECTS_NAMESPACE},${name},`, alarms: `${ALARMS}[${name},` };
+}
+
 /** The group of the claims of `getOrSet`. */
 export const CLAIMS: string = groupOf("claims");
 

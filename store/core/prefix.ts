@@ -1,5 +1,5 @@
 import type { KeyHash } from "../table/hash.ts";
-import { namespaceOf } from "./keys.ts";
+import { isGrouped, namespaceOf } from "./keys.ts";
 
 /** An ASCII character other than a letter or a digit. */
 const SEPARATOR = /[^a-zA-Z0-9\u0080-\uffff]/;
@@ -19,7 +19,8 @@ export class Prefix {
     this.text = text;
     this.namespace = namespaceOf(text);
     this.separator = text.slice(-1);
-    if (!SEPARATOR.test(this.separator)) return;
+    // Only the writes of stores update prefix indexes.
+    if (isGrouped(text) || !SEPARATOR.test(this.separator)) return;
     for (let at = this.namespace.length; at < text.length; at++) {
       if (text[at] === this.separator) this.depth++;
     }

@@ -18,6 +18,10 @@ export class QueueBytes {
     this.#usage = usage;
   }
 
+  get all(): Iterable<{ readonly queue: string; readonly bytes: number }> {
+    return this.#counters.values();
+  }
+
   /** @param namespace That of the key, in which `]\0` and the queue follow it. */
   add(namespace: string, key: string, bytes: number): void {
     const last = this.#last, start = namespace.length + 2;

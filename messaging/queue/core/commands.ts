@@ -179,6 +179,8 @@ export type FoundTask =
     readonly attempts: number;
     readonly maxAttempts: number;
     readonly addedMs: number;
+    /** Present while it is delayed, from protocol level 7. */
+    readonly dueMs?: number;
     readonly error?: string | undefined;
     readonly details?: string | undefined;
   };

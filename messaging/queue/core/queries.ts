@@ -75,6 +75,7 @@ export function evaluateGet(
   const [, addedMs, , maxAttempts] = headerOf(text);
   const { status: state, attempt: attempts } = task;
   const found = { name, state, data: dataOf(text), attempts, maxAttempts, addedMs };
+  if (state === "delayed") return { ...found, dueMs: task.timeMs };
   if (state !== "failed") return found;
   const { error, details }: TaskState = JSON.parse(tail.get(stateKey(queue, name)).text!);
   return { ...found, error, details };
