@@ -80,7 +80,7 @@ const DEFINITIONS = {
     options: ["prefix", ...SECRET_OPTIONS],
   },
   queues: {
-    help: "list queues; verbs: pause, resume, failed, show, retry, remove",
+    help: "list queues; verbs: pause, resume, tasks, failed, show, retry, remove",
     rest: "[VERB QUEUE [ID [KEY]]]",
     options: ["prefix", "limit", "all", ...SECRET_OPTIONS],
   },
@@ -106,6 +106,11 @@ const DEFINITIONS = {
     help: "list the objects of a kind that are live or stored",
     argument: "KIND",
     options: ["prefix", "limit", ...SECRET_OPTIONS],
+  },
+  clear: {
+    help: "delete all data under a name; types: store, queue, bullmq, kind",
+    argument: "TYPE NAME",
+    options: ["yes", ...SECRET_OPTIONS],
   },
   plan: {
     help: "show what would move, and move nothing",

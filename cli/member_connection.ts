@@ -27,6 +27,7 @@ const DIAL_TIMEOUT_MS = 10_000;
 /** The requests that a member may carry out after their stream is lost. */
 const CHANGES: readonly OperatorRequest["type"][] = [
   "admin",
+  "clear",
   "runJob",
   "retryTask",
   "removeTask",

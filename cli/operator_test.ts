@@ -92,7 +92,7 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       queues(2, "remove", ["a", "--all"]),
       queues(1, "remove", ["a", "other key"]),
     ]);
-    assertMatch(open.out, /\n<i>mail +0 +0 +0 +4 +\d+ B +0 +4 +0 +4\n$/);
+    assertMatch(open.out, /\n<i>mail +0 +0 +0 +4 +[\d.]+ KiB +0 +4 +0 +4\n$/);
     assertMatch(failed.out, /\na +k +\d+ s ago +1 +\{"to":"(private)+pri… +Error: /);
     assertStringIncludes(failed.out, ESCAPED);
     const { data, error, attempts } = JSON.parse(first.out);
@@ -160,7 +160,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
         ["remove", "bull:shared", "one"],
       ].map((args) => run(1, cluster, ["queues", ...args])),
     ]);
-    assertMatch(listed.out, /\nshared .*\n\nBULLMQ QUEUE .*\nbull:mail +no worker +1( +0){7}\n/);
+    assertMatch(
+      listed.out,
+      /\nshared .*\n\nBULLMQ QUEUE .*\nbull:mail +no worker +1( +0){7} +[1-9].*B\n/,
+    );
     assertEquals(JSON.parse(selected.out).bullmqQueues.map(({ name }) => name), ["bull:mail"]);
     assertMatch(stores.out, /TASKS +BULLMQ\n/);
     for (const { err } of refused) assertStringIncludes(err, "is BullMQ's");
@@ -168,6 +171,32 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       true,
       false,
     ]);
+  });
+
+  it("list delayed tasks, and clear data only when confirmed", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    await using cleanup = new AsyncDisposableStack();
+    const theirs = new Queue("old", { connection: {} }, bullmqBackend(cluster));
+    cleanup.defer(() => theirs.close());
+    await theirs.addBulk(Array(2_500).fill({ name: "n", data: {}, opts: { delay: 600_000 } }));
+    await queue(cluster, "old").add("later", { id: "one", delayMs: 600_000 });
+    for (const name of ["old", "older"]) await cluster.store(name).set("k", 1);
+    const [tasks, unconfirmed] = await Promise.all([
+      run(0, cluster, ["queues", "tasks", "old"]),
+      run(1, cluster, ["clear", "store", "older"]),
+      run(6, cluster, ["clear", "store", "older", "--yes"], "wrong"),
+      run(1, cluster, ["clear", "store", "ol", "--yes"]),
+    ]);
+    assertMatch(tasks.out, /\none +delayed +.* ago +in \d+ min.* 0 +"later"\n$/);
+    assertMatch(unconfirmed.err, /has 1 entry.*nothing was changed/s);
+    await Promise.all([["store", "old"], ["queue", "old"], ["bullmq", "bull:old"]]
+      .map((words) => run(0, cluster, ["clear", ...words, "--yes"])));
+    const { inventory } = await (await cluster.api().request("/status")).json();
+    assertEquals(inventory.stores.map(({ name, entries }) => [name, entries]), [["older", 1], [
+      "old",
+      0,
+    ]]);
+    assertEquals([inventory.memory[0].taskBytes, inventory.memory[0].bullmqBytes], [0, 0]);
   });
 
   it("prove the secret, also for drain and remove", SLOW, async () => {

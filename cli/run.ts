@@ -21,6 +21,7 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
   get: async () => (await import("./commands/data.ts")).get,
   keys: async () => (await import("./commands/data.ts")).keys,
   objects: async () => (await import("./commands/data.ts")).objects,
+  clear: async () => (await import("./commands/clear.ts")).clear,
   remove: async () => (await import("./commands/remove.ts")).remove,
   plan: async () => (await import("./commands/plan.ts")).plan,
   drain: async () => (await import("./commands/drain.ts")).drain,

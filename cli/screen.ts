@@ -14,6 +14,7 @@ import {
   viewOf,
   zonesOf,
 } from "../dashboard/core/reading.ts";
+import { kindNoticesOf } from "../dashboard/core/inventory_words.ts";
 import { counted, duration, percent } from "../dashboard/core/words.ts";
 import type { Status } from "../dashboard/status.ts";
 import { type Cell, colorize, printable, table } from "./terminal.ts";
@@ -34,7 +35,7 @@ export function eventsOf({ events, atMs: nowMs }: Status, max: number): readonly
 }
 
 function summary(
-  { clusterName, self, health, members, partitions, coordination }: Status,
+  { clusterName, self, health, members, partitions, coordination, inventory }: Status,
 ): string[] {
   const up = members.filter(({ state }) => state !== "down").length;
   const facts = [
@@ -46,7 +47,7 @@ function summary(
   const verdict = colorize(health.status, toneOf(health.status));
   return [
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
-    ...health.reasons.map((line) => printable(`  ${line}`)),
+    ...[...health.reasons, ...kindNoticesOf(inventory)].map((line) => printable(`  ${line}`)),
   ];
 }
 

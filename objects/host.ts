@@ -33,12 +33,13 @@ export class Host {
       this.owner.accept(link.other);
       return link;
     });
-    const { kinds, of } = liveObjectsOf(this.owner);
+    const { kinds, of, forgetAlarms } = liveObjectsOf(this.owner);
     context.connect(OBJECT_QUERIES).serve(
       (partitions) => this.gateway.partitionsWithSockets(partitions),
       (request, partition) => callForClient(this.gateway, partition, request),
       kinds,
       of,
+      forgetAlarms,
     ).catch(() => {}); // the engine has ended
     this.#joinShutdown();
     drains.add((signal) => this.#drain(signal));
@@ -124,8 +125,13 @@ export class Host {
   }
 }
 
-function liveObjectsOf({ pools, ownedPartitions }: Owner): LiveObjects {
+function liveObjectsOf({ pools, ownedPartitions, services }: Owner): LiveObjects {
   return {
+    async forgetAlarms(kind) {
+      for (const { alarms } of [...ownedPartitions.values()]) {
+        await services.loads.run(alarms.forget(kind), () => pools.get(kind) === undefined);
+      }
+    },
     kinds: () =>
       [...pools.values()].map(({ kind, live, events }) => ({
         name: kind.name,

@@ -261,6 +261,7 @@ import "../objects/tests/errors_test.ts";
 import "../objects/tests/full_member_test.ts";
 import "../objects/tests/rollout_test.ts";
 import "../objects/tests/routing_test.ts";
+import "../objects/tests/slow_handlers_test.ts";
 import "../objects/tests/tracing_test.ts";
 import "../objects/tests/two_copies_test.ts";
 import "../objects/tests/user_code_test.ts";
@@ -354,6 +355,7 @@ import "../store/client/unreplicated_writes_test.ts";
 import "../store/core/change_log_test.ts";
 import "../store/core/change_test.ts";
 import "../store/core/database/database_test.ts";
+import "../store/core/kind_sizes_test.ts";
 import "../store/core/prefix_index_test.ts";
 import "../store/core/prefix_table_test.ts";
 import "../store/core/tests/catch_up_test.ts";
@@ -517,6 +519,7 @@ for (
     "cluster/monitoring/metrics/cluster_metrics_test.ts",
     "cluster/monitoring/metrics/data_metrics_test.ts",
     "cluster/monitoring/status/status_test.ts",
+    "cluster/operator/clear_test.ts",
     "cluster/shutdown/successors_test.ts",
     "cluster/start/environment_test.ts",
     "cluster/start/hot_reload_test.ts",
@@ -651,6 +654,7 @@ for (
     "tests/interop/driver_test.ts",
     "tests/monitoring_test.ts",
     "tests/readme_test.ts",
+    "tests/recipes_test.ts",
     "tests/security/guards_test.ts",
     "tests/security/nodes_test.ts",
     "tests/sharded_cache_test.ts",

@@ -66,7 +66,9 @@ describe("the monitoring of BullMQ's queues", needs("env", "read", "sys"), () =>
         "bull:held",
         "bull:mail",
       ]);
-      assertEquals(bullmqQueues[2], { name: "bull:mail", counts, isPaused: false, workers: 1 });
+      const { memoryBytes, ...mail } = bullmqQueues[2];
+      assert(memoryBytes > 2_000 && memoryBytes < memory[0].bullmqBytes);
+      assertEquals(mail, { name: "bull:mail", counts, isPaused: false, workers: 1 });
       assertEquals(queues, []);
       assert(memory.every((one) => one.bullmqBytes > 2_000 && one.bullmqBytes <= one.dataBytes));
       for (const [state, count] of Object.entries(counts)) {

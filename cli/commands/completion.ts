@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { CLEAR_TARGETS } from "../../cluster/operator/protocol.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { COMMANDS, OPTIONS, PROGRAM } from "../grammar.ts";
@@ -71,18 +72,24 @@ async function candidates(
   const command = COMMANDS.get(name);
   if (isOption) return [...command?.options ?? ["version"], "help"].map((option) => `--${option}`);
   const previous = /^--(.+)/.exec(before.at(-1) ?? "")?.[1] ?? "";
-  const signature = SIGNATURES.get(name) ?? command?.argument;
-  const names = async (list: "jobs" | "stores" | "kinds" | "queues") =>
-    (await new Remote(invocation).status()).inventory?.[list].map((one) => one.name) ?? [];
+  const signature = name === "clear"
+    ? `TYPE ${rest[0]?.toUpperCase()}`
+    : SIGNATURES.get(name) ?? command?.argument;
+  const names = async (list: "jobs" | "stores" | "kinds" | "queues" | "bullmqQueues") =>
+    (await new Remote(invocation).status()).inventory?.[list]?.map((one) => one.name) ?? [];
   switch (OPTIONS[previous]?.value ?? signature?.split(" ")[rest.length]) {
     case "VERB":
       return name === "jobs"
         ? ["run", "show"]
-        : ["pause", "resume", "failed", "show", "retry", "remove"];
+        : ["pause", "resume", "tasks", "failed", "show", "retry", "remove"];
     case "JOB":
       return await names("jobs");
     case "QUEUE":
       return await names("queues");
+    case "BULLMQ":
+      return await names("bullmqQueues");
+    case "TYPE":
+      return CLEAR_TARGETS;
     case "STORE":
       return await names("stores");
     case "KIND":

@@ -21,6 +21,7 @@ import {
   remarksOf,
   RUN_TONES,
   scheduleOf,
+  sizeIfKnown,
   waitersOf,
 } from "../../dashboard/core/inventory_words.ts";
 import { percent, size } from "../../dashboard/core/words.ts";
@@ -170,8 +171,16 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
       ]),
     ),
     table(
-      ["OBJECT KIND", "LIVE", "EVENTS", "MEMBERS"],
-      inventory.kinds.map(({ name, live, events, members }) => [name, live, events, members]),
+      ["OBJECT KIND", "LIVE", "EVENTS", "MEMBERS", "STORED", "ALARMS", "SIZE"],
+      inventory.kinds.map((kind) => [
+        kind.name,
+        kind.live,
+        kind.events,
+        kind.members || ["not declared", "warn"],
+        kind.stored ?? "",
+        kind.alarms ?? "",
+        sizeIfKnown(kind.bytes),
+      ]),
     ),
     table(
       [

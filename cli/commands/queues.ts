@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { EncodedFailedTask } from "../../cluster/operator/protocol.ts";
+import type { EncodedFailedTask, EncodedTask } from "../../cluster/operator/protocol.ts";
 import {
   bareNameOf,
   type BullmqQueueStatus,
@@ -11,7 +11,12 @@ import {
   MAX_LISTED,
 } from "../../dashboard/core/inventory.ts";
 import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
-import { isUnserved, oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
+import {
+  isUnserved,
+  oldestReadyOf,
+  relative,
+  sizeIfKnown,
+} from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
 import { encodeData } from "../../messaging/queue/engine/data.ts";
 import { shown } from "../../kit/pure/words.ts";
@@ -32,7 +37,7 @@ interface TaskAddress {
   readonly key: string | undefined;
 }
 
-/** `queues`, `queues pause|resume|failed QUEUE`, `queues show|retry|remove QUEUE ID [KEY]`, `queues retry QUEUE --all`. */
+/** `queues`, `queues pause|resume|tasks|failed QUEUE`, `queues show|retry|remove QUEUE ID [KEY]`, `queues retry QUEUE --all`. */
 export async function queues(invocation: Invocation): Promise<Outcome> {
   const [, verb, queue, id, key, ...surplus] = invocation.words;
   // An option of another form is refused: `remove QUEUE ID --all` must not look as if it had worked.
@@ -43,6 +48,7 @@ export async function queues(invocation: Invocation): Promise<Outcome> {
     if ((verb === "pause" || verb === "resume") && allows()) {
       return await setPaused(invocation, verb, queue);
     }
+    if (verb === "tasks" && allows("limit")) return await listTasks(invocation, queue);
     if (verb === "failed" && allows("limit")) return await listFailed(invocation, queue);
     if (verb === "retry" && options.join() === "all") return await retryAll(invocation, queue);
   }
@@ -53,7 +59,7 @@ export async function queues(invocation: Invocation): Promise<Outcome> {
   }
   throw new Failure(
     "usage",
-    `queues takes [--prefix TEXT], pause QUEUE, resume QUEUE, failed QUEUE [--limit N], show QUEUE ID [KEY], retry QUEUE --all, retry QUEUE ID [KEY] or remove QUEUE ID [KEY]: see ${PROGRAM} queues --help`,
+    `queues takes [--prefix TEXT], pause QUEUE, resume QUEUE, tasks QUEUE [--limit N], failed QUEUE [--limit N], show QUEUE ID [KEY], retry QUEUE --all, retry QUEUE ID [KEY] or remove QUEUE ID [KEY]: see ${PROGRAM} queues --help`,
   );
 }
 
@@ -66,7 +72,7 @@ async function list(invocation: Invocation): Promise<Outcome> {
     queue.delayed,
     queue.active,
     queue.failed,
-    size(queue.bytes),
+    size(queue.memoryBytes ?? queue.bytes),
     oldestReadyOf(queue),
     queue.workers,
     queue.added,
@@ -93,12 +99,19 @@ async function list(invocation: Invocation): Promise<Outcome> {
 
 function bullmqTable(queues: readonly BullmqQueueStatus[]): readonly string[] {
   return table(
-    ["BULLMQ QUEUE", "STATE", ...BULLMQ_STATES.map((state) => state.toUpperCase()), "WORKERS"],
+    [
+      "BULLMQ QUEUE",
+      "STATE",
+      ...BULLMQ_STATES.map((state) => state.toUpperCase()),
+      "WORKERS",
+      "SIZE",
+    ],
     queues.map((queue): readonly Cell[] => [
       queue.name,
       queue.isPaused ? ["paused", "warn"] : isUnserved(queue) ? ["no worker", "warn"] : "",
       ...BULLMQ_STATES.map((state) => queue.counts[state]),
       queue.workers,
+      sizeIfKnown(queue.memoryBytes),
     ]),
   );
 }
@@ -119,19 +132,51 @@ function refuseBullmq({ queues, bullmqQueues = [] }: Inventory, queue: string): 
   );
 }
 
-async function listFailed(invocation: Invocation, queue: string): Promise<Outcome> {
+async function listTasks(invocation: Invocation, queue: string): Promise<Outcome> {
+  const { tasks, isTruncated } = await receiveTasks<EncodedTask>(invocation, "tasks", queue);
+  const nowMs = Date.now();
+  const rows = tasks.sort((a, b) => a.addedMs - b.addedMs).map((task) => [
+    task.id,
+    task.key ?? "",
+    task.state,
+    relative(task.addedMs, nowMs),
+    task.dueMs === undefined ? "" : relative(task.dueMs, nowMs),
+    task.attempts,
+    task.text,
+  ]);
+  if (rows.length > 0) {
+    print(table(["ID", "KEY", "STATE", "ADDED", "DUE", "ATTEMPTS", "DATA"], rows));
+  } else if (!invocation.has("json")) print([printable(`The queue ${queue} has no tasks.`)]);
+  if (isTruncated) note(["There are more tasks: queues counts them, and --limit lists more."]);
+  return "done";
+}
+
+/** With `--json` it prints the tasks as they arrive, and returns none. */
+async function receiveTasks<T extends EncodedTask | EncodedFailedTask>(
+  invocation: Invocation,
+  type: "tasks" | "failedTasks",
+  queue: string,
+): Promise<{ tasks: T[]; limit: number; isTruncated: boolean }> {
   const limit = invocation.integer("limit", 1, MAX_LISTED) ?? DEFAULT_LIMIT;
   const operator = await Operator.of(invocation);
-  const request = { type: "failedTasks", queue, limit } as const;
-  const tasks: EncodedFailedTask[] = [];
+  const tasks: T[] = [];
   let [isEmpty, isTruncated] = [true, false];
-  for await (const task of operator.results<EncodedFailedTask | null>(request)) {
+  for await (const task of operator.results<T | null>({ type, queue, limit })) {
     isEmpty = false;
     if (task === null) isTruncated = true;
     else if (invocation.has("json")) await printTaskJson(task);
     else tasks.push({ ...task, text: shortened(dataOf(task.text)) });
   }
   if (isEmpty) refuseBullmq(await inventoryOf(invocation, queue), queue);
+  return { tasks, limit, isTruncated };
+}
+
+async function listFailed(invocation: Invocation, queue: string): Promise<Outcome> {
+  const { tasks, limit, isTruncated } = await receiveTasks<EncodedFailedTask>(
+    invocation,
+    "failedTasks",
+    queue,
+  );
   if (!invocation.has("json")) {
     const nowMs = Date.now();
     const rows = tasks.sort((a, b) => b.failedMs - a.failedMs).map((
@@ -194,7 +239,7 @@ function describeTask({ id, key }: Pick<EncodedFailedTask, "id" | "key">): strin
 }
 
 async function printTaskJson(
-  { text, failure, trace: _, ...rest }: EncodedFailedTask,
+  { text, failure, trace: _, ...rest }: Pick<EncodedFailedTask, "text" | "failure" | "trace">,
 ): Promise<void> {
   printJson({ ...rest, failure: failure && JSON.parse(failure), data: JSON.parse(text) });
   await flushed();

@@ -3,16 +3,15 @@
  *
  * @module
  */
-import process from "node:process";
-import { createInterface } from "node:readline";
 import type { MemberStatus, Status } from "../../dashboard/status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
+import { confirm } from "../confirm.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { secretOf } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
 import { Remote } from "../remote.ts";
-import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
+import { note, print, printable, printJson, table } from "../terminal.ts";
 
 /** Refuses if any member has a quorum, or if the set of reachable members changes during the prompt. */
 export async function recover(invocation: Invocation): Promise<Outcome> {
@@ -23,9 +22,7 @@ export async function recover(invocation: Invocation): Promise<Outcome> {
   const status = await remote.connectTo(newest, first.clusterName);
   const missing = missingOf(status);
   note(situationOf(status, newest));
-  if (!invocation.has("yes") && !await confirm(`Recover on ${newest.name}? Type yes: `)) {
-    throw new Failure("failed", "nothing was changed: answer yes, or give --yes");
-  }
+  await confirm(invocation, `Recover on ${newest.name}?`);
   const now = await remote.connectTo(newest, first.clusterName);
   if (
     compareStates(newestOf(now), newest) > 0 || missingOf(now).join("\n") !== missing.join("\n")
@@ -87,17 +84,4 @@ function situationOf(
     "What only the missing members have will be lost. If they still run somewhere, there will be",
     "two clusters. Go on only if they are gone for good.",
   ];
-}
-
-async function confirm(question: string): Promise<boolean> {
-  process.stderr.write(printable(question));
-  try {
-    for await (const line of createInterface({ input: process.stdin })) {
-      return line.trim().toLowerCase() === "yes";
-    }
-    return false;
-  } finally {
-    if (!process.stdin.isTTY) note([""]);
-    releaseInput();
-  }
 }

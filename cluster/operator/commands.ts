@@ -15,24 +15,16 @@ import { leaderTimeoutError } from "../../jobs/engine/messages.ts";
 import { assertInteger } from "../../kit/pure/options.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { checkKey, checkName } from "../../store/client/arguments.ts";
-import { listEntries } from "../../store/client/prefix_calls.ts";
+import { restoring } from "../../store/client/failures.ts";
+import { clearEntries, listEntries } from "../../store/client/prefix_calls.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
 import { operation, type Value } from "../../store/core/operation.ts";
-import type { ClusterAdmin } from "../facade.ts";
 import { ADMIN_OPERATIONS, runAdminOperation } from "../http/admin.ts";
 import { gatherInventory, gatherObjects } from "../monitoring/inventory/gather.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
-import { operatorHost } from "./host.ts";
-import type { EncodedEntry, OperatorRequest } from "./protocol.ts";
+import { clearBullmqQueue, clearKind, clearQueue } from "./clear.ts";
+import { type CommandContext, operatorHost } from "./host.ts";
+import type { ClearTarget, EncodedEntry, OperatorRequest } from "./protocol.ts";
 import { executeOnQueue } from "./queues.ts";
-
-/** What a command acts on. */
-export interface CommandContext {
-  readonly cluster: ClusterAdmin;
-  readonly runtime: MemberRuntime;
-  /** Aborts when the client disconnects. */
-  readonly signal: AbortSignal;
-}
 
 const ACTION = "execute the command";
 
@@ -59,9 +51,10 @@ export async function* execute(
     );
   }
   if (request.type === "get") return yield* get(request.store, request.key, context);
-  if (!hasFeature(runtime.state, "inventory")) {
-    throw upgradePending(runtime.state, ACTION, "inventory");
-  }
+  const feature = request.type === "clear" || request.type === "tasks"
+    ? "groupPrefixes"
+    : "inventory";
+  if (!hasFeature(runtime.state, feature)) throw upgradePending(runtime.state, ACTION, feature);
   if ("limit" in request) assertInteger(ACTION, "limit", request.limit, MAX_LISTED);
   if ("prefix" in request) checkKey(request.prefix);
   const host = operatorHost(cluster, runtime);
@@ -79,6 +72,10 @@ export async function* execute(
       }
       return;
     }
+    case "clear":
+      await clear(request.target, request.name, context);
+      return;
+    case "tasks":
     case "failedTasks":
     case "failedTask":
     case "retryTask":
@@ -87,6 +84,24 @@ export async function* execute(
       return yield* executeOnQueue(request, host, signal);
     default:
       throw new TypeError("The command is unknown: upgrade this member");
+  }
+}
+
+function clear(target: ClearTarget, name: string, context: CommandContext): Promise<unknown> {
+  const { runtime, signal } = context;
+  if (runtime.state.restore !== undefined) throw restoring(ACTION);
+  checkKey(name);
+  switch (target) {
+    case "store":
+      return clearEntries(runtime, namespaceFor(name), signal);
+    case "queue":
+      return clearQueue(name, context);
+    case "bullmq":
+      return clearBullmqQueue(name, context);
+    case "kind":
+      return clearKind(name, context);
+    default:
+      throw new TypeError("The type of data is unknown: upgrade this member");
   }
 }
 

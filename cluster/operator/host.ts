@@ -2,6 +2,14 @@ import type { StoreHost } from "../../store/client/member.ts";
 import type { ClusterAdmin } from "../facade.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 
+/** What a command acts on. */
+export interface CommandContext {
+  readonly cluster: ClusterAdmin;
+  readonly runtime: MemberRuntime;
+  /** Aborts when the client disconnects. */
+  readonly signal: AbortSignal;
+}
+
 /** Gives an operator's command the access to data that the handle of a store or queue has. */
 export function operatorHost(
   cluster: ClusterAdmin,

@@ -8,6 +8,10 @@
 /** The name of its protocol. */
 export const OPERATOR_PROTOCOL = "operator";
 
+/** The types of data that an operator can delete. */
+export const CLEAR_TARGETS = ["store", "queue", "bullmq", "kind"] as const;
+export type ClearTarget = typeof CLEAR_TARGETS[number];
+
 export type OperatorRequest =
   | { readonly type: "inventory"; readonly prefix: string; readonly limit: number }
   | {
@@ -19,6 +23,7 @@ export type OperatorRequest =
   | { readonly type: "runJob"; readonly name: string }
   | { readonly type: "get"; readonly store: string; readonly key: string }
   | { readonly type: "keys"; readonly store: string; readonly prefix: string }
+  | { readonly type: "clear"; readonly target: ClearTarget; readonly name: string }
   | QueueRequest
   /** An operation of the HTTP API. */
   | { readonly type: "admin"; readonly path: string; readonly body: object };
@@ -29,6 +34,8 @@ export type QueueRequest =
   & (
     /** Each result is an {@link EncodedFailedTask}. A last one of `null` says that there are more. */
     | { readonly type: "failedTasks"; readonly limit: number }
+    /** As `failedTasks`, but each result is an {@link EncodedTask}. */
+    | { readonly type: "tasks"; readonly limit: number }
     /** Each result is an {@link EncodedFailedTask} with this id. */
     | { readonly type: "failedTask"; readonly id: string; readonly key?: string | undefined }
     /** The result is whether there was such a task. */
@@ -52,6 +59,14 @@ export interface EncodedEntry {
   /** See `store/values.ts`. */
   readonly text: string;
   readonly expiresAtMs?: number | undefined;
+}
+
+/** A result of `tasks`. */
+export interface EncodedTask extends Pick<EncodedFailedTask, "id" | "key" | "text" | "attempts"> {
+  readonly state: string;
+  readonly addedMs: number;
+  /** Present while it is delayed. */
+  readonly dueMs?: number | undefined;
 }
 
 /** A result of `failedTasks`. */

@@ -5,17 +5,23 @@
  */
 import { assertName } from "../../messaging/queue/engine/arguments.ts";
 import { queueClientOf } from "../../messaging/queue/engine/client.ts";
-import type { FailedPage } from "../../messaging/queue/core/commands.ts";
-import { parseTaskName, placementOf } from "../../messaging/queue/core/records.ts";
+import type { FailedPage, FoundTask } from "../../messaging/queue/core/commands.ts";
+import {
+  parseKey,
+  parseTaskName,
+  placementOf,
+  taskKey,
+} from "../../messaging/queue/core/records.ts";
 import { encodeData } from "../../messaging/queue/engine/data.ts";
 import { failureOf } from "../../messaging/queue/engine/failures.ts";
-import { failedPage, sendCommand } from "../../messaging/queue/engine/send.ts";
+import { failedPage, sendCommand, sendQuery } from "../../messaging/queue/engine/send.ts";
 import { traceOf } from "../../messaging/queue/engine/trace.ts";
 import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
-import { pages } from "../../store/client/scans.ts";
+import { listEntries } from "../../store/client/prefix_calls.ts";
+import { nextTurn, pages } from "../../store/client/scans.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
-import type { EncodedFailedTask, QueueRequest } from "./protocol.ts";
+import type { EncodedFailedTask, EncodedTask, QueueRequest } from "./protocol.ts";
 import type { Engine } from "../../coordination/engine.ts";
 
 const ACTION = "execute the command";
@@ -54,6 +60,34 @@ export async function* executeOnQueue(
         await nextTurn(context);
       }
       return;
+    case "tasks": {
+      let left = request.limit;
+      for await (const entries of listEntries(context, taskKey(queue, ""), signal)) {
+        for (const [key] of entries) {
+          if (!(left > 0)) return yield null;
+          const { name } = parseKey(key);
+          const partition = host.partition(placementOf(name));
+          const task = await sendQuery<FoundTask>(
+            context,
+            partition,
+            { type: "get", queue, name },
+            signal,
+          );
+          if (task === undefined || task.state === "done") continue;
+          const { state, data: text, attempts, addedMs, dueMs } = task;
+          yield {
+            ...parseTaskName(name),
+            state,
+            text,
+            attempts,
+            addedMs,
+            dueMs,
+          } satisfies EncodedTask;
+          left--;
+        }
+      }
+      return;
+    }
     case "failedTasks": {
       let left = request.limit;
       for await (const { tasks } of pages(context, fetch)) {
@@ -107,9 +141,4 @@ async function retryFailed(
     }
   }));
   return count;
-}
-
-/** Local calls need no I/O, and a long command must not keep the member from renewing its lease. */
-function nextTurn({ defer }: StoreContext): Promise<void> {
-  return new Promise((resolve) => defer(resolve));
 }

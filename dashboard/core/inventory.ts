@@ -39,12 +39,18 @@ export interface StoreStatus {
 /** One kind of objects. */
 export interface KindStatus {
   readonly name: string;
-  /** How many members declare it. */
+  /** How many members declare it. At 0, its data stays and its alarms do not ring. */
   readonly members: number;
   /** Its objects in memory. */
   readonly live: number;
   /** Calls, requests, messages and alarms, over the members' lifetimes. */
   readonly events: number;
+  /** Its objects with stored entries. Members before 0.7.0 report neither this nor the next two. */
+  readonly stored?: number | undefined;
+  /** The alarms that are set. */
+  readonly alarms?: number | undefined;
+  /** The memory of its storage and alarms, without replicas. */
+  readonly bytes?: number | undefined;
 }
 
 /** One queue. `added`, `done` and `failedAttempts` are sums over the members' lifetimes. */
@@ -58,6 +64,8 @@ export interface QueueStatus {
   readonly failed: number;
   /** Without replicas. */
   readonly bytes: number;
+  /** `bytes` plus states, kept results and indexes. Members before 0.7.0 leave it out. */
+  readonly memoryBytes?: number | undefined;
   /** For how long the oldest task has been ready to run; `undefined` if none is. */
   readonly oldestReadyAgeMs?: number | undefined;
   readonly workers: number;

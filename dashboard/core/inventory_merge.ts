@@ -29,6 +29,7 @@ const STORE_COUNTERS = [
   "evictions",
 ] as const;
 const KIND_COUNTERS = ["members", "live", "events"] as const;
+const KIND_SIZES = ["stored", "alarms", "bytes"] as const;
 const QUEUE_COUNTERS = [
   "waiting",
   "delayed",
@@ -43,8 +44,8 @@ const QUEUE_COUNTERS = [
 const COUNTS = ["locks", "lockWaiters", "singletons"] as const;
 const RATES = ["readsPerSecond", "writesPerSecond", "failuresPerSecond"] as const;
 
-function numbers(names: readonly string[]): Record<string, Shape> {
-  return Object.fromEntries(names.map((name) => [name, number]));
+function numbers(names: readonly string[], shape: Shape = number): Record<string, Shape> {
+  return Object.fromEntries(names.map((name) => [name, shape]));
 }
 
 const HOLDERS = optional(list(record({
@@ -76,11 +77,14 @@ const INVENTORY = record({
   locks: HOLDERS,
   singletons: HOLDERS,
   stores: list(record({ name: text, ...numbers(STORE_COUNTERS), maxBytes: optional(number) })),
-  kinds: list(record({ name: text, ...numbers(KIND_COUNTERS) })),
+  kinds: list(
+    record({ name: text, ...numbers(KIND_COUNTERS), ...numbers(KIND_SIZES, optional(number)) }),
+  ),
   queues: list(
     record({
       name: text,
       ...numbers(QUEUE_COUNTERS),
+      memoryBytes: optional(number),
       oldestReadyAgeMs: optional(number),
       isPaused: optional(flag),
       lastFailure: optional(record({ atMs: date, trace: text })),
@@ -91,6 +95,7 @@ const INVENTORY = record({
     counts: record(numbers(BULLMQ_STATES)),
     isPaused: flag,
     workers: number,
+    memoryBytes: optional(number),
   }))),
   memory: list(record({
     member: text,
@@ -149,7 +154,11 @@ export function mergeInventories(
       (rows) => sum(rows, STORE_COUNTERS),
       ({ bytes }) => -bytes,
     ),
-    kinds: merged<Row<"kinds">>("kinds", (rows) => sum(rows, KIND_COUNTERS), () => 0),
+    kinds: merged<Row<"kinds">>(
+      "kinds",
+      (rows) => sum(rows, [...KIND_COUNTERS, ...KIND_SIZES]),
+      () => 0,
+    ),
     queues: merged(
       "queues",
       combineQueues,
@@ -170,11 +179,13 @@ export function mergeInventories(
 }
 
 /** The first row, with some fields summed over all. */
-function sum<K extends string, T extends Readonly<Record<K, number>>>(
+function sum<K extends string, T extends Readonly<Partial<Record<K, number | undefined>>>>(
   rows: readonly T[],
   fields: readonly K[],
 ): T {
-  const totals = fields.map((field) => [field, rows.reduce((total, row) => total + row[field], 0)]);
+  const totals = fields.map((
+    field,
+  ) => [field, rows.reduce((total, row) => total + (row[field] ?? 0), 0)]);
   return { ...rows[0]!, ...Object.fromEntries(totals) };
 }
 
@@ -208,6 +219,7 @@ function combineQueues(rows: readonly QueueStatus[]): QueueStatus {
   );
   return {
     ...sum(rows, QUEUE_COUNTERS),
+    memoryBytes: rows.reduce((total, row) => total + (row.memoryBytes ?? row.bytes), 0),
     oldestReadyAgeMs: largest(rows, "oldestReadyAgeMs"),
     ...(lastFailure && { lastFailure }),
   };

@@ -8,6 +8,8 @@ import { listed, shown } from "../../kit/pure/words.ts";
 import type {
   BullmqQueueStatus,
   HolderStatus,
+  Inventory,
+  KindStatus,
   MemoryStatus,
   QueueStatus,
   StoreStatus,
@@ -137,6 +139,25 @@ export function queueNoticesOf(queues: readonly QueueStatus[]): readonly string[
     }.`,
     paused.length > 0 && `The ${named(paused)} ${paused.length === 1 ? "is" : "are"} paused.`,
   ].filter((notice) => notice !== false);
+}
+
+/** Empty if an older member reports none. */
+export function sizeIfKnown(bytes: number | undefined): string {
+  return bytes === undefined ? "" : size(bytes);
+}
+
+/** `2 stored objects and 1 alarm (1.5 KiB)`. */
+export function contentsOfKind({ stored = 0, alarms = 0, bytes = 0 }: KindStatus): string {
+  return `${counted(stored, "stored object")} and ${counted(alarms, "alarm")} (${size(bytes)})`;
+}
+
+/** A notice for each undeclared kind, unless a member that did not respond may declare it. */
+export function kindNoticesOf(inventory: Inventory | undefined): readonly string[] {
+  if (inventory === undefined || inventory.missing.length > 0) return [];
+  return inventory.kinds.filter(({ members }) => members === 0).map((kind) => {
+    const [name, contents] = [shown(kind.name), contentsOfKind(kind)];
+    return `No member declares the object kind ${name}, which has ${contents}: declare it again, or delete them with ck-cluster clear.`;
+  });
 }
 
 /** Only data that cannot be evicted can make writes fail. */

@@ -25,6 +25,7 @@ import {
   remarksOf,
   RUN_TONES,
   scheduleOf,
+  sizeIfKnown,
   waitersOf,
   workersToneOf,
 } from "../core/inventory_words.ts";
@@ -147,7 +148,7 @@ function queues(inventory: Inventory, nowMs: number): Markup {
     queueName(queue),
     ...[queue.waiting, queue.delayed, queue.active].map((count) => count.toLocaleString("en")),
     markup`<span class="${queue.failed > 0 && "bad"}">${queue.failed.toLocaleString("en")}</span>`,
-    size(queue.bytes),
+    size(queue.memoryBytes ?? queue.bytes),
     oldestReadyOf(queue),
     markup`<span class="${workersToneOf(queue)}">${queue.workers}</span>`,
     ...[queue.added, queue.done, queue.failedAttempts].map(compact),
@@ -180,6 +181,7 @@ function bullmq(inventory: Inventory): Markup {
       return markup`<span class="${tone}">${count.toLocaleString("en")}</span>`;
     }),
     markup`<span class="${isUnserved(queue) && "warn"}">${queue.workers}</span>`,
+    sizeIfKnown(queue.memoryBytes),
   ]);
   const states = BULLMQ_STATES.map((state) =>
     state[0]!.toUpperCase() + state.slice(1).replace("-", " ")
@@ -187,7 +189,7 @@ function bullmq(inventory: Inventory): Markup {
   const bytes = Math.max(0, ...inventory.memory.map(({ bullmqBytes = 0 }) => bullmqBytes));
   const aside = markup`<small>${size(bytes)} on the fullest member</small>`;
   return markup`${head("BullMQ", inventory, ["bullmqQueues"], aside)}
-${scrolling("BullMQ's queues", facts(["Queue", ...states, "Workers"], rows))}`;
+${scrolling("BullMQ's queues", facts(["Queue", ...states, "Workers", "Size"], rows))}`;
 }
 
 function stores(inventory: Inventory): Markup {
@@ -209,14 +211,18 @@ ${
 }
 
 function kinds(inventory: Inventory): Markup {
-  const rows = inventory.kinds.map(({ name, live, events, members }) => [
-    markup`<b>${name}</b>`,
+  const rows = inventory.kinds.map(({ name, live, events, members, stored, alarms, bytes }) => [
+    markup`<b>${name}</b>${members === 0 && markup` <small class="warn">not declared</small>`}`,
     live.toLocaleString("en"),
     compact(events),
     members,
+    stored?.toLocaleString("en"),
+    alarms?.toLocaleString("en"),
+    sizeIfKnown(bytes),
   ]);
+  const titles = ["Kind", "Live", "Events", "Members", "Stored", "Alarms", "Size"];
   return markup`${head("Objects", inventory, ["kinds"])}
-${scrolling("Object kinds", facts(["Kind", "Live", "Events", "Members"], rows))}`;
+${scrolling("Object kinds", facts(titles, rows))}`;
 }
 
 function locks(inventory: Inventory, nowMs: number): Markup {

@@ -166,7 +166,7 @@ path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round;
 #queues pre { margin: 6px 0 0; padding-left: 12px; border-left: 2px solid var(--line); font-size: .75rem; white-space: pre-wrap; overflow-wrap: anywhere }
 #stores { flex: 4 1 31rem }
 #locks { flex: 3 1 25rem }
-#kinds { flex: 1 1 19rem }
+#kinds { flex: 1 1 32rem }
 @media (max-width: 62rem) {
   #jobs summary { display: flex; flex-wrap: wrap }
   #jobs summary > b, .error { width: 100% }

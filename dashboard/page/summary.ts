@@ -4,7 +4,12 @@
  * @module
  */
 import { conditionsOf, findingsOf, hasAllReplicas, type Tone, toneOf } from "../core/reading.ts";
-import { bullmqNoticesOf, isFailing, queueNoticesOf } from "../core/inventory_words.ts";
+import {
+  bullmqNoticesOf,
+  isFailing,
+  kindNoticesOf,
+  queueNoticesOf,
+} from "../core/inventory_words.ts";
 import { counted, duration } from "../core/words.ts";
 import type { Status } from "../status.ts";
 import { type Markup, markup } from "./markup.ts";
@@ -26,6 +31,7 @@ export function summary(status: Status): Markup {
   if (failing) reasons.push(`The last run of ${counted(failing, "job")} did not succeed.`);
   reasons.push(...queueNoticesOf(status.inventory?.queues ?? []));
   reasons.push(...bullmqNoticesOf(status.inventory?.bullmqQueues ?? []));
+  reasons.push(...kindNoticesOf(status.inventory));
   const loss = status.events.findLast(({ type }) => type === "partitionLost");
   if (loss !== undefined && status.atMs - loss.atMs < LOSS_SHOWN_MS) {
     const ago = duration(Math.max(0, status.atMs - loss.atMs));

@@ -24,4 +24,6 @@ export interface BullmqQueueStatus {
   readonly isPaused: boolean;
   /** In members and clients. */
   readonly workers: number;
+  /** Its share of the memory budget, without replicas. Members before 0.7.0 leave it out. */
+  readonly memoryBytes?: number | undefined;
 }

@@ -37,11 +37,12 @@ export class ObjectQueries {
     callObject: MemberRuntime["clients"]["callObject"],
     kinds: LiveObjects["kinds"],
     of: LiveObjects["of"],
+    forgetAlarms: LiveObjects["forgetAlarms"],
   ): Promise<void> {
     const { rpc, clients, watchers } = this.#context;
     rpc.respond(SOCKET_QUERY, (partitions) => withSockets(partitions));
     clients.callObject = callObject;
-    this.#context.services.get(OBJECTS_SERVICE, () => ({ kinds, of }));
+    this.#context.services.get(OBJECTS_SERVICE, () => ({ kinds, of, forgetAlarms }));
     return new Promise((resolve) => watchers.subscribe(() => {}, resolve));
   }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { groupOf } from "../../store/partition_data.ts";
+import { ALARMS } from "../../store/core/keys.ts";
 import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import { EventHeap, type Scheduled } from "../../kit/pure/event_heap.ts";
 import { HUNG_ALARM_MS } from "../limits.ts";
@@ -12,7 +12,6 @@ import type { EventSink } from "./event.ts";
 import type { OwnerServices } from "./services.ts";
 import type { StoredEntries } from "../engine/data.ts";
 
-export const ALARMS_GROUP: string = groupOf("alarms");
 const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 300_000;
 /** The wall clock may be set while a timer runs. */
@@ -22,7 +21,7 @@ const REPORT_INTERVAL_MS = 10_000;
 
 /** The storage key of an alarm. */
 export function alarmKey({ kind, key }: ObjectId, name: string): string {
-  return ALARMS_GROUP + JSON.stringify([kind, key, name]);
+  return ALARMS + JSON.stringify([kind, key, name]);
 }
 
 interface Alarm extends ObjectId {

@@ -1,6 +1,7 @@
+import { ALARMS } from "../../store/core/keys.ts";
 import { isStored } from "../../store/partition_data.ts";
 import { DRAIN_TIMEOUT_MS, GATEWAY_TIMEOUT_MS } from "../limits.ts";
-import { Alarms, ALARMS_GROUP } from "./alarms.ts";
+import { Alarms } from "./alarms.ts";
 import type { ObjectEvent } from "./event.ts";
 import type { Activation } from "./activation.ts";
 import {
@@ -139,7 +140,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     this.#isOpeningData = true;
     const data = new OwnedData(this.#options.engine, this.partition, this.token);
     data.open().then(async (isOpen) => {
-      const alarms = isOpen ? await data.entries(ALARMS_GROUP) : undefined;
+      const alarms = isOpen ? await data.entries(ALARMS) : undefined;
       if (alarms === undefined) return this.drop();
       const isWanted = () => this.phase !== "ended";
       const load = async () => {

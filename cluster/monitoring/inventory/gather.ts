@@ -8,7 +8,7 @@ import type { MemberContext } from "../../../coordination/member_context.ts";
 import { type Inventory, type InventoryQuery } from "../../../dashboard/core/inventory.ts";
 import { isInventory, mergeInventories } from "../../../dashboard/core/inventory_merge.ts";
 import type { Method } from "../../../transport/rpc/method.ts";
-import { INVENTORY, OBJECTS } from "./local.ts";
+import { FORGET_ALARMS, INVENTORY, OBJECTS } from "./local.ts";
 import { firstObjects, type ObjectsQuery, type ObjectStatus } from "./objects.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 
@@ -50,6 +50,14 @@ export async function gatherObjects(
   ]);
   const all = [own, ...responses].flat() as ObjectStatus[];
   return { objects: firstObjects(all, limit), isTruncated: all.length > limit, missing };
+}
+
+/** Tells the owners that a kind's alarms are deleted. The successor of an unreachable one loads none. */
+export async function forgetAlarms(context: MemberContext, kind: string): Promise<void> {
+  await Promise.all([
+    context.rpc.handle(FORGET_ALARMS.name, kind),
+    askOthers(context, FORGET_ALARMS, kind, (response) => response === true),
+  ]);
 }
 
 async function askOthers<Req, Res>(

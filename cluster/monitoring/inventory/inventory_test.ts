@@ -1,44 +1,14 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
-import { isInventory } from "../../../dashboard/core/inventory_merge.ts";
 import { queueNoticesOf } from "../../../dashboard/core/inventory_words.ts";
 import { queue } from "../../../messaging/mod.ts";
 import { elapse, Members, SLOW } from "../../../jobs/api/_harness.ts";
 import { elect, exclusive, objects, once } from "../../../objects/mod.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { execute } from "../../operator/commands.ts";
-import { gatherInventory } from "./gather.ts";
+import { clusterOf, range } from "../../operator/_harness.ts";
 
 const forever = () => new Promise(() => {});
-const range = (length) => Array.from({ length }, (_, i) => i);
-
-async function clusterOf(options = {}) {
-  const members = new Members(options);
-  for (const name of "abc") await members.join(name);
-  await members.world.advance(10_000);
-  const run = (request, cluster = members.all[0]) =>
-    members.finish(Array.fromAsync(
-      execute(request, {
-        cluster,
-        runtime: runtimeOf(cluster),
-        signal: new AbortController().signal,
-      }),
-    ));
-  const inventory = async (query = {}) => {
-    const found = await members.finish(
-      gatherInventory(runtimeOf(members.all[0]), {
-        details: true,
-        prefix: "",
-        limit: 100,
-        ...query,
-      }),
-    );
-    assert(isInventory(JSON.parse(JSON.stringify(found))));
-    return found;
-  };
-  return { members, world: members.world, run, inventory };
-}
 
 describe("the inventory", () => {
   it(
@@ -187,7 +157,8 @@ describe("the inventory", () => {
     );
     await world.advance(2_000);
     const found = await inventory();
-    const [unread, { bytes: _, lastFailure, ...worked }, idle] = found.queues;
+    const [unread, { bytes, memoryBytes, lastFailure, ...worked }, idle] = found.queues;
+    assert(memoryBytes > bytes);
     assertEquals(worked, {
       name: "mail",
       waiting: 0,

@@ -8,6 +8,7 @@ import {
   type HolderStatus,
   type Inventory,
   type InventoryQuery,
+  type KindStatus,
   MAX_LISTED,
   type MemoryStatus,
   selectBullmqQueues,
@@ -18,9 +19,8 @@ import { JOB_SERVICE, type JobsInventory } from "../../../jobs/engine/method.ts"
 import type { StoreContext } from "../../../store/client/member.ts";
 import {
   BULLMQ_NAMESPACE,
-  groupOf,
   isGrouped,
-  namespaceOf,
+  OBJECTS_NAMESPACE,
   QUEUE_NAMESPACES,
 } from "../../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
@@ -32,6 +32,7 @@ import {
   ownedObjects,
 } from "./objects.ts";
 import { ledBullmqQueues, localQueues, withLastFailures } from "./queues.ts";
+import { ledEntries, memoryByQueue, storedKinds } from "./sizes.ts";
 import { failuresOf, Traffic } from "./traffic.ts";
 
 /** From protocol level 2. */
@@ -41,13 +42,14 @@ export const OBJECTS: Method<ObjectsQuery, readonly ObjectStatus[]> = jsonMethod
   "object keys",
   "bulk",
 );
+/** From protocol level 7. The request names a kind whose stored alarms an operator has deleted. */
+export const FORGET_ALARMS: Method<string, true> = jsonMethod("forget alarms", "bulk");
 
 const NO_JOBS: JobsInventory = { jobs: [], held: [], wanted: [], clientTickets: [] };
 /** Stands for a member's name. Clients have none. */
 const CLIENT = "(client)";
-const OBJECT_DATA = namespaceOf(groupOf("object"));
 
-/** Serves {@link INVENTORY} and {@link OBJECTS}. */
+/** Serves {@link INVENTORY}, {@link OBJECTS} and {@link FORGET_ALARMS}. */
 export class LocalInventory {
   readonly traffic: Traffic;
   readonly #context: StoreContext;
@@ -60,6 +62,10 @@ export class LocalInventory {
       OBJECTS,
       (query) => ownedObjects(context, this.#name, this.#objects, query),
     );
+    context.rpc.respond(FORGET_ALARMS, async (kind) => {
+      await context.services.find(OBJECTS_SERVICE)?.forgetAlarms(kind);
+      return true as const;
+    });
   }
 
   get #name(): string {
@@ -74,12 +80,16 @@ export class LocalInventory {
   }
 
   async #report({ details, prefix, limit }: InventoryQuery): Promise<Inventory> {
-    const kinds = await this.#objects?.kinds() ?? [];
+    const kinds = await this.#objects?.kinds() ?? this.#declaredKinds();
+    const led = ledEntries(this.#context);
+    const queueBytes = memoryByQueue(led, "queueBytes");
+    const bullmqBytes = memoryByQueue(led, "bullmqBytes");
     const service = this.#context.services.find(JOB_SERVICE);
     const work = service?.inventory ?? NO_JOBS;
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
       rows.filter(({ name }) => name.startsWith(prefix));
-    const queues = selected(localQueues(this.#context));
+    const queues = selected(localQueues(this.#context, queueBytes.keys()))
+      .map((queue) => ({ ...queue, memoryBytes: queueBytes.get(queue.name) ?? 0 }));
     const heldByClients = work.clientTickets.filter(({ isHeld }) => isHeld).length;
     const own: Inventory = {
       jobs: selected(work.jobs).map((job) =>
@@ -96,15 +106,23 @@ export class LocalInventory {
         singletons: selected(this.#holders(work, "duty")),
       }),
       stores: selected(this.#stores()),
-      kinds: selected(kinds),
+      kinds: selected([...kinds, ...storedKinds(led)]),
       queues: details ? withLastFailures(this.#context, queues) : queues,
-      bullmqQueues: selectBullmqQueues(ledBullmqQueues(this.#context), prefix),
+      bullmqQueues: selectBullmqQueues(ledBullmqQueues(this.#context), prefix)
+        .map((queue) => ({ ...queue, memoryBytes: bullmqBytes.get(queue.name) ?? 0 })),
       memory: [this.#memory()],
       traffic: this.traffic.samples,
       truncated: [],
       missing: [],
     };
     return mergeInventories([own], limit, MAX_LISTED);
+  }
+
+  /** The kinds of a blocked application must not appear as undeclared. */
+  #declaredKinds(): readonly KindStatus[] {
+    const { monitor, local } = this.#context;
+    return [...new Set(monitor.reportOf(local.member)?.kinds)]
+      .map((name) => ({ name, members: 1, live: 0, events: 0 }));
   }
 
   #holders({ held, wanted }: JobsInventory, kind: "lock" | "duty"): readonly HolderStatus[] {
@@ -122,7 +140,6 @@ export class LocalInventory {
     ];
   }
 
-  /** Sizes are those of the partitions that this member leads, so that each entry counts once. */
   #stores(): readonly StoreStatus[] {
     const { data, state } = this.#context;
     const sizes = new Map<string, { entries: number; bytes: number }>();
@@ -130,8 +147,8 @@ export class LocalInventory {
       if (!sizes.has(name)) sizes.set(name, { entries: 0, bytes: 0 });
       return sizes.get(name)!;
     };
-    for (const partition of data.replicas.all.keys()) {
-      for (const table of data.leading(partition)?.replica.entries.tables.values() ?? []) {
+    for (const { tables } of ledEntries(this.#context)) {
+      for (const table of tables.values()) {
         if (isGrouped(table.prefix)) continue;
         const size = sizeOf(table.prefix.slice(0, -1));
         size.entries += table.size;
@@ -163,7 +180,7 @@ export class LocalInventory {
       member: this.#name,
       dataBytes: usage.dataBytes,
       evictableBytes: usage.evictableBytes,
-      objectBytes: usage.bytesOf(OBJECT_DATA),
+      objectBytes: usage.bytesOf(OBJECTS_NAMESPACE),
       taskBytes: QUEUE_NAMESPACES.reduce((sum, namespace) => sum + usage.bytesOf(namespace), 0),
       bullmqBytes: usage.bytesOf(BULLMQ_NAMESPACE),
       budgetBytes: maxBytes < Infinity ? maxBytes : undefined,

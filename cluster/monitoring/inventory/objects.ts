@@ -6,7 +6,7 @@
 import type { KindStatus } from "../../../dashboard/core/inventory.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
-import { groupOf } from "../../../store/core/keys.ts";
+import { kindPrefixesOf } from "../../../store/core/keys.ts";
 import type { Returned } from "../../../coordination/engine.ts";
 import type { ServiceKey } from "../../../coordination/services.ts";
 
@@ -17,6 +17,8 @@ export const OBJECTS_SERVICE: ServiceKey<LiveObjects> = { name: "live objects" }
 export interface LiveObjects {
   kinds(): Returned<readonly KindStatus[]>;
   of(kind: string): Returned<readonly Pick<ObjectStatus, "key" | "events" | "sockets">[]>;
+  /** Drops the timers of an undeclared kind. */
+  forgetAlarms(kind: string): Returned<void>;
 }
 
 /** An object that is in memory or has stored data. */
@@ -53,7 +55,7 @@ export async function ownedObjects(
   { kind, prefix, limit }: ObjectsQuery,
 ): Promise<readonly ObjectStatus[]> {
   const active = new Map((await live?.of(kind))?.map((one) => [one.key, one]));
-  const start = groupOf("object", kind, "").slice(0, -'"]\0'.length);
+  const start = kindPrefixesOf(kind).storage;
   let found: ObjectStatus[] = [];
   let lastKey: string | undefined;
   const add = (key: string, entries: number) => {

@@ -24,13 +24,20 @@ export function usedQueues(context: Services): ReadonlyMap<string, QueueCounters
   return context.services.find(COUNTERS_SERVICE)?.all ?? new Map();
 }
 
-/** Tasks are those of the partitions that this member leads, so that each counts once. */
-export function localQueues(context: Services): readonly QueueStatus[] {
+/**
+ * Tasks are those of the partitions that this member leads, so that each counts once.
+ *
+ * @param others Further queues to list, such as those that have only results left.
+ */
+export function localQueues(
+  context: Services,
+  others: Iterable<string> = [],
+): readonly QueueStatus[] {
   const queues = context.services.find(QUEUE_SERVICE)?.queues;
   const led = new Map(queues?.map((queue) => [queue.name, queue]));
   const used = usedQueues(context);
   const paused = new Set(context.state.queues?.flatMap(({ name, paused }) => paused ? name : []));
-  return [...new Set([...used.keys(), ...led.keys(), ...paused])].map((name) => {
+  return [...new Set([...used.keys(), ...led.keys(), ...paused, ...others])].map((name) => {
     const { readySinceMs, ...tasks } = led.get(name) ?? { ...NO_TASKS, readySinceMs: undefined };
     const counters = used.get(name);
     return {

@@ -1,0 +1,71 @@
+/**
+ * `clear`: shows the data under a name, asks for confirmation, and deletes it.
+ *
+ * @module
+ */
+import { CLEAR_TARGETS, type ClearTarget } from "../../cluster/operator/protocol.ts";
+import type { Inventory } from "../../dashboard/core/inventory.ts";
+import { contentsOfKind } from "../../dashboard/core/inventory_words.ts";
+import { counted, size } from "../../dashboard/core/words.ts";
+import { shown } from "../../kit/pure/words.ts";
+import { confirm } from "../confirm.ts";
+import { Failure, type Outcome } from "../failure.ts";
+import type { Invocation } from "../invocation.ts";
+import { Operator } from "../member_connection.ts";
+import { note, print, printable, printJson } from "../terminal.ts";
+import { inventoryOf, noteMissing } from "./inventory.ts";
+
+/** `clear store|queue|bullmq|kind NAME`. */
+export async function clear(invocation: Invocation): Promise<Outcome> {
+  const [, word, name = ""] = invocation.words;
+  const target = CLEAR_TARGETS.find((one) => one === word);
+  if (target === undefined) {
+    throw new Failure("usage", `the type must be store, queue, bullmq or kind, not ${shown(word)}`);
+  }
+  const operator = await Operator.of(invocation, Infinity);
+  const subject = `${target === "bullmq" ? "BullMQ queue" : target} ${shown(name)}`;
+  const inventory = await inventoryOf(invocation, name);
+  noteMissing(inventory.missing);
+  const contents = contentsOf(inventory, target, name);
+  if (contents === undefined) {
+    throw new Failure(
+      "failed",
+      `there is no ${subject}: the commands stores and queues list the names`,
+    );
+  }
+  note([printable(`The ${subject} has ${contents}.`)]);
+  await confirm(invocation, "Delete its data permanently?");
+  await operator.result({ type: "clear", target, name });
+  if (invocation.has("json")) printJson({ cleared: target, name });
+  else print([printable(`Cleared the ${subject}.`)]);
+  return "done";
+}
+
+function contentsOf(inventory: Inventory, target: ClearTarget, name: string): string | undefined {
+  const isNamed = (row: { readonly name: string }) => row.name === name;
+  switch (target) {
+    case "store": {
+      const store = inventory.stores.find(isNamed);
+      return store && `${counted(store.entries, "entry", "entries")} (${size(store.bytes)})`;
+    }
+    case "kind": {
+      const kind = inventory.kinds.find(isNamed);
+      return kind && contentsOfKind(kind);
+    }
+    case "queue": {
+      const queue = inventory.queues.find(isNamed);
+      if (queue === undefined) return undefined;
+      const { waiting, delayed, failed, active, workers } = queue;
+      const kept = active > 0 ? `, besides ${counted(active, "active task")} that will stay` : "";
+      return `${counted(workers, "worker")} and ${
+        counted(waiting + delayed + failed, "task")
+      }${kept}`;
+    }
+    case "bullmq": {
+      const queue = inventory.bullmqQueues?.find(isNamed);
+      if (queue === undefined) return undefined;
+      const jobs = Object.values(queue.counts).reduce((sum, count) => sum + count);
+      return `${counted(queue.workers, "worker")} and ${counted(jobs, "job")}`;
+    }
+  }
+}
