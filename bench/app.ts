@@ -1,11 +1,13 @@
 /**
  * `deno task bench:app [deno|bun|node] [--copies N] [--users N] [--seconds N] [--warmup SECONDS] [--release NAME]… [--soak MINUTES]`: requests a second of
- * `examples/without-redis` on the built package, with tolerant and exact rate limits, of the same example in each `--release`, and of
- * its Redis version, with three copies each and 1,000 users. Redis is one `redis-server` without replicas or persistence.
+ * `examples/without-redis` on the built package, with the adapters' defaults and with the manual's recipes, of the same example in
+ * each `--release`, and of its Redis version. Each has three copies, and those of a cluster share a secret. Redis is one
+ * `redis-server` without replicas or persistence.
  *
- * The limits are so high that no request is refused, so the tolerance also applies to the limit on messages.
+ * Visitors log in, make a few requests and go, 300 at a time unless `--users` says otherwise. The limits are so high that no
+ * request is refused.
  *
- * The versions take turns in slices of 500 ms. Each warms up for 40 s, and then runs three rounds of 8 s, whose medians are printed.
+ * The versions take turns in slices of a second. Each warms up for 40 s, and then runs three rounds of 8 s, whose medians are printed.
  * With `--warmup 16 --seconds 4` a run takes about two minutes. A slice ends when all its tasks are done and all its broadcasts have arrived.
  *
  * `--soak` runs the cluster version under a steady load instead, prints each copy's heap after GC and its RSS, and fails if they grow by
@@ -19,6 +21,7 @@ import { median } from "../kit/pure/median.ts";
 import { packages, runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
+import { Crowd } from "../tests/support/app/crowd.ts";
 import { soak } from "./app/soak.ts";
 import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
@@ -33,22 +36,15 @@ import type { Usage } from "../tests/support/remote.ts";
 help(import.meta.url);
 await packages();
 const ACTION = "measure the example";
-/** A version never waits so long for its turn that its servers close their idle connections. */
-const SLICE_MS = 500;
+/** Longer than leaders keep counts in memory, and too short for servers to close idle connections. */
+const SLICE_MS = 1_000;
 const NO_LIMITS = { API_LIMIT: "1e9", MESSAGE_LIMIT: "1e9" };
-const TOLERANT = "cluster, limits with a tolerance";
-const EXACT = "cluster, exact limits";
-const PROMISES = {
-  [TOLERANT]: "from the limit to 1.1 times the limit, also if a copy crashes",
-  [EXACT]: "exactly the limit, also if a copy crashes",
-  Redis: "exactly the limit while Redis runs; its crash loses all counts",
-};
 const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
       copies: { type: "string", default: "3" },
-      users: { type: "string", default: "1000" },
+      users: { type: "string", default: "300" },
       seconds: { type: "string", default: "8" },
       warmup: { type: "string", default: "40" },
       release: { type: "string", multiple: true, default: [] },
@@ -73,6 +69,7 @@ endProgramsAtExit();
 /** The running copies of one version. */
 interface Version {
   readonly visitors: Visitors;
+  readonly crowd: Crowd;
   used(field: keyof Usage): Promise<number>;
 }
 
@@ -84,14 +81,16 @@ async function start(
   const [project, redis] = backend instanceof URL ? [backend] : [undefined, backend];
   const settings = {
     ...NO_LIMITS,
+    CK_SECRET: crypto.randomUUID(),
     ...env,
     ...redis && { REDIS_URL: `redis://127.0.0.1:${redis.port}` },
   };
   const copies = cleanup.use(await startCopies(runtime, settings, copyCount, project));
   const visitors = cleanup.use(new Visitors(copies.ports));
-  await visitors.logIn(users);
+  await visitors.logIn(1);
   return {
     visitors,
+    crowd: new Crowd(users),
     async used(field) {
       const usages = await Promise.all(copies.programs.map((one) => one.call<Usage>("usage")));
       return sum(usages.map((one) => one[field])) + (redis?.usage()[field] ?? 0);
@@ -99,12 +98,12 @@ async function start(
   };
 }
 
-async function slice({ visitors, used }: Version) {
+async function slice({ visitors, crowd, used }: Version) {
   const beforeMs = await used("cpuMs");
   const { count, perSecond, p50Ms, p99Ms } = await closedLoop(
     CALLERS,
     SLICE_MS,
-    (i) => visitors.request(i),
+    (i) => visitors.visit(i, crowd.next()),
   );
   const tookMs = count / perSecond * 1_000 + await timed(() => visitors.delivered());
   const cpuUs = (await used("cpuMs") - beforeMs) / count * 1_000;
@@ -121,15 +120,19 @@ if (soakMs > 0) {
   const projects = await installedProjects(releases);
   await using cleanup = new AsyncDisposableStack();
   const versions: Record<string, Version> = {
-    [TOLERANT]: await start(cleanup, {}, projects.current),
-    [EXACT]: await start(cleanup, { EXACT_LIMITS: "1" }, projects.current),
+    "cluster, defaults": await start(cleanup, { ADAPTER_DEFAULTS: "1" }, projects.current),
+    "cluster, recipes": await start(cleanup, {}, projects.current),
   };
   for (const [name, project] of projects.releases) {
     versions[`cluster of ${name}`] = await start(cleanup, {}, project);
   }
   versions["Redis"] = await start(cleanup, {}, cleanup.use(await startRedis(false)));
   await alternate(versions, warmupMs / SLICE_MS, slice); // for the compilers
-  const round = () => alternate(versions, forMs / SLICE_MS, slice);
+  const round = async () => {
+    const all = await alternate(versions, forMs / SLICE_MS, slice);
+    row("round", ...Object.entries(all).flatMap(([title, { perSecond }]) => [title, perSecond]));
+    return all;
+  };
   const rounds = [await round(), await round(), await round()];
   head(
     "runtime",
@@ -149,6 +152,4 @@ if (soakMs > 0) {
     const medians = figures[0]!.map((_, column) => median(figures.map((one) => one[column]!)));
     row(name, title, ...medians, await used("rssBytes") / MIB);
   }
-  head("version", "requests of a user that pass in a window");
-  for (const cells of Object.entries(PROMISES)) row(...cells);
 }

@@ -1,14 +1,14 @@
 /**
- * `deno task bench:requests [deno|bun|node] [--tolerance FRACTION]… [--warmup SECONDS] [--release NAME]…`: a Hono route that reads a session, counts a rate
- * limit and reads a cached value, on three copies of the built package with 1,000 users. It compares the exact limiter, limiters
- * with a tolerance, and the same route on one `redis-server` without replicas or persistence. Each `--release` runs with the first tolerance.
+ * `deno task bench:requests [deno|bun|node] [--seconds N] [--warmup SECONDS] [--release NAME]…`: a Hono route that reads a session,
+ * counts a rate limit of 100 and reads a cached value, on three copies of the built package that share a secret. It compares the
+ * default limiter, `confirm: "leader"` and `tolerance: 0.1`, also of each `--release`, with the same route on one `redis-server`
+ * without replicas or persistence.
  *
- * The limit is 60,000, so that no request is refused. The default tolerances are 0.001 and 0.1. The first gives each member a share of 20
- * requests, as a tolerance of 0.1 does with a limit of 600. The second gives a share of 2,000, so that hardly any count is sent.
+ * Visitors make a few requests and go. It prints the requests a second of 60 connections with 300 and with 30,000 visitors at a time,
+ * and the median latency of 12 slow connections while each copy renders half of the time, in blocks of 20 ms.
  *
- * It prints the requests a second of 60 connections, and the median latency of 12 slow ones while each copy renders half of the
- * time, in blocks of 20 ms. The sides warm up for 5 s each and take turns in slices of 500 ms. Each figure is the median of three
- * rounds. A run takes about a minute.
+ * The sides warm up for 6 s each, and then take turns of `--seconds`, 2 by default. Each figure is the median of three rounds. A
+ * run takes about two minutes.
  *
  * @module
  */
@@ -19,31 +19,38 @@ import { runtime as pathOf, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { Connection } from "../tests/support/app/connection.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
+import { Crowd } from "../tests/support/app/crowd.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
-import { closedLoop, timingOf } from "./objects/load.ts";
+import { closedLoop } from "./objects/load.ts";
 import { startRedis } from "./objects/redis.ts";
 import { head, row, timed } from "./objects/table.ts";
-import { alternate } from "./slices.ts";
+import { alternate, startedTogether } from "./slices.ts";
 
 const ACTION = "measure requests";
-const LIMIT = 60_000;
+const LIMITERS = {
+  "default": {},
+  'confirm: "leader"': { confirm: "leader" },
+  "tolerance: 0.1": { tolerance: 0.1 },
+};
 const COPIES = 3;
-const USERS = 1_000;
 const CALLERS = 60;
 const SLOW_CALLERS = 12;
 const MAX_PAUSE_MS = 40;
-const SLICE_MS = 500;
-const TURNS = { throughput: 3, latency: 2 };
+/**
+ * Limiters replicate their counts later. So a turn begins with load that is not measured, or each
+ * side would leave that work to the next one's figure.
+ */
+const LEAD_IN_MS = 750;
 
 help(import.meta.url);
 const { values, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
-      tolerance: { type: "string", multiple: true, default: ["0.001", "0.1"] },
+      seconds: { type: "string", default: "2" },
       release: { type: "string", multiple: true, default: [] },
-      warmup: { type: "string", default: "5" },
+      warmup: { type: "string", default: "6" },
     },
   }));
 const [name = "deno", ...rest] = positionals;
@@ -52,12 +59,7 @@ if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
     `Cannot ${ACTION} as the runtime must be deno, bun or node: current value is ${positionals}`,
   );
 }
-for (const tolerance of values.tolerance) {
-  if (Number(tolerance) > 0 && Number(tolerance) <= 1) continue;
-  usage(
-    `Cannot ${ACTION} as 'tolerance' must be above 0 and at most 1: current value is ${tolerance}`,
-  );
-}
+const turnMs = integerFlag(ACTION, "seconds", values.seconds, 1) * 1_000;
 const warmupMs = integerFlag(ACTION, "warmup", values.warmup, 1) * 1_000;
 const runtime = await pathOf(name as RuntimeName);
 const { current, releases } = await installedProjects(releasesNamed(ACTION, values.release));
@@ -65,7 +67,9 @@ endProgramsAtExit();
 await using cleanup = new AsyncDisposableStack();
 
 interface Side {
-  request(caller: number): Promise<void>;
+  readonly few: Crowd;
+  readonly many: Crowd;
+  request(caller: number, crowd: Crowd): Promise<void>;
   render(isOn: boolean): Promise<unknown>;
 }
 
@@ -73,86 +77,91 @@ async function start(env: Record<string, string>, project: URL = current): Promi
   const { programs, ports } = cleanup.use(
     await startCopies(
       runtime,
-      { ...env, LIMIT: `${LIMIT}` },
+      { ...env, CK_SECRET: crypto.randomUUID() },
       COPIES,
       project,
       "bench/requests/copy.ts",
     ),
   );
-  await programs[0]!.call("fill", USERS);
+  await programs[0]!.call("fill");
   const connections = Array.from(
     { length: CALLERS },
     (_, i) => cleanup.use(new Connection(ports[i % ports.length]!)),
   );
   return {
-    async request(caller) {
-      const { status } = await connections[caller]!.send(
-        `/${Math.floor(Math.random() * USERS)}`,
-        "",
-      );
-      if (status !== 200) throw new Error(`A request failed with status ${status}`);
+    few: new Crowd(300),
+    many: new Crowd(30_000),
+    async request(caller, crowd) {
+      const { status } = await connections[caller]!.send(`/${crowd.next().id}`, "");
+      if (status !== 200 && status !== 429) {
+        throw new Error(`A request failed with status ${status}`);
+      }
     },
     render: (isOn) => Promise.all(programs.map((program) => program.call("render", isOn))),
   };
 }
 
-async function throughput({ request }: Side): Promise<{ value: number }> {
-  return { value: (await closedLoop(CALLERS, SLICE_MS, request)).perSecond };
+async function load({ request }: Side, crowd: Crowd, forMs: number): Promise<number> {
+  return (await closedLoop(CALLERS, forMs, (caller) => request(caller, crowd))).perSecond;
+}
+
+async function throughput(side: Side, crowd: Crowd): Promise<number> {
+  await load(side, crowd, LEAD_IN_MS);
+  return await load(side, crowd, turnMs);
 }
 
 /** Callers pause, so that requests arrive at random times. */
-async function latency({ request, render }: Side, samplesMs: number[]): Promise<void> {
+async function latency({ request, render, few }: Side): Promise<number> {
+  const samplesMs: number[] = [];
   await render(true);
-  await closedLoop(SLOW_CALLERS, SLICE_MS, async (caller) => {
+  await closedLoop(SLOW_CALLERS, turnMs, async (caller) => {
     await delay(Math.random() * MAX_PAUSE_MS);
-    samplesMs.push(await timed(() => request(caller)));
+    samplesMs.push(await timed(() => request(caller, few)));
   });
   await render(false);
+  return median(samplesMs);
 }
 
 const redis = cleanup.use(await startRedis(false));
-const titleOf = (tolerance: string) =>
-  `a share of ${Math.floor(LIMIT * Number(tolerance) / COPIES)}`;
-const sides: Record<string, Side> = { exact: await start({ TOLERANCE: "0" }) };
-for (const TOLERANCE of values.tolerance) sides[titleOf(TOLERANCE)] = await start({ TOLERANCE });
-for (const [release, project] of releases) {
-  const TOLERANCE = values.tolerance[0]!;
-  sides[`${release} with ${titleOf(TOLERANCE)}`] = await start({ TOLERANCE }, project);
+const starts: Record<string, Promise<Side>> = {};
+for (const [release, project] of [["", current] as const, ...releases]) {
+  for (const [title, options] of Object.entries(LIMITERS)) {
+    starts[`${release} ${title}`.trim()] = start({ LIMITER: JSON.stringify(options) }, project);
+  }
 }
-sides["Redis"] = await start({ REDIS_URL: `redis://127.0.0.1:${redis.port}` });
+starts["Redis"] = start({ REDIS_URL: `redis://127.0.0.1:${redis.port}` });
+const sides = await startedTogether(starts);
 const titles = Object.keys(sides);
 
-/** Each side's figure, in the order of `titles`. */
-async function round(): Promise<{ perSecond: number[]; medianMs: number[] }> {
-  const rates = await alternate(sides, TURNS.throughput, throughput);
-  const samples = new Map(Object.values(sides).map((side) => [side, [] as number[]]));
-  await alternate(sides, TURNS.latency, async (side) => {
-    await latency(side, samples.get(side)!);
-    return {};
-  });
-  return {
-    perSecond: titles.map((title) => rates[title]!.value),
-    medianMs: [...samples.values()].map((samplesMs) => timingOf(samplesMs, SLICE_MS).p50Ms),
-  };
-}
-
-await alternate(sides, warmupMs / SLICE_MS, throughput); // for the compilers
-const rounds = [await round(), await round(), await round()];
-head(name, ...titles.map((title) => title === "Redis" ? title : `${title} (ratio to Redis)`));
-for (
-  const [title, figure] of [
-    ["requests a second", "perSecond"],
-    ["median latency while copies render, ms", "medianMs"],
-  ] as const
-) {
-  const all = rounds.map((one) => one[figure]);
+/** Prints each side's median, and the median of its ratios to Redis. */
+function print(label: string, rounds: readonly Record<string, number>[]): void {
   row(
-    title,
-    ...titles.map((side, i) => {
-      const value = median(all.map((one) => one[i]!));
-      const text = value.toLocaleString("en", { maximumSignificantDigits: 3 });
-      const ratio = median(all.map((one) => one[i]! / one.at(-1)!));
-      return side === "Redis" ? text : `${text} (${ratio.toFixed(2)})`;
+    label,
+    ...titles.map((title) => {
+      const value = median(rounds.map((round) => round[title]!));
+      const ratio = median(rounds.map((round) => round[title]! / round["Redis"]!));
+      return `${value.toLocaleString("en", { maximumSignificantDigits: 3 })} (${ratio.toFixed(2)})`;
     }),
   );
 }
+
+async function measure(label: string, turn: (side: Side) => Promise<number>): Promise<void> {
+  const rounds = [];
+  for (const order of [titles, titles.toReversed(), titles]) {
+    const round: Record<string, number> = {};
+    for (const title of order) round[title] = await turn(sides[title]!);
+    rounds.push(round);
+    print(`round ${rounds.length}`, [round]);
+  }
+  print(`**${label}**`, rounds);
+}
+
+// The warm-up serves the compilers, and takes the large crowd past its first requests.
+await alternate(sides, warmupMs / 1_000, async (side) => ({
+  few: await load(side, side.few, 250),
+  many: await load(side, side.many, 750),
+}));
+head(`${name} (ratio to Redis)`, ...titles);
+await measure("requests a second, 30,000 visitors", (side) => throughput(side, side.many));
+await measure("requests a second, 300 visitors", (side) => throughput(side, side.few));
+await measure("median latency while copies render, ms", latency);

@@ -1,6 +1,6 @@
 /**
  * One copy of the route that `bench:requests` loads. `REDIS_URL` selects Redis; otherwise it joins a
- * cluster, and its limiter has the limit `LIMIT` and the tolerance `TOLERANCE`.
+ * cluster, and its limiter has the options `LIMITER`, in JSON.
  *
  * @module
  */
@@ -8,11 +8,13 @@ import process from "node:process";
 import { Hono } from "hono";
 import { serveCalls } from "../../tests/support/remote.ts";
 
-const LIMIT = Number(process.env.LIMIT);
+const LIMIT = 100;
+/** Visitors share this many stored sessions and pages. */
+const ENTRIES = 1_000;
 const WINDOW_MS = 600_000;
 const RENDER_MS = 20;
 const SESSION = { user: "ada", roles: ["reader"], cookie: { maxAge: 1_800_000 } };
-const { PORT, REDIS_URL, TOLERANCE } = process.env;
+const { PORT, REDIS_URL, LIMITER } = process.env;
 
 interface Backend {
   get(key: string): Promise<unknown>;
@@ -42,7 +44,7 @@ async function onCluster(): Promise<Backend> {
   const { rateLimitStore } = await import("@ck/cluster/adapters/rate-limit");
   const cluster = await Cluster.join();
   const data = cluster.store("data");
-  const limits = rateLimitStore(cluster, { name: "api", tolerance: Number(TOLERANCE) });
+  const limits = rateLimitStore(cluster, { name: "api", ...JSON.parse(LIMITER!) });
   limits.init({ windowMs: WINDOW_MS, limit: LIMIT });
   return {
     get: (key) => data.get(key),
@@ -54,8 +56,11 @@ async function onCluster(): Promise<Backend> {
 const { get, set, hit } = await (REDIS_URL === undefined ? onCluster() : onRedis());
 const { fetch } = new Hono().get("/:user", async (c) => {
   const user = c.req.param("user");
-  if (!await get(`session:${user}`)) return c.text("", 401);
-  return await hit(user) > LIMIT ? c.text("", 429) : c.json(await get(`page:${user}`) as object);
+  const entry = Number(user) % ENTRIES;
+  if (!await get(`session:${entry}`)) return c.text("", 401);
+  return await hit(user) > LIMIT
+    ? c.text("limit", 429)
+    : c.json(await get(`page:${entry}`) as object);
 });
 
 const address = { hostname: "127.0.0.1", port: Number(PORT) };
@@ -74,8 +79,8 @@ function renderSoon(): void {
 }
 
 serveCalls({
-  fill: (users: number) =>
-    Promise.all(Array.from({ length: users }, async (_, i) => {
+  fill: () =>
+    Promise.all(Array.from({ length: ENTRIES }, async (_, i) => {
       await set(`session:${i}`, SESSION);
       await set(`page:${i}`, { title: "t".repeat(200) });
     })),

@@ -15,7 +15,7 @@ await serve({
   cache: keyvStore(client, { name: "cache", evict: "lru" }),
   results: keyvStore(client),
   socketAdapter: createAdapter(client),
-  limits: (name) => rateLimitStore(client, { name }),
+  limits: (name) => rateLimitStore(client, { name, confirm: name === "api" ? "leader" : "all" }),
   tasks<T>(name: string, handle: (data: T) => Promise<void>) {
     const tasks = client.queue<T>(name);
     tasks.work(({ data }) => handle(data), { concurrency: 10 });

@@ -15,15 +15,17 @@ const cluster = await Cluster.join({
   ...(connectionString &&
     { clusterName: "without-redis", coordination: postgres({ connectionString, persist: true }) }),
 });
-// A user may exceed a limit by a tenth, so that requests need not wait for another copy.
-const tolerance = process.env.EXACT_LIMITS ? 0 : 0.1;
+// The manual's recipes save most writes. A session then expires after 30 to 30.5 idle minutes, and a
+// crash can lose the last second of the site-wide limit's counts.
+const isTuned = !process.env.ADAPTER_DEFAULTS;
 
 await serve({
-  sessions: sessionStore(cluster, { touchAfterMs: 30_000 }), // expires after 30 to 30.5 idle minutes
+  sessions: sessionStore(cluster, isTuned ? { touchAfterMs: 30_000 } : {}),
   cache: keyvStore(cluster, { name: "cache", evict: "lru" }),
   results: keyvStore(cluster),
   socketAdapter: createAdapter(cluster),
-  limits: (name) => rateLimitStore(cluster, { name, tolerance }),
+  limits: (name) =>
+    rateLimitStore(cluster, { name, confirm: isTuned && name === "api" ? "leader" : "all" }),
   tasks<T>(name: string, handle: (data: T) => Promise<void>) {
     const tasks = queue<T>(cluster, name);
     tasks.work(({ data }) => handle(data), { concurrency: 10 });

@@ -6,6 +6,7 @@
 import { deadline } from "@std/async";
 import { io, type Socket } from "socket.io-client";
 import { Connection } from "./connection.ts";
+import type { Visit } from "./crowd.ts";
 
 /** Connections, each with one request in flight. */
 export const CALLERS = 60;
@@ -32,6 +33,7 @@ export class Visitors implements Disposable {
   readonly #connections: readonly Connection[];
   readonly #cookies: string[] = [];
   readonly #sockets: Socket[] = [];
+  readonly #logins = new WeakMap<Visit, Promise<string>>();
   #requests = 0;
   #missingEvents = 0;
   #onDelivered: (() => void) | undefined;
@@ -57,10 +59,21 @@ export class Visitors implements Disposable {
     }
   }
 
-  /** Makes the next request on a caller's connection, as a random user. @throws {Error} Unless it succeeds. */
-  async request(caller: number): Promise<void> {
+  /** Makes the next request of a visit. Its first one logs in. */
+  async visit(caller: number, visit: Visit): Promise<void> {
+    const known = this.#logins.get(visit);
+    if (known !== undefined) return await this.request(caller, await known);
+    const login = this.#connections[caller]!.logIn(`visitor-${visit.id}`);
+    this.#logins.set(visit, login);
+    await login;
+  }
+
+  /** Makes the next request on a caller's connection, by default as a random user. @throws {Error} Unless it succeeds. */
+  async request(
+    caller: number,
+    cookie: string = this.#cookies[Math.floor(Math.random() * this.#cookies.length)]!,
+  ): Promise<void> {
     const connection = this.#connections[caller]!;
-    const cookie = this.#cookies[Math.floor(Math.random() * this.#cookies.length)]!;
     const step = this.#requests++ % 20;
     if (step % 10 === 0) this.#missingEvents += this.#sockets.length;
     const { status, body } =
