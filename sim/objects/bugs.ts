@@ -62,4 +62,28 @@ export const objectBugs: readonly ClusterBug[] = [
     "this.alarms.load(alarms)",
     "[].values()",
   ]),
+  {
+    ...bug("moved-object-sleeps", "A new owner does not activate the objects that have sockets.", [
+      "objects/owner/owned_partition.ts",
+      "this.#services.wakeups.add(slot)",
+      "void slot",
+    ]),
+    trips: "silent listener",
+  },
+  {
+    ...bug("move-cuts-calls", "A voluntary move does not wait for running handlers.", [
+      "objects/owner/running_handlers.ts",
+      "nowMs < deadlineMs",
+      "nowMs < startMs",
+    ]),
+    trips: "slow call",
+  },
+  {
+    ...bug("alarm-beside-itself", "An alarm that is set again fires while its handler runs.", [
+      "objects/owner/alarms.ts",
+      "this.#running.has(storageKey)",
+      "false",
+    ]),
+    trips: "alarm overlap",
+  },
 ];
