@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
+import { BULLMQ_NAMESPACE } from "../../store/core/keys.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { leaderOf, on, take } from "./_harness.ts";
@@ -108,7 +109,9 @@ describe("BullMQ within the memory budget", needs("env", "read", "sys"), () => {
     assert(shareOf(members[1]) > 0.2 && shareOf(members[1]) < 0.95, `${shareOf(members[1])}`);
     for (const i of range(45)) await members[1].store("s").set(`${i}`, "x".repeat(20_000));
     await world.advance(3_000);
-    assert(usageOf(members[1]).bullmqQueues.all.get("bull:pages").bytes < MIB / 50);
+    assert(
+      usageOf(members[1]).managed(BULLMQ_NAMESPACE).queues.all.get("bull:pages").bytes < MIB / 50,
+    );
   });
 
   it("lets a member take back data far above its budget, up to half of its process's memory", async () => {

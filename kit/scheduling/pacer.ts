@@ -29,7 +29,7 @@ const COST_SAMPLES = 32;
  */
 const COSTLY_MICROTASKS = 16;
 const COSTLY_MS = 0.05;
-/** The same for claimed jobs, which BullMQ passes through many more promises. */
+/** The same holds for claimed jobs, which their library passes through many more promises. */
 const COSTLY_JOB_MICROTASKS = 64;
 const COSTLY_JOB_MS = 0.5;
 

@@ -30,7 +30,7 @@ function loop() {
       deferred = [];
       for (const act of due) act();
     },
-    /** Claims jobs together, each with a handler that is as far away as BullMQ's. */
+    /** Claims jobs together, each with a handler that is many promises away. */
     jobs(costs, ran = []) {
       costs.forEach(async (costMs) => {
         await new Promise((start) => own.pacer.startJob(start));

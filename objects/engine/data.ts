@@ -4,8 +4,8 @@
  * @module
  */
 import type { StoreContext } from "../../store/client/member.ts";
+import { PORTIONS, THRESHOLDS } from "../../store/core/thresholds.ts";
 import type { PartitionData, Refusal } from "../../store/partition_data.ts";
-import { MAX_SHARE, RESERVE_SHARE } from "../../store/core/reserve.ts";
 import type { Endpoint, Returned } from "../../coordination/engine.ts";
 
 /** The stored entries of one object, or the alarms of a partition. */
@@ -85,10 +85,12 @@ export class ObjectData {
   #refuseGrowth(partition: number, growthBytes: number): Refusal | undefined {
     if (growthBytes <= 0) return undefined;
     const { state, data: { replicas: { usage, maxBytes } } } = this.#context;
-    if (usage.pinnedBytes + this.#pendingBytes + growthBytes > MAX_SHARE * maxBytes) return "full";
+    if (usage.pinnedBytes + this.#pendingBytes + growthBytes > THRESHOLDS.exhausted * maxBytes) {
+      return "full";
+    }
     // The leaders that this member follows may have as much in flight.
     const expectedBytes = this.#pendingBytes * state.partitions[partition]!.inSync.length;
-    const roomBytes = Math.max(maxBytes - usage.pinnedBytes, 0) + RESERVE_SHARE / 2 * maxBytes;
+    const roomBytes = Math.max(maxBytes - usage.pinnedBytes, 0) + PORTIONS.reserve / 2 * maxBytes;
     return expectedBytes > roomBytes ? "overloaded" : undefined;
   }
 

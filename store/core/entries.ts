@@ -1,14 +1,8 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import {
-  ALARMS,
-  BULLMQ_NAMESPACE,
-  isGrouped,
-  namespaceOf,
-  QUEUE_NAMESPACES,
-  TASKS,
-} from "./keys.ts";
+import { managedConsumerOf } from "./consumers.ts";
+import { ALARMS, isGrouped, namespaceOf, QUEUE_NAMESPACES, TASKS } from "./keys.ts";
 import { KindSizes } from "./kind_sizes.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
@@ -24,8 +18,6 @@ const GROUP_OVERHEAD_BYTES = 256;
 const GROUP_KEY_OVERHEAD_BYTES = 64;
 /** A task in its leader's index, beside its name. Every replica counts it, as any may come to lead. */
 const TASK_INDEX_BYTES = 256;
-/** The mean share of an entry in the indexes of BullMQ's leader. */
-const BULLMQ_INDEX_BYTES = 64;
 const TASKS_NAMESPACE = namespaceOf(TASKS);
 
 /** The committed entries of one partition: a table for each namespace. */
@@ -33,10 +25,11 @@ export class Entries {
   readonly tables: Map<string, Table> = new Map();
   readonly prefixIndexes: PrefixIndexes;
   readonly queueBytes: QueueBytes;
-  readonly bullmqBytes: QueueBytes;
   readonly kinds: KindSizes = new KindSizes();
   readonly #groups = new Map<string, Set<string>>();
   readonly #usage: Usage;
+  /** Each table of a managed consumer has counters for its queues. */
+  readonly #managedBytes = new Map<Table, QueueBytes>();
   readonly #hash: KeyHash;
   readonly #views = new Set<PointInTime>();
   #lastTable: Table | undefined;
@@ -46,7 +39,6 @@ export class Entries {
   constructor(usage: Usage, hash: KeyHash) {
     this.#usage = usage;
     this.queueBytes = new QueueBytes(usage.queues);
-    this.bullmqBytes = new QueueBytes(usage.bullmqQueues);
     this.prefixIndexes = new PrefixIndexes(usage, hash);
     this.#hash = hash;
   }
@@ -70,6 +62,12 @@ export class Entries {
     return this.queueBytes.bytesOf(queue);
   }
 
+  /** Returns the counters of a managed consumer's queues, unless it has no entries here. */
+  managedBytesOf(namespace: string): QueueBytes | undefined {
+    const table = this.tables.get(namespace);
+    return table && this.#managedBytes.get(table);
+  }
+
   /** No entry expires before this wall time. */
   get earliestExpiryMs(): number {
     let earliestMs = Infinity;
@@ -82,7 +80,8 @@ export class Entries {
   tableOf(key: string): Table | undefined {
     const last = this.#lastTable;
     if (last !== undefined && key.startsWith(last.prefix)) return last;
-    return this.#lastTable = this.tables.get(namespaceOf(key));
+    this.#lastTable = this.tables.get(namespaceOf(key));
+    return this.#lastTable;
   }
 
   /** Reads a key, expired or not. It counts as a use. */
@@ -156,11 +155,13 @@ export class Entries {
       this.queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       return this.#addIndexBytes(indexBytes);
     }
-    if (isGrouped(key) && table.prefix === BULLMQ_NAMESPACE) {
-      const indexBytes = (table.size - size) * BULLMQ_INDEX_BYTES;
+    const managed = isGrouped(key) ? managedConsumerOf(table.prefix) : undefined;
+    if (managed !== undefined) {
+      const indexBytes = (table.size - size) * managed.indexBytes;
       this.#usage.add(table.prefix, indexBytes);
-      this.bullmqBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
-      this.#usage.bullmqReplicas += Math.sign(table.size) - Math.sign(size);
+      if (size === 0) this.#openManaged(table);
+      this.#managedBytes.get(table)!.add(table.prefix, key, table.bytes - bytes + indexBytes);
+      if (table.size === 0) this.#closeManaged(table);
     } else if (isGrouped(key)) {
       const addedBytes = table.bytes - bytes;
       if (table.size !== size) this.#index(table.prefix, key, table.size - size, addedBytes);
@@ -176,8 +177,7 @@ export class Entries {
     for (const table of this.tables.values()) this.#usage.add(table.prefix, -bytesOf(table));
     this.#addIndexBytes(-this.#indexBytes);
     this.queueBytes.clear();
-    this.bullmqBytes.clear();
-    if (this.tables.has(BULLMQ_NAMESPACE)) this.#usage.bullmqReplicas--;
+    for (const table of this.#managedBytes.keys()) this.#closeManaged(table);
     this.prefixIndexes.clear();
     this.tables.clear();
     this.#groups.clear();
@@ -191,6 +191,18 @@ export class Entries {
     this.tables.set(table.prefix, table);
     this.#addIndexBytes(TABLE_OVERHEAD_BYTES);
     return table;
+  }
+
+  #openManaged(table: Table): void {
+    const usage = this.#usage.managed(table.prefix);
+    usage.replicas++;
+    this.#managedBytes.set(table, new QueueBytes(usage.queues));
+  }
+
+  #closeManaged(table: Table): void {
+    this.#usage.managed(table.prefix).replicas--;
+    this.#managedBytes.get(table)!.clear();
+    this.#managedBytes.delete(table);
   }
 
   /** @param sign 1 for a new key, -1 for a deleted one. */
@@ -216,7 +228,7 @@ export class Entries {
 
 /** What a table counts for its namespace. */
 function bytesOf({ prefix, bytes, size }: Table): number {
-  return prefix === BULLMQ_NAMESPACE ? bytes + size * BULLMQ_INDEX_BYTES : bytes;
+  return bytes + size * (managedConsumerOf(prefix)?.indexBytes ?? 0);
 }
 
 function valueAt(table: Table, slot: number): Value {

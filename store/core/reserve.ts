@@ -1,42 +1,19 @@
 /**
  * The reserve above a member's memory budget. It keeps small stores and queues writable while large
- * ones have filled the budget. A consumer is a store, a queue, or another module's namespace.
+ * ones have filled the budget.
  *
  * @module
  */
 import {
-  BULLMQ_NAMESPACE,
-  CLAIMS,
-  isGrouped,
-  namespaceOf,
-  QUEUE_NAMESPACES,
-  queueOf,
-  TASK_RATES,
-  TASK_STATES,
-  TASKS,
-} from "./keys.ts";
-import type { Usage } from "./usage.ts";
-
-/** The size of the reserve, as a share of the budget. */
-export const RESERVE_SHARE = 0.2;
-/** A consumer of this share is large. It is less than the reserve, so that no single one exhausts that. */
-const LARGE_SHARE = 0.125;
-/** The reserve always ends below the share at which a member refuses repairs. */
-export const MAX_SHARE = 1.45;
-/** From this share on, a member reports its usage to BullMQ's leaders, which trim events. It is below the warning. */
-export const TRIM_SHARE = 0.75;
-/** From this share on, failing jobs of BullMQ are slowed down, which leaves the rest of the reserve to others. */
-export const PACE_SHARE = 1.35;
-
-/** What BullMQ's leaders must know of a member that is near its budget. */
-export interface BullmqPressure {
-  /** The share of the budget that eviction cannot free, in steps of 1 %. */
-  readonly share: number;
-  /** The queues that may not use the reserve, the largest first. */
-  readonly large: readonly string[];
-  /** Whether the other queues have taken so much together that they count as large too. */
-  readonly isCrowded: boolean;
-}
+  consumerOf,
+  type ConsumerPressure,
+  type ConsumerPressures,
+  MANAGED_CONSUMERS,
+  managedConsumerOf,
+} from "./consumers.ts";
+import { namespaceOf, QUEUE_NAMESPACES, TASK_RATES, TASK_STATES, TASKS } from "./keys.ts";
+import { PORTIONS, THRESHOLDS } from "./thresholds.ts";
+import type { QueueUsage, Usage } from "./usage.ts";
 
 /** The consumers that a full member excludes from its reserve, or `undefined` if that is exhausted. */
 export function largeConsumers(usage: Usage, budgetBytes: number): readonly string[] | undefined {
@@ -45,7 +22,7 @@ export function largeConsumers(usage: Usage, budgetBytes: number): readonly stri
   let startBytes = budgetBytes + usage.bytesOf(namespaceOf(TASK_STATES)) +
     usage.bytesOf(namespaceOf(TASK_RATES));
   const consider = (prefix: string, name: string, bytes: number) => {
-    if (bytes < LARGE_SHARE * budgetBytes) return;
+    if (bytes < PORTIONS.largeConsumer * budgetBytes) return;
     large.push(prefix + name);
     startBytes = Math.max(startBytes, bytes);
   };
@@ -53,48 +30,46 @@ export function largeConsumers(usage: Usage, budgetBytes: number): readonly stri
     if (!QUEUE_NAMESPACES.includes(namespace)) consider("", namespace, bytes);
   });
   usage.queues.all.forEach(({ bytes }, queue) => consider(TASKS, queue, bytes));
-  // BullMQ's jobs grow as they run, which must not use up the reserve.
-  if (large.includes(BULLMQ_NAMESPACE)) startBytes = Infinity;
-  const endBytes = Math.min(startBytes + RESERVE_SHARE * budgetBytes, MAX_SHARE * budgetBytes);
+  // A managed consumer's jobs grow as they run, which must not use up the reserve.
+  if (large.some(managedConsumerOf)) startBytes = Infinity;
+  const endBytes = Math.min(
+    startBytes + PORTIONS.reserve * budgetBytes,
+    THRESHOLDS.exhausted * budgetBytes,
+  );
   return usage.dataBytes < endBytes ? large : undefined;
 }
 
-/** `undefined`: the member has no entries of BullMQ, or enough room. */
-export function bullmqPressureOf(usage: Usage, budgetBytes: number): BullmqPressure | undefined {
-  if (usage.bullmqReplicas === 0 || usage.pinnedBytes < TRIM_SHARE * budgetBytes) return undefined;
+/** Returns `undefined` if the member has enough room, or no entries of a managed consumer. */
+export function managedPressuresOf(
+  usage: Usage,
+  budgetBytes: number,
+): ConsumerPressures | undefined {
+  if (usage.pinnedBytes < THRESHOLDS.trim * budgetBytes) return undefined;
   const share = Math.floor(100 * usage.pinnedBytes / budgetBytes) / 100;
+  let pressures: ConsumerPressures | undefined;
+  for (const { namespace, field } of MANAGED_CONSUMERS) {
+    const { queues, replicas } = usage.managed(namespace);
+    if (replicas > 0) pressures = { ...pressures, [field]: pressureOf(queues, share, budgetBytes) };
+  }
+  return pressures;
+}
+
+function pressureOf(queues: QueueUsage, share: number, budgetBytes: number): ConsumerPressure {
   const large: [queue: string, bytes: number][] = [];
   let smallBytes = 0;
-  usage.bullmqQueues.all.forEach(({ bytes }, queue) => {
-    if (bytes < LARGE_SHARE * budgetBytes) smallBytes += bytes;
+  queues.all.forEach(({ bytes }, queue) => {
+    if (bytes < PORTIONS.largeConsumer * budgetBytes) smallBytes += bytes;
     else large.push([queue, bytes]);
   });
   return {
     share,
     large: large.sort((a, b) => b[1] - a[1]).map(([queue]) => queue),
-    isCrowded: smallBytes >= LARGE_SHARE * budgetBytes &&
-      share >= (large.length > 0 ? PACE_SHARE : 1 + RESERVE_SHARE),
+    isCrowded: smallBytes >= PORTIONS.largeConsumer * budgetBytes &&
+      share >= (large.length > 0 ? THRESHOLDS.paceFailingJobs : THRESHOLDS.reserveEnd),
   };
 }
 
 /** Whether a key may grow on a full member with these {@link largeConsumers}. `TASKS` alone names no queue, so it may not. */
 export function fitsReserve(key: string, large: readonly string[] | undefined): boolean {
   return Array.isArray(large) && key !== TASKS && !large.includes(consumerOf(key));
-}
-
-/** Names a consumer for an operator. */
-export function describeConsumer(consumer: string): string {
-  if (consumer.startsWith(TASKS)) {
-    return `the queue ${JSON.stringify(consumer.slice(TASKS.length))}`;
-  }
-  if (consumer === BULLMQ_NAMESPACE) return "BullMQ's queues";
-  return isGrouped(consumer)
-    ? `${consumer.slice(3, -1)} storage`
-    : `the store ${JSON.stringify(consumer.slice(0, -1))}`;
-}
-
-function consumerOf(key: string): string {
-  // A claim of `getOrSet` is useless unless its store can take the value.
-  const namespace = namespaceOf(key.startsWith(CLAIMS) ? key.slice(CLAIMS.length) : key);
-  return QUEUE_NAMESPACES.includes(namespace) ? TASKS + queueOf(key) : namespace;
 }

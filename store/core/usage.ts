@@ -33,6 +33,13 @@ export class QueueUsage {
   }
 }
 
+/** The memory of a managed consumer, over all replicas of a member. */
+export interface ManagedUsage {
+  readonly queues: QueueUsage;
+  /** This many replicas have entries of the consumer. */
+  replicas: number;
+}
+
 /** Counts the memory of a member's replicas as it changes. */
 export class Usage {
   /** A cache of local reads. It learns of each change before that is acknowledged or committed. */
@@ -57,9 +64,7 @@ export class Usage {
   /** With a database: which changes it must have. */
   persistence: { covers(change: Change): boolean; keeps(key: string): boolean } | undefined;
   readonly queues: QueueUsage = new QueueUsage();
-  readonly bullmqQueues: QueueUsage = new QueueUsage();
-  /** The replicas that have entries of BullMQ. */
-  bullmqReplicas: number = 0;
+  readonly #managed = new Map<string, ManagedUsage>();
   readonly #namespaces = new Map<string, NamespaceUsage>();
   #evictable: ReadonlySet<string> = new Set();
 
@@ -86,6 +91,14 @@ export class Usage {
     return this.queues.all.get(queue)?.bytes ?? 0;
   }
 
+  /** Returns the counters of a managed consumer, which are created on first use. */
+  managed(namespace: string): ManagedUsage {
+    if (!this.#managed.has(namespace)) {
+      this.#managed.set(namespace, { queues: new QueueUsage(), replicas: 0 });
+    }
+    return this.#managed.get(namespace)!;
+  }
+
   isEvictable(namespace: string): boolean {
     return this.#evictable.has(namespace);
   }
@@ -94,14 +107,13 @@ export class Usage {
     if (bytes === 0) return;
     let usage = this.#namespaces.get(namespace);
     if (usage === undefined) {
-      this.#namespaces.set(
-        namespace,
-        usage = { bytes: 0, isEvictable: this.isEvictable(namespace) },
-      );
+      usage = { bytes: 0, isEvictable: this.isEvictable(namespace) };
+      this.#namespaces.set(namespace, usage);
     }
     this.entryBytes += bytes;
     if (usage.isEvictable) this.evictableBytes += bytes;
-    if ((usage.bytes += bytes) === 0) this.#namespaces.delete(namespace);
+    usage.bytes += bytes;
+    if (usage.bytes === 0) this.#namespaces.delete(namespace);
   }
 
   setEvictable(namespaces: Iterable<string>): void {

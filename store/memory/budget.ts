@@ -4,8 +4,10 @@ import { burdenedMembers, limitedZones } from "../../coordination/core/replicas/
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { flag, listOf, number, record, text } from "../../kit/pure/shapes.ts";
-import { BULLMQ_NAMESPACE, storeNamespace } from "../core/keys.ts";
-import { bullmqPressureOf, largeConsumers, RESERVE_SHARE } from "../core/reserve.ts";
+import { type ConsumerPressures, MANAGED_CONSUMERS } from "../core/consumers.ts";
+import { storeNamespace } from "../core/keys.ts";
+import { largeConsumers, managedPressuresOf } from "../core/reserve.ts";
+import { REPAIR_LIMIT_SHARE, THRESHOLDS } from "../core/thresholds.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
 import { defaultMaxCacheBytes, defaultMaxDataBytes, processLimitBytes } from "./default_budget.ts";
@@ -22,21 +24,10 @@ import { Relief, sizesOf } from "./zones.ts";
 const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
 export const ALL_DATA = "";
-const WARNING_SHARE = 0.8;
-/** From this share on, BullMQ's jobs are the likely cause of a full budget. */
-const BULLMQ_SHARE = 0.25;
-/** Writes in flight can overshoot the budget by this much. */
-const OVERSHOOT_SHARE = 1.1;
-/** A full member's successor must take its reserve too. */
-const NEW_REPLICA_SHARE = 1 + RESERVE_SHARE;
-/** Only a repair takes a member above this. */
-const HARD_LIMIT_SHARE = 1.5;
-/** Of the process's memory limit. Release 0.5.0 let BullMQ's data grow without a bound, and it must still move. */
-const REPAIR_LIMIT_SHARE = 0.5;
 /** At protocol level 1 only objects and jobs have a limit by default. */
 const LEVEL_1_MAX_BYTES = 1024 * MIB;
 const NO_PRESSURE: Pressure = { full: [], throttled: [] };
-const IS_BULLMQ_PRESSURE = /* @__PURE__ */ record({
+const IS_CONSUMER_PRESSURE = /* @__PURE__ */ record({
   share: number,
   large: /* @__PURE__ */ listOf(text),
   isCrowded: flag,
@@ -52,8 +43,8 @@ export class MemoryBudget {
   /** Limits all stores with eviction together. Only the default budget has it. */
   maxCacheBytes: number = Infinity;
   level: number = 1;
-  /** Called with each report that concerns BullMQ, so at least once in each heartbeat while it lasts. */
-  onBullmqPressure: (() => void) | undefined;
+  /** The listener of a managed consumer's namespace is called for each report with its pressure, so at least once in each heartbeat. */
+  readonly pressureListeners: Map<string, () => void> = new Map();
   /** Called when this member's pressure has changed, before the write that caused it is acknowledged. */
   onOwnPressure: (() => void) | undefined;
   /** The memory that the process may use. */
@@ -111,10 +102,8 @@ export class MemoryBudget {
           : fullStoreReason(nameOf(member), namespace)
       )
     );
-    if (pinnedBytes >= WARNING_SHARE * maxBytes && pinnedBytes < maxBytes) {
-      const isBullmq = usage.bytesOf(BULLMQ_NAMESPACE) > BULLMQ_SHARE * maxBytes;
-      const bullmq = isBullmq ? bullmqPressureOf(usage, maxBytes) : undefined;
-      reasons.push(nearlyFullReason(pinnedBytes, maxBytes, bullmq, remedyOn(local.member)));
+    if (pinnedBytes >= THRESHOLDS.warning * maxBytes && pinnedBytes < maxBytes) {
+      reasons.push(nearlyFullReason(usage, maxBytes, remedyOn(local.member)));
     }
     const nowMs = this.#context.clock.now();
     if (nowMs < this.#refusedUntilMs) {
@@ -129,7 +118,8 @@ export class MemoryBudget {
     this.level = level;
     if (hasFeature(this, "memoryBudget") && this.replicas.all.size > 0) this.#applyDefault();
     if (stores === this.#policies) return;
-    const policies = (this.#policies = stores) ?? [];
+    this.#policies = stores;
+    const policies = stores ?? [];
     this.replicas.usage.setEvictable(
       policies.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),
     );
@@ -145,29 +135,29 @@ export class MemoryBudget {
     const fullBytes = !hasFeature(this, "memoryBudget")
       ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES
       : maxBytes;
-    const bullmq = bullmqPressureOf(usage, maxBytes);
-    const isRelaxed = bullmq === undefined && usage.dataBytes < fullBytes;
+    const managed = managedPressuresOf(usage, maxBytes);
+    const isRelaxed = managed === undefined && usage.dataBytes < fullBytes;
     if (this.#own === NO_PRESSURE && isRelaxed && this.storeLimits.size === 0) return;
     const full: string[] = [], throttled: string[] = [];
     // Only a restore writes while it runs, and it may load as much as a repair.
     const isFull = usage.pinnedBytes >= fullBytes &&
       (this.#context.state.restore === undefined || !this.#fitsRepair(usage.pinnedBytes));
-    const throttledBytes = Math.max(maxBytes, usage.pinnedBytes) * OVERSHOOT_SHARE + MIB;
+    const throttledBytes = Math.max(maxBytes, usage.pinnedBytes) * THRESHOLDS.throttle + MIB;
     if (isFull) full.push(ALL_DATA);
     else if (usage.dataBytes > throttledBytes) throttled.push(ALL_DATA);
     for (const [namespace, limit] of this.storeLimits) {
       const bytes = usage.bytesOf(namespace);
       if (bytes < limit) continue;
       if (!usage.isEvictable(namespace)) full.push(namespace);
-      else if (bytes > limit * OVERSHOOT_SHARE + MIB) throttled.push(namespace);
+      else if (bytes > limit * THRESHOLDS.throttle + MIB) throttled.push(namespace);
     }
     const large = full[0] === ALL_DATA && hasFeature(this, "memoryReserve")
       ? largeConsumers(usage, maxBytes)
       : undefined;
     const expectsRelief = this.#expectsRelief(full.length > 0) || undefined;
-    const pressure = full.length + throttled.length === 0 && bullmq === undefined
+    const pressure = full.length + throttled.length === 0 && managed === undefined
       ? NO_PRESSURE
-      : { full, throttled, large, bullmq, expectsRelief };
+      : { full, throttled, large, ...managed, expectsRelief };
     if (pressure === this.#own || JSON.stringify(pressure) === JSON.stringify(this.#own)) return;
     this.#own = pressure;
     this.#report();
@@ -182,13 +172,19 @@ export class MemoryBudget {
     }
   }
 
-  record(member: MemberId, { full, throttled, large, bullmq, expectsRelief }: Pressure): void {
+  record(member: MemberId, report: Pressure): void {
+    const { full, throttled, large, expectsRelief } = report;
     const { clock, local } = this.#context;
-    if (!IS_BULLMQ_PRESSURE(bullmq)) bullmq = undefined;
-    if (full.length + throttled.length === 0 && !bullmq) return void this.pressures.delete(member);
+    let managed: ConsumerPressures | undefined;
+    for (const { field } of MANAGED_CONSUMERS) {
+      if (IS_CONSUMER_PRESSURE(report[field])) managed = { ...managed, [field]: report[field]! };
+    }
+    if (full.length + throttled.length === 0 && !managed) return void this.pressures.delete(member);
     const untilMs = clock.now() + local.leaseMs;
-    this.pressures.set(member, { full, throttled, large, bullmq, expectsRelief, untilMs });
-    if (bullmq !== undefined) this.onBullmqPressure?.();
+    this.pressures.set(member, { full, throttled, large, ...managed, expectsRelief, untilMs });
+    for (const { field, namespace } of MANAGED_CONSUMERS) {
+      if (managed?.[field] !== undefined) this.pressureListeners.get(namespace)?.();
+    }
   }
 
   /** Whether a snapshot may be received. A rolling upgrade keeps everything. */
@@ -208,8 +204,8 @@ export class MemoryBudget {
     const fits = bytes <= replacedBytes ||
       (isRepair
         ? this.#fitsRepair(otherBytes + bytes)
-        : otherBytes + bytes <= replicas.maxBytes * HARD_LIMIT_SHARE &&
-          otherBytes < replicas.maxBytes * NEW_REPLICA_SHARE);
+        : otherBytes + bytes <= replicas.maxBytes * THRESHOLDS.hardLimit &&
+          otherBytes < replicas.maxBytes * THRESHOLDS.reserveEnd);
     if (fits) this.#incomingBytes.set(partition, bytes);
     else {
       this.#refusedUntilMs = this.#context.clock.now() + this.#context.local.leaseMs;
@@ -232,7 +228,7 @@ export class MemoryBudget {
   }
 
   #fitsRepair(totalBytes: number): boolean {
-    return totalBytes <= this.replicas.maxBytes * HARD_LIMIT_SHARE ||
+    return totalBytes <= this.replicas.maxBytes * THRESHOLDS.hardLimit ||
       totalBytes <= this.processLimitBytes() * REPAIR_LIMIT_SHARE;
   }
 

@@ -9,6 +9,7 @@ import type { MemberRecord } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { chooseVictims, fairBytesPerPartition } from "../core/lru.ts";
 import type { Replica } from "../core/replica.ts";
+import { THRESHOLDS } from "../core/thresholds.ts";
 import type { Assignments } from "../server/assignments.ts";
 import type { PartitionLeader } from "../server/partition_leader.ts";
 import type { StoreStats } from "../stats.ts";
@@ -16,11 +17,7 @@ import type { Table } from "../table/table.ts";
 import { EVICT, type Eviction, MARK_USED } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 
-/** Eviction goes a little below the limit, so that it runs in batches. */
-const TARGET_SHARE = 0.98;
 const MAX_UNREPORTED_READS = 512;
-/** Below this share of every limit, reads are reported at intervals and not after every change. */
-const NEAR_LIMIT_SHARE = 0.5;
 const REPORT_INTERVAL_MS = 250;
 
 /** Options of {@link Evictor}. */
@@ -76,10 +73,10 @@ export class Evictor {
     const { budget, context } = this.#options;
     const { storeLimits, maxCacheBytes, replicas: { usage, maxBytes } } = budget;
     for (const [namespace, limit] of storeLimits) {
-      if (usage.bytesOf(namespace) >= NEAR_LIMIT_SHARE * limit) return true;
+      if (usage.bytesOf(namespace) >= THRESHOLDS.nearEviction * limit) return true;
     }
-    return usage.dataBytes >= NEAR_LIMIT_SHARE * maxBytes ||
-      usage.evictableBytes >= NEAR_LIMIT_SHARE * maxCacheBytes ||
+    return usage.dataBytes >= THRESHOLDS.nearEviction * maxBytes ||
+      usage.evictableBytes >= THRESHOLDS.nearEviction * maxCacheBytes ||
       context.clock.now() - this.#reportedMs >= REPORT_INTERVAL_MS;
   }
 
@@ -110,7 +107,10 @@ export class Evictor {
       share.partitions.push(partition);
       for (const { bytes } of this.#tablesOf(replica, namespace)) share.bytes += bytes;
     }
-    const fairBytes = fairBytesPerPartition([...shares.values()], limitBytes * TARGET_SHARE);
+    const fairBytes = fairBytesPerPartition(
+      [...shares.values()],
+      limitBytes * THRESHOLDS.evictionTarget,
+    );
     for (const [leader, { bytes, partitions }] of shares) {
       const eviction = { partitions, namespace, targetBytes: fairBytes * partitions.length };
       if (leader === undefined || bytes <= eviction.targetBytes) continue;

@@ -3,14 +3,19 @@
  *
  * @module
  */
-import { BULLMQ_NAMESPACE } from "../core/keys.ts";
-import { type BullmqPressure, describeConsumer, RESERVE_SHARE } from "../core/reserve.ts";
+import {
+  type ConsumerPressures,
+  describeConsumer,
+  MANAGED_CONSUMERS,
+  type ManagedConsumer,
+  managedConsumerOf,
+} from "../core/consumers.ts";
+import { managedPressuresOf } from "../core/reserve.ts";
+import { PORTIONS, THRESHOLDS } from "../core/thresholds.ts";
+import type { Usage } from "../core/usage.ts";
 import type { Pressure } from "../wire/methods.ts";
 
 const MIB = 1024 * 1024;
-/** More members do not help, since a queue is in one partition. */
-const BULLMQ_REMEDY =
-  "remove jobs with queue.clean(), set removeOnComplete and removeOnFail, or raise maxDataBytes";
 
 /** @param smallZone The member's zone, if it has too few members for an even share. */
 export function remedyFor(smallZone: string | undefined): string {
@@ -27,38 +32,34 @@ export function limitedZoneReason(zone: string): string {
   return `${cause} share of the replicas, so partitions may span only two zones: ${remedy}, or delete data`;
 }
 
-export function fullMemberReason(
-  name: string,
-  { large, bullmq }: Pressure,
-  remedy: string,
-): string {
-  const queues = describeQueues(bullmq);
-  const isBullmq = queues.length > 0 || large?.includes?.(BULLMQ_NAMESPACE) === true;
-  const held = queues.length > 0 && bullmq!.share >= 1 + RESERVE_SHARE
-    ? `, and only jobs with removeOnComplete or a scheduler run in ${queues.join(", ")}`
-    : "";
-  return `the memory budget of ${name} is full, so ${consequenceOf(large, bullmq)}${held}: ${
-    isBullmq ? BULLMQ_REMEDY : remedy
-  }`;
+export function fullMemberReason(name: string, pressure: Pressure, remedy: string): string {
+  const reason = `the memory budget of ${name} is full, so ${consequenceOf(pressure)}`;
+  for (const consumer of MANAGED_CONSUMERS) {
+    const queues = describeQueues(consumer, pressure);
+    if (queues.length === 0 && !pressure.large?.includes?.(consumer.namespace)) continue;
+    const held = queues.length > 0 && pressure[consumer.field]!.share >= THRESHOLDS.reserveEnd
+      ? `, and only ${consumer.freeingJobs} run in ${queues.join(", ")}`
+      : "";
+    return `${reason}${held}: ${consumer.remedy}`;
+  }
+  return `${reason}: ${remedy}`;
 }
 
 export function fullStoreReason(name: string, namespace: string): string {
   return `${describeConsumer(namespace)} is full on ${name}: delete entries or raise its maxBytes`;
 }
 
-/** @param bullmq Only if BullMQ's jobs are the likely cause. */
-export function nearlyFullReason(
-  usedBytes: number,
-  budgetBytes: number,
-  bullmq: BullmqPressure | undefined,
-  remedy: string,
-): string {
-  const usage = `data takes ${
-    Math.floor(100 * usedBytes / budgetBytes)
+export function nearlyFullReason(usage: Usage, budgetBytes: number, remedy: string): string {
+  const reason = `data takes ${
+    Math.floor(100 * usage.pinnedBytes / budgetBytes)
   } % of the memory budget of ${Math.round(budgetBytes / MIB)} MiB`;
-  if (bullmq === undefined) return `${usage}: ${remedy}`;
-  const queues = describeQueues(bullmq).join(", ") || describeConsumer(BULLMQ_NAMESPACE);
-  return `${usage}, much of it in ${queues}: ${BULLMQ_REMEDY}`;
+  const cause = MANAGED_CONSUMERS.find(({ namespace }) =>
+    usage.bytesOf(namespace) > PORTIONS.likelyCause * budgetBytes
+  );
+  if (cause === undefined) return `${reason}: ${remedy}`;
+  const queues = describeQueues(cause, managedPressuresOf(usage, budgetBytes)).join(", ") ||
+    describeConsumer(cause.namespace);
+  return `${reason}, much of it in ${queues}: ${cause.remedy}`;
 }
 
 export function waitingReplicasReason(isRepair: boolean, remedy: string): string {
@@ -67,19 +68,23 @@ export function waitingReplicasReason(isRepair: boolean, remedy: string): string
     : `new replicas wait, as they do not fit into this member's memory budget: ${remedy}`;
 }
 
-function consequenceOf(large: Pressure["large"], bullmq: BullmqPressure | undefined): string {
-  if (!Array.isArray(large)) return "writes that add data fail";
-  const names = large.flatMap((consumer) =>
-    consumer === BULLMQ_NAMESPACE && bullmq !== undefined
-      ? describeQueues(bullmq)
-      : describeConsumer(String(consumer))
-  );
+function consequenceOf(pressure: Pressure): string {
+  if (!Array.isArray(pressure.large)) return "writes that add data fail";
+  const names = pressure.large.flatMap((consumer) => {
+    const managed = managedConsumerOf(consumer);
+    return managed !== undefined && pressure[managed.field] !== undefined
+      ? describeQueues(managed, pressure)
+      : describeConsumer(String(consumer));
+  });
   if (names.length === 0) return "writes that add data fail once its reserve is used up";
   return `writes that add data fail for ${names.join(", ")}`;
 }
 
-function describeQueues(bullmq: BullmqPressure | undefined): readonly string[] {
-  const { large = [], isCrowded } = bullmq ?? {};
-  const names = large.map((queue) => `the BullMQ queue ${JSON.stringify(queue)}`);
-  return isCrowded ? [...names, `all ${names.length > 0 ? "other " : ""}BullMQ queues`] : names;
+function describeQueues(
+  { field, name }: ManagedConsumer,
+  pressures: ConsumerPressures | undefined,
+): readonly string[] {
+  const { large = [], isCrowded } = pressures?.[field] ?? {};
+  const names = large.map((queue) => `the ${name} queue ${JSON.stringify(queue)}`);
+  return isCrowded ? [...names, `all ${names.length > 0 ? "other " : ""}${name} queues`] : names;
 }

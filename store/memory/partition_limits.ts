@@ -1,12 +1,14 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
+import { managedConsumerOf } from "../core/consumers.ts";
 import { isNamed } from "../core/deduplication.ts";
 import type { Limits } from "../core/executor.ts";
-import { BULLMQ, groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../core/keys.ts";
+import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../core/keys.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { fitsReserve } from "../core/reserve.ts";
+import { PORTIONS } from "../core/thresholds.ts";
 import type { Usage } from "../core/usage.ts";
 import type { Pressure } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
@@ -83,7 +85,8 @@ export class PartitionLimits implements Limits {
     if (ownBytes === 0 && bytes <= SMALL_CHANGE_BYTES) return undefined;
     const limitBytes = request === undefined
       ? MAX_MEMBER_BYTES
-      : Math.min(maxBytes / 16, MAX_PARTITION_BYTES / 2) * (ownBytes === 0 ? 2 : 1);
+      : Math.min(PORTIONS.uncommitted * maxBytes, MAX_PARTITION_BYTES / 2) *
+        (ownBytes === 0 ? 2 : 1);
     return usage.uncommittedBytes > limitBytes || ownBytes > MAX_PARTITION_BYTES
       ? REFUSED.busy
       : undefined;
@@ -102,7 +105,8 @@ export class PartitionLimits implements Limits {
       full.includes(namespace) || (full.includes(ALL_DATA) && !fitsReserve(key, large));
     const throttles = ({ throttled }: Pressure) =>
       throttled.includes(namespace) || throttled.includes(ALL_DATA);
-    const canWait = !isGrouped(key) || key === BULLMQ || QUEUE_NAMESPACES.includes(namespace);
+    const canWait = !isGrouped(key) || key === managedConsumerOf(namespace)?.group ||
+      QUEUE_NAMESPACES.includes(namespace);
     const fails = (pressure: Pressure) => refuses(pressure) && !(canWait && pressure.expectsRelief);
     if (fails(own)) return REFUSED.full;
     const { reports } = this;

@@ -8,7 +8,7 @@ import type { Codec } from "../../transport/rpc/encoding.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import type { Operation, Result } from "../core/operation.ts";
-import type { BullmqPressure } from "../core/reserve.ts";
+import type { ConsumerPressures } from "../core/consumers.ts";
 import { operationCodec, resultCodec } from "./operation_codec.ts";
 import { replicaRequestCodec, replicaResponseCodec } from "./replication_codec.ts";
 
@@ -63,15 +63,16 @@ export const REPLICATE: Method<Envelope<ReplicaRequest>, ReplicaResponse> = {
   response: replicaResponseCodec,
 };
 
-/** A member's memory pressure. Namespaces name stores; the empty one stands for all data. */
-export interface Pressure {
+/**
+ * A member's memory pressure. Namespaces name stores; the empty one stands for all data. The field of
+ * a managed consumer replaces `large`, which counts its queues as one. Releases up to 0.5.0 ignore it.
+ */
+export interface Pressure extends Readonly<ConsumerPressures> {
   readonly full: readonly string[];
   /** Eviction has fallen behind the writes. */
   readonly throttled: readonly string[];
   /** From protocol level 3, while a full member has a reserve left: the consumers that may not use it. */
   readonly large?: readonly string[] | undefined;
-  /** For BullMQ's queues it replaces `large`, which counts them as one. Releases up to 0.5.0 ignore it. */
-  readonly bullmq?: BullmqPressure | undefined;
   /** From protocol level 7: replicas are about to move to other zones, so writes can wait for room. */
   readonly expectsRelief?: true | undefined;
 }

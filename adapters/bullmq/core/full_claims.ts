@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { PACE_SHARE } from "../../../store/core/reserve.ts";
+import { THRESHOLDS } from "../../../store/core/thresholds.ts";
 import { isExhausted, isRestricted } from "./memory.ts";
 import { removesJobs, retentionOfJob, type Retentions } from "./options.ts";
 import type { Job, Queue } from "./queue.ts";
@@ -31,7 +31,7 @@ export function retainOnFull(
   nowMs: number,
 ): boolean {
   const { index, transaction: { now } } = queue;
-  if (now.memory.share < 1 || now.lockMs < index.retentionDueMs) return false;
+  if (now.memory.share < THRESHOLDS.full || now.lockMs < index.retentionDueMs) return false;
   let deleted = 0;
   for (const state of ["completed", "failed"] as const) {
     const { last } = queue.list(state);
@@ -48,7 +48,7 @@ export function pace(
   hasFailed: boolean,
 ): void {
   if (fields.repeatJobKey !== undefined) return;
-  const isPaced = hasFailed && now.memory.share >= PACE_SHARE;
+  const isPaced = hasFailed && now.memory.share >= THRESHOLDS.paceFailingJobs;
   index.pacedSinceMs = isPaced ? index.pacedSinceMs ?? now.lockMs : undefined;
 }
 
@@ -68,7 +68,7 @@ export function nextJobOf(
   const scheduled = isHeldBack && !index.hasPreferred ? dueIterationOf(queue, nowMs) : undefined;
   index.hasPreferred = scheduled !== undefined;
   if (scheduled !== undefined) return scheduled;
-  if (memory.share < PACE_SHARE) index.pacedSinceMs = undefined;
+  if (memory.share < THRESHOLDS.paceFailingJobs) index.pacedSinceMs = undefined;
   const intervalMs = isExhausted(memory) ? EXHAUSTED_PACE_MS : HOLD_MS;
   const waitMs = (index.pacedSinceMs ?? -Infinity) + intervalMs - lockMs;
   if (waitMs > 0) return Math.min(Math.ceil(waitMs), HOLD_MS);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { MAX_SHARE, RESERVE_SHARE } from "../../../store/core/reserve.ts";
+import { THRESHOLDS } from "../../../store/core/thresholds.ts";
 
 /** Ends a shortened string, and stands for a dropped one. */
 export const SHORTENED = "[shortened: memory budget full]";
@@ -38,12 +38,12 @@ const MINIMAL: Allowance = { textLength: 60, traceLength: 0, logRows: 0 };
 
 /** Whether nothing may grow any more. */
 export function isExhausted({ share }: Memory): boolean {
-  return share >= MAX_SHARE;
+  return share >= THRESHOLDS.exhausted;
 }
 
 /** Whether a queue yields only the jobs that can free memory. */
 export function isRestricted(memory: Memory, queue: string): boolean {
-  return memory.share >= 1 + RESERVE_SHARE && (isExhausted(memory) || memory.isLarge(queue));
+  return memory.share >= THRESHOLDS.reserveEnd && (isExhausted(memory) || memory.isLarge(queue));
 }
 
 /** `undefined`: nothing is shortened. */

@@ -1,4 +1,5 @@
 import type { Write } from "../../../store/core/change.ts";
+import { PORTIONS } from "../../../store/core/thresholds.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Memory } from "./memory.ts";
 import { Queue } from "./queue.ts";
@@ -6,8 +7,6 @@ import { QueueIndex } from "./queue_index.ts";
 
 /** The jobs that bulk commands may visit in one transaction. */
 const MAX_VISITS = 1_000;
-/** A step ends at this share of the budget, so that those in flight overshoot it only a little. */
-const STEP_SHARE = 1 / 32;
 const MIN_STEP_BYTES = 64 * 1024;
 const MAX_STEP_BYTES = 4 * 1024 * 1024;
 /** Up to this size, a change still fits a message with any one job more. */
@@ -51,7 +50,7 @@ export class Transaction {
   constructor(leader: LeaderState, now: Moment) {
     this.leader = leader;
     this.now = now;
-    const shareBytes = STEP_SHARE * now.memory.budgetBytes;
+    const shareBytes = PORTIONS.step * now.memory.budgetBytes;
     this.#maxBytes = Math.max(MIN_STEP_BYTES, Math.min(shareBytes, MAX_STEP_BYTES));
   }
 

@@ -1,4 +1,4 @@
-import { BULLMQ } from "../../../store/core/keys.ts";
+import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
 import { fitsReserve } from "../../../store/core/reserve.ts";
 import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { Replicas } from "../../../store/server/replicas.ts";
@@ -14,7 +14,7 @@ export function memoryOf({ maxBytes, usage }: Replicas, reports: readonly Pressu
       : bullmq.isCrowded || bullmq.large.includes(queue);
   return {
     budgetBytes: maxBytes,
-    partitions: usage.bullmqReplicas,
+    partitions: usage.managed(BULLMQ_NAMESPACE).replicas,
     share: reports.reduce(
       (share, { bullmq }) => Math.max(share, bullmq?.share ?? 0),
       Math.sign(fullReports.length),

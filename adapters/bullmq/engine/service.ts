@@ -4,7 +4,7 @@ import {
   serveProcedure,
 } from "../../../jobs/engine/procedure_host.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
-import { BULLMQ } from "../../../store/core/keys.ts";
+import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { BullmqPartition } from "../core/partition.ts";
 import { FACTORY, serviceOf } from "./endpoint.ts";
@@ -36,9 +36,9 @@ function createService(context: StoreContext): BullmqService {
     if (!singleSteps.has(leader)) singleSteps.set(leader, new Map());
     return new BullmqLeader(context, led, core, singleSteps.get(leader)!);
   });
-  context.data.budget.onBullmqPressure = () => {
+  context.data.budget.pressureListeners.set(BULLMQ_NAMESPACE, () => {
     for (const leader of host.values()) leader.trimEvents();
-  };
+  });
   return {
     host,
     get queues() {

@@ -82,8 +82,8 @@ export class LocalInventory {
   async #report({ details, prefix, limit }: InventoryQuery): Promise<Inventory> {
     const kinds = await this.#objects?.kinds() ?? this.#declaredKinds();
     const led = ledEntries(this.#context);
-    const queueBytes = memoryByQueue(led, "queueBytes");
-    const bullmqBytes = memoryByQueue(led, "bullmqBytes");
+    const queueBytes = memoryByQueue(led, ({ queueBytes }) => queueBytes);
+    const bullmqBytes = memoryByQueue(led, (entries) => entries.managedBytesOf(BULLMQ_NAMESPACE));
     const service = this.#context.services.find(JOB_SERVICE);
     const work = service?.inventory ?? NO_JOBS;
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>

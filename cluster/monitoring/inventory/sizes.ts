@@ -21,11 +21,11 @@ export function storedKinds(led: readonly Entries[]): readonly KindStatus[] {
 /** Sums the memory of each queue that has any. */
 export function memoryByQueue(
   led: readonly Entries[],
-  type: "queueBytes" | "bullmqBytes",
+  countersOf: (entries: Entries) => Entries["queueBytes"] | undefined,
 ): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const entries of led) {
-    for (const { queue, bytes } of entries[type].all) {
+    for (const { queue, bytes } of countersOf(entries)?.all ?? []) {
       if (bytes > 0) sums.set(queue, (sums.get(queue) ?? 0) + bytes);
     }
   }

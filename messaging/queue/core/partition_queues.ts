@@ -8,7 +8,7 @@ import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Outcome } from "../../../store/core/evaluate.ts";
-import { MAX_SHARE } from "../../../store/core/reserve.ts";
+import { THRESHOLDS } from "../../../store/core/thresholds.ts";
 import { MIN_CLIENT_SESSION } from "./claim_expiry.ts";
 import {
   type AddRefusal,
@@ -38,7 +38,7 @@ import {
   type TaskState,
   tokenOf,
 } from "./records.ts";
-import { keepsFailure, LARGE_PACE_SHARE, Pace, PACE_SHARE, shortenedError } from "./room.ts";
+import { keepsFailure, Pace, shortenedError } from "./room.ts";
 import { Task } from "./task.ts";
 import { TaskIndex } from "./task_index.ts";
 
@@ -120,7 +120,8 @@ export class PartitionQueues {
     const index = this.open(command.queue);
     const writes = this.#writes = [];
     this.#addedBytes = 0;
-    const isPaced = step.share >= (step.isFull ? LARGE_PACE_SHARE : PACE_SHARE);
+    const isPaced =
+      step.share >= (step.isFull ? THRESHOLDS.paceLargeQueues : THRESHOLDS.paceAllQueues);
     index.pace = isPaced ? index.pace ?? new Pace() : undefined;
     const result = this.#execute(index, command, step);
     if (index.tasks.size === 0) this.indexes.delete(command.queue);
@@ -270,7 +271,7 @@ export class PartitionQueues {
     result ??= `${NOT_STORED}it started before 'keepResultMs' was set`;
     const growthBytes = Math.max(0, utf8Length(result) - task.bytes - FULL_RESULT_BYTES);
     const isFull = step.isFull || isAtMaxBytes(index, step) ||
-      this.#shareAfter(growthBytes, step) > MAX_SHARE;
+      this.#shareAfter(growthBytes, step) > THRESHOLDS.exhausted;
     if (isFull && growthBytes > 0) result = `${NOT_STORED}the queue or a member was full`;
     else this.#addedBytes += growthBytes;
     this.#writes.push([resultKey(index.queue, task.name), result, step.wallMs + keepResultMs]);

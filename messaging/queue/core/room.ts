@@ -5,15 +5,8 @@
  * @module
  */
 import { utf8Length } from "../../../kit/pure/utf8_length.ts";
+import { PORTIONS, THRESHOLDS } from "../../../store/core/thresholds.ts";
 
-/** From here on no text of an error is kept. Even the smallest tasks then all fail below {@link LARGE_PACE_SHARE}. */
-const NO_ERROR_SHARE = 1.2;
-/** From here on a large queue is paced, which leaves the rest of the reserve to others. */
-export const LARGE_PACE_SHARE = 1.42;
-/** From here on every queue is paced. */
-export const PACE_SHARE = 1.44;
-/** A queue below this share keeps whole failures, as long as no queue is paced. */
-const TINY_SHARE = 0.01;
 /** As JSON. Such a failure takes about the room of the claim that it replaces. */
 const FULL_ERROR_BYTES = 40;
 const CUT = "…";
@@ -24,13 +17,13 @@ const MAX_CREDIT = 1_024;
 
 /** Whether a failure is stored whole. @param queueShare The queue's part of `share`. */
 export function keepsFailure(share: number, queueShare: number): boolean {
-  return share < (queueShare < TINY_SHARE ? PACE_SHARE : 1);
+  return share < (queueShare < PORTIONS.tinyQueue ? THRESHOLDS.paceAllQueues : THRESHOLDS.full);
 }
 
 /** The text of an error that is not stored whole. It ends with a mark, as at least the details are missing. */
 export function shortenedError(error: string, share: number): string {
   let kept = "";
-  for (const character of share < NO_ERROR_SHARE ? error : "") {
+  for (const character of share < THRESHOLDS.noErrorText ? error : "") {
     if (utf8Length(JSON.stringify(kept + character + CUT)) > FULL_ERROR_BYTES + 2) break;
     kept += character;
   }

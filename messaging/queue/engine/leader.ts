@@ -19,7 +19,7 @@ import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
 import { TASKS } from "../../../store/core/keys.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
-import { MAX_SHARE } from "../../../store/core/reserve.ts";
+import { THRESHOLDS } from "../../../store/core/thresholds.ts";
 import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";
@@ -28,7 +28,6 @@ import { abortedResultOf, smallerReports } from "../core/oversized.ts";
 import { PartitionQueues } from "../core/partition_queues.ts";
 import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
 import { stateKey, taskKey, type TaskState } from "../core/records.ts";
-import { LARGE_PACE_SHARE } from "../core/room.ts";
 import { failureOf } from "./failures.ts";
 import {
   type LedQueue,
@@ -268,7 +267,9 @@ class Leader implements QueueLeader {
     const { usage, maxBytes } = this.#context.data.replicas;
     let share = (usage.pinnedBytes + usage.uncommittedBytes) / maxBytes;
     for (const { full, large } of leader.limits.reports) {
-      if (full.includes(ALL_DATA)) share = Math.max(share, large === undefined ? MAX_SHARE : 1);
+      if (full.includes(ALL_DATA)) {
+        share = Math.max(share, large === undefined ? THRESHOLDS.exhausted : THRESHOLDS.full);
+      }
     }
     return share;
   }
@@ -301,7 +302,7 @@ class Leader implements QueueLeader {
     this.#timerDueMs = Infinity;
     for (const led of this.host.values()) {
       for (const index of led.queues.indexes.values()) {
-        if (index.pace && this.#shareOf(led) < LARGE_PACE_SHARE) index.pace = undefined;
+        if (index.pace && this.#shareOf(led) < THRESHOLDS.paceLargeQueues) index.pace = undefined;
         index.promote(wallMs, MAX_PROMOTED);
         if (index.nextExpiryMs <= wallMs) this.#expire(led, index.queue).catch(this.#context.fail);
         // The `expire` may have been aborted, which leaves these indexes wrong.

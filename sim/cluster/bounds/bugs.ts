@@ -40,7 +40,7 @@ export const boundsBugs: readonly ClusterBug[] = [
   ]),
   tripping("retention has not run", "retention-needs-finish", "Claims apply no retention.", [
     `${CORE}/full_claims.ts`,
-    "now.memory.share < 1 ||",
+    "now.memory.share < THRESHOLDS.full ||",
     "true ||",
   ]),
   tripping("clean-up has not run", "schedulers-wait", "Schedulers wait on a full member.", [

@@ -1,8 +1,10 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { describeConsumer } from "../consumers.ts";
 import { BULLMQ_NAMESPACE, CLAIMS, groupOf, namespaceOf, TASK_RESULTS, TASKS } from "../keys.ts";
-import { bullmqPressureOf, describeConsumer, fitsReserve, largeConsumers } from "../reserve.ts";
+import { fitsReserve, largeConsumers, managedPressuresOf } from "../reserve.ts";
+import { PORTIONS, THRESHOLDS } from "../thresholds.ts";
 import { Usage } from "../usage.ts";
 
 /** With a budget of 1,000 bytes. */
@@ -36,6 +38,10 @@ describe("the reserve", () => {
     }
   });
 
+  it("has the same end in both tables of thresholds", () => {
+    assertEquals(THRESHOLDS.full + PORTIONS.reserve, THRESHOLDS.reserveEnd);
+  });
+
   it("reaches to 145 % while BullMQ is large", () => {
     const isOpen = (bullmq, total) =>
       largeOf({ [BULLMQ_NAMESPACE]: bullmq, "a\0": 600, "b\0": total - 600 - bullmq }) !==
@@ -49,12 +55,13 @@ describe("the reserve", () => {
 
   it("excludes BullMQ's large queues, and its small ones once they crowd it together", () => {
     const pressureOf = (totalBytes, queues) => {
-      const usage = Object.assign(new Usage(), { bullmqReplicas: 1 });
+      const usage = new Usage();
+      usage.managed(BULLMQ_NAMESPACE).replicas = 1;
       usage.add(BULLMQ_NAMESPACE, totalBytes);
       for (const [queue, bytes] of Object.entries(queues)) {
-        usage.bullmqQueues.open(queue).bytes = bytes;
+        usage.managed(BULLMQ_NAMESPACE).queues.open(queue).bytes = bytes;
       }
-      return bullmqPressureOf(usage, 1_000);
+      return managedPressuresOf(usage, 1_000)?.bullmq;
     };
     assertEquals([pressureOf(749, { a: 700 }), pressureOf(750, { a: 125, b: 124, c: 400 })], [
       undefined,

@@ -1,0 +1,85 @@
+/**
+ * The consumers of a member's memory budget. A consumer is a store, a native queue, or another
+ * module's namespace, and is identified by the prefix of its keys.
+ *
+ * @module
+ */
+import {
+  BULLMQ,
+  CLAIMS,
+  isGrouped,
+  namespaceOf,
+  QUEUE_NAMESPACES,
+  queueOf,
+  TASKS,
+} from "./keys.ts";
+
+/**
+ * A namespace of queues whose procedure applies the budget itself, because its entries grow after
+ * they were admitted. The store counts each queue's memory, and reports it to the leaders.
+ */
+export interface ManagedConsumer {
+  /** All its keys are in this group, and go on with the name of a queue. */
+  readonly group: string;
+  readonly namespace: string;
+  /** Its pressure has this field in the reports between members. */
+  readonly field: "bullmq";
+  /** An entry takes this much in its leader's indexes on average. Every replica counts it, as any may come to lead. */
+  readonly indexBytes: number;
+  /** Operators know it by this name. */
+  readonly name: string;
+  /** Health says that only these run in a large queue once the reserve has ended. */
+  readonly freeingJobs: string;
+  /** Health gives this remedy if it has filled the budget. */
+  readonly remedy: string;
+}
+
+/** Every member knows all of them, since it may hold their replicas without running their code. */
+export const MANAGED_CONSUMERS: readonly ManagedConsumer[] = [{
+  group: BULLMQ,
+  namespace: /* @__PURE__ */ namespaceOf(BULLMQ),
+  field: "bullmq",
+  indexBytes: 64,
+  name: "BullMQ",
+  freeingJobs: "jobs with removeOnComplete or a scheduler",
+  // More members do not help, since a queue is in one partition.
+  remedy:
+    "remove jobs with queue.clean(), set removeOnComplete and removeOnFail, or raise maxDataBytes",
+}];
+
+/** The leaders of a managed consumer learn this of a member that is near its budget. */
+export interface ConsumerPressure {
+  /** Eviction cannot free this share of the budget. It changes in steps of 1 %. */
+  readonly share: number;
+  /** These queues may not use the reserve. The largest is first. */
+  readonly large: readonly string[];
+  /** Whether the other queues have taken so much together that they count as large too. */
+  readonly isCrowded: boolean;
+}
+
+/** The pressure of each managed consumer that has any. */
+export type ConsumerPressures = { [Field in ManagedConsumer["field"]]?: ConsumerPressure };
+
+/** Returns `undefined` for the namespace of any other consumer. */
+export function managedConsumerOf(namespace: string): ManagedConsumer | undefined {
+  return MANAGED_CONSUMERS.find((consumer) => consumer.namespace === namespace);
+}
+
+/** Names a consumer for an operator. */
+export function describeConsumer(consumer: string): string {
+  if (consumer.startsWith(TASKS)) {
+    return `the queue ${JSON.stringify(consumer.slice(TASKS.length))}`;
+  }
+  const managed = managedConsumerOf(consumer);
+  if (managed !== undefined) return `${managed.name}'s queues`;
+  return isGrouped(consumer)
+    ? `${consumer.slice(3, -1)} storage`
+    : `the store ${JSON.stringify(consumer.slice(0, -1))}`;
+}
+
+/** Returns the consumer that a key is charged to. */
+export function consumerOf(key: string): string {
+  // A claim of `getOrSet` is useless unless its store can take the value.
+  const namespace = namespaceOf(key.startsWith(CLAIMS) ? key.slice(CLAIMS.length) : key);
+  return QUEUE_NAMESPACES.includes(namespace) ? TASKS + queueOf(key) : namespace;
+}
