@@ -7,7 +7,7 @@ import type { ClusterClient } from "../client/client.ts";
 import { connectRetryOf } from "../client/connect_retry.ts";
 import { clientInternalsOf, type ConnectRetry } from "../client/internals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { internalsOf } from "../cluster/internals.ts";
+import { type HostInternals, internalsOf, ofThisRelease } from "../cluster/internals.ts";
 import { detached } from "../kit/context.ts";
 
 /**
@@ -44,7 +44,7 @@ export type ReadyHost = Cluster | ClusterClient;
 /** The adapter's side of a {@link HostResolver}. */
 export interface HostListener {
   /** Called synchronously if the host is a member or client. Its error then goes to the caller. */
-  attach(host: ReadyHost): void;
+  attach(host: ReadyHost, internals: HostInternals): void;
   /** Gets a permanent failure of a promise, a function or `attach`. */
   fail(error: Error): void;
   /** Whether calls still wait. Attempts to connect stop without any, so that a script can end. */
@@ -61,9 +61,11 @@ function isPromise(host: AdapterHost): host is PromiseLike<ReadyHost> {
 export function checkHost(host: AdapterHost, action: string): void {
   // A rate limit store may not look at the promise until its limiter is created.
   if (isPromise(host)) host.then(() => {}, () => {});
-  else if (typeof host !== "function" && !clientInternalsOf(host, action)) {
-    internalsOf(host, action);
-  }
+  else if (typeof host !== "function") hostInternalsOf(host, action);
+}
+
+function hostInternalsOf(host: ReadyHost, action: string): HostInternals {
+  return ofThisRelease(clientInternalsOf(host, action) ?? internalsOf(host, action), action);
 }
 
 /** Resolves an {@link AdapterHost} for one adapter. */
@@ -78,7 +80,7 @@ export class HostResolver {
     this.#listener = listener;
     if (typeof host === "function") this.#create = host;
     else if (isPromise(host)) this.#await(host);
-    else listener.attach(host);
+    else this.#attach(host);
   }
 
   /** Why the last attempt to create the client failed. */
@@ -100,9 +102,13 @@ export class HostResolver {
     });
   }
 
+  #attach(host: ReadyHost): void {
+    this.#listener.attach(host, hostInternalsOf(host, this.#action));
+  }
+
   #await(host: PromiseLike<ReadyHost>): void {
-    const { attach, fail, isWaiting } = this.#listener;
-    Promise.resolve(host).then(attach, (cause) => {
+    const { fail, isWaiting } = this.#listener;
+    Promise.resolve(host).then((ready) => this.#attach(ready), (cause) => {
       this.#retry = connectRetryOf(cause);
       if (this.#retry === undefined) {
         const why = `createClient() or Cluster.join() failed: ${cause?.message ?? cause}`;

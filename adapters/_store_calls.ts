@@ -6,10 +6,7 @@
  */
 import process from "node:process";
 import type { ClientStore } from "../client/data/types.ts";
-import { type ClientInternals, clientInternalsOf } from "../client/internals.ts";
-import { internalsOf } from "../cluster/internals.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
-import { levelFor } from "../coordination/core/features.ts";
 import { CALL_TIMEOUT_MS } from "../coordination/core/timing.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { levelOf } from "../coordination/protocol.ts";
@@ -17,10 +14,11 @@ import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { Queue } from "../kit/pure/queue.ts";
+import { FOR_ADAPTER } from "../store/client/arguments.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { type AdapterHost, HostResolver, type ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
-import type { Engine } from "../coordination/engine.ts";
+import type { Caller, Engine } from "../coordination/engine.ts";
 import type { ServiceKey } from "../coordination/services.ts";
 
 const CUT_OFF_TIME: ServiceKey<() => number> = { name: "cut-off time" };
@@ -44,10 +42,9 @@ export class StoreCalls<V> {
   readonly #resolver: HostResolver;
   #name = "";
   #member: Cluster | undefined;
-  #client: ClientInternals | undefined;
   #store: ClientStore<V> | undefined;
   #failure: Error | undefined;
-  #context: Engine | undefined;
+  #context: Caller | undefined;
   #deadlines: Deadlines;
   #longDeadlines: Deadlines;
   #firstTimeoutMs = -Infinity;
@@ -67,19 +64,13 @@ export class StoreCalls<V> {
         "check the client's endpoints, or the member's log";
       return `A call that waited for createClient() or Cluster.join() timed out after ${joinTimeoutMs} ms: ${why}`;
     });
-    const policy = { evict, maxBytes, persist } as StoreOptions;
+    const policy = { evict, maxBytes, persist, [FOR_ADAPTER]: true } as StoreOptions;
     this.#resolver = new HostResolver(cluster, action, {
-      attach: (host) => {
-        const internals = clientInternalsOf(host, action) ?? internalsOf(host, action);
+      attach: (host, { onStart }) => {
         this.#name = name === undefined ? defaultName(host) : name;
-        if ("adapterStore" in internals) {
-          this.#store = internals.adapterStore<V>(this.#name, policy);
-          this.#attachClient(internals);
-        } else {
-          this.#member = host as Cluster;
-          this.#store = this.#member.store<V>(this.#name, policy);
-          internals.onStart((context) => this.#attach(context));
-        }
+        this.#member = "self" in host ? host : undefined;
+        this.#store = host.store<V>(this.#name, policy);
+        onStart((context) => this.#attach(context));
         this.#startWaiting();
       },
       fail: (error) => {
@@ -104,14 +95,12 @@ export class StoreCalls<V> {
 
   /** The cluster's protocol level; 0 until the member has started. */
   get level(): number {
-    // A client does not learn the level, and has no request for a later feature of stores.
-    if (this.#client !== undefined) return levelFor("storeOperations");
     return this.#context === undefined ? 0 : levelOf(this.#context.state);
   }
 
   /** `undefined` on a client, and until the member has started. */
   get engine(): Engine | undefined {
-    return this.#context;
+    return this.#member && this.#context as Engine | undefined;
   }
 
   /** The time by which entries expire, which is virtual with `memory()`. */
@@ -150,7 +139,7 @@ export class StoreCalls<V> {
   /** Logs a failure, at most once in 10 s for each reason. */
   warn(message: string, error: unknown): void {
     const { name, reason } = Object(error);
-    const logger = (this.#context ?? this.#client)?.logger;
+    const logger = this.#context?.logger;
     const nowMs = this.#context?.clock.now() ?? performance.now();
     if (logger && this.#throttle.pass(reason ?? name, nowMs) !== undefined) {
       logger.warn(message, { store: this.#name, error });
@@ -185,14 +174,7 @@ export class StoreCalls<V> {
     }
   }
 
-  #attachClient(client: ClientInternals): void {
-    this.#client = client;
-    const message = () => this.#timeoutMessage();
-    this.#deadlines = systemDeadlines(this.#timeoutMs ?? Infinity, message);
-    this.#longDeadlines = systemDeadlines(Infinity, message);
-  }
-
-  #attach(context: Engine): void {
+  #attach(context: Caller): void {
     this.#context = context;
     const cutOffMs = context.services.get(CUT_OFF_TIME, () => trackCutOff(context));
     const deadlines = (timeoutMs: number): Deadlines =>
@@ -217,7 +199,7 @@ export class StoreCalls<V> {
   }
 
   /** The store sees only an abort, so timeouts that outlast a failover are reported to health here. */
-  #timedOut(context: Engine): ClusterError {
+  #timedOut(context: Caller): ClusterError {
     const nowMs = context.clock.now();
     if (nowMs - this.#lastTimeoutMs > TIMEOUT_SERIES_GAP_MS + this.#timeoutMs!) {
       this.#firstTimeoutMs = nowMs;
@@ -225,13 +207,13 @@ export class StoreCalls<V> {
     this.#lastTimeoutMs = nowMs;
     const message = this.#timeoutMessage();
     if (nowMs - this.#firstTimeoutMs > failoverMs(context)) {
-      context.monitor.raise("adapter timeouts", message);
+      context.monitor?.raise("adapter timeouts", message);
     }
     return new ClusterError("timeout", message, { outcome: "unknown" });
   }
 }
 
-function failoverMs({ local }: Engine): number {
+function failoverMs({ local }: Caller): number {
   return Math.max(MIN_FAILOVER_MS, local.failoverMs);
 }
 
@@ -243,7 +225,7 @@ function systemDeadlines(timeoutMs: number, message: () => string): Deadlines {
 }
 
 /** Returns a function that tells how long the member has been without a majority, in ms. */
-function trackCutOff(context: Engine): () => number {
+function trackCutOff(context: Caller): () => number {
   let sinceMs: number | undefined;
   const cutOffMs = (): number => {
     const nowMs = context.clock.now();

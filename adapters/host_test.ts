@@ -6,7 +6,7 @@ import { after, before, describe, it } from "node:test";
 import { Server } from "socket.io";
 import { Link } from "../client/data/link.ts";
 import { connectRetryOf } from "../client/connect_retry.ts";
-import { createClient } from "../client/mod.ts";
+import { createClient, StoppedError } from "../client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";
 import { StoreEndpoint } from "../store/client/endpoint.ts";
@@ -25,8 +25,8 @@ import { unstorageDriver } from "./unstorage.ts";
 
 const NEEDS = { ...needs("net", "env", "read", "sys"), timeout: 60_000 };
 const secret = "a secret of this test", connection = {};
-const join = (listen = "127.0.0.1:0") =>
-  Cluster.join({ listen, secret, partitions: 2, logger: false });
+const join = (listen = "127.0.0.1:0", options?) =>
+  Cluster.join({ listen, secret, partitions: 2, logger: false, ...options });
 const connect = (addr, options?) =>
   createClient({ endpoints: [addr], secret, logger: false, ...options });
 
@@ -67,10 +67,15 @@ function socketServer(host, name) {
 
 /** Replaces the response to the next request of any client. */
 function replaceResponse(replace) {
-  const { request } = Link.prototype;
+  const { request, execute } = Link.prototype;
+  const restore = () => Object.assign(Link.prototype, { request, execute });
   Link.prototype.request = function (sent) {
-    Link.prototype.request = request;
+    restore();
     return request.call(this, sent).then(replace);
+  };
+  Link.prototype.execute = function (sent, callback) {
+    restore();
+    execute.call(this, sent, { resolve: async () => callback.reject(await replace()) });
   };
 }
 
@@ -84,9 +89,19 @@ function recorded(method) {
   return { calls, [Symbol.dispose]: () => prototype[method] = original };
 }
 
-describe("adapters on a client or a function", NEEDS, () => {
+for (const maxProtocol of [6, 7]) {
+  describe(
+    `adapters on a client or a function, at level ${maxProtocol}`,
+    NEEDS,
+    () => testAdapters(maxProtocol),
+  );
+}
+
+function testAdapters(maxProtocol) {
   let member, client;
-  before(async () => client = await connect((member = await join()).self.addr));
+  before(async () =>
+    client = await connect((member = await join(undefined, { maxProtocol })).self.addr)
+  );
   after(() => client.close().then(() => member.close()));
 
   it("share their entries with those on a member", async () => {
@@ -127,7 +142,7 @@ describe("adapters on a client or a function", NEEDS, () => {
     const cache = keyvStore(client, { name: "cache", evict: "lru", maxBytes: Infinity });
     assertEquals([await cache.set("a", "1"), await cache.set("a", "1".repeat(2e6))], [true, false]);
     assertEquals(await cache.get("a"), undefined);
-    assertEquals(configure.calls.length, 1);
+    if (maxProtocol < 7) assertEquals(configure.calls.length, 1);
     await runtimeOf(member).until(({ stores }) => stores?.some(({ evict }) => evict), "test");
   });
 
@@ -150,10 +165,10 @@ describe("adapters on a client or a function", NEEDS, () => {
   });
 
   it("let the read of a session wait for a pending write", async () => {
-    using read = recorded("read");
+    using read = recorded("readLocally");
     await sessionStore(client).get("new");
     await keyvStore(client).get("new");
-    assertEquals(read.calls.map((args) => args.at(-1).awaitsPendingWrites), [true, undefined]);
+    assertEquals(read.calls.map((args) => !!args[3].awaitsPendingWrites), [true, false]);
   });
 
   it("do not write back a session that has ended", async () => {
@@ -177,7 +192,7 @@ describe("adapters on a client or a function", NEEDS, () => {
     replaceResponse(lost);
     assertEquals(await auth.getAndDelete("token"), "once");
     replaceResponse(lost);
-    assertEquals(await auth.increment("twice", 60), 2);
+    assertEquals(await auth.increment("twice", 60), maxProtocol < 7 ? 2 : 1);
   });
 
   it("fail after timeoutMs", async () => {
@@ -194,7 +209,7 @@ describe("adapters on a client or a function", NEEDS, () => {
     assertEquals(await a.io.serverSideEmitWithAck("who"), ["member"]);
     assertEquals(await b.io.serverSideEmitWithAck("who"), ["client"]);
   });
-});
+}
 
 describe("adapters whose client starts before the members", NEEDS, () => {
   it("work once a member is up, unless the secret is wrong", async () => {
@@ -218,7 +233,11 @@ describe("adapters whose client starts before the members", NEEDS, () => {
     await assertRejects(() => impatient.get("key"), ClusterError, addr);
 
     const member = cleanup.use(await join(addr));
-    for (const error of errors.slice(0, 3)) cleanup.use(await connectRetryOf(error).client);
+    const reconnected = await connectRetryOf(errors[1]).client;
+    cleanup.defer(async () => {
+      for (const one of clients) await one.close();
+      await assertRejects(() => reconnected.store("s").get("key"), StoppedError);
+    });
     const queue = new Queue("q", { connection }, bullmqBackend(member));
     cleanup.defer(() => Promise.all([worker.close(), queue.close()]));
     using late = socketServer(member, "late");

@@ -16,6 +16,29 @@ import type { FetchOptions } from "./fetch.ts";
 import type { Quorum, QuorumOptions } from "./quorum.ts";
 import type { MemberCall, TimedOptions } from "./scope.ts";
 
+/** The promise of a client. An adapter that gets it keeps trying to connect after it has rejected. */
+export interface PendingClient extends Promise<ClusterClient> {
+  /**
+   * Ends all attempts to connect, and closes the client, also one that an adapter has connected. If
+   * the promise is pending, it rejects with `StoppedError`. Idempotent.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { secondaryStorage } from "@ck/cluster/adapters/better-auth";
+   * import { createClient } from "@ck/cluster/client";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   *
+   * const connecting = createClient({ endpoints: [cluster.self.addr], secret });
+   * await secondaryStorage(connecting).set("code", "1234", 60);
+   * await connecting.close();
+   * ```
+   */
+  close(): Promise<void>;
+}
+
 /**
  * A client of a cluster. Reads are those of `Cluster`: synchronous, frozen, and without the network. `of` is a key, or the number of a
  * partition; a number out of range is a `RangeError`. After `close()` reads show the last view, and calls throw `StoppedError`.
@@ -54,8 +77,8 @@ export interface ClusterClient extends AsyncDisposable {
     options?: QuorumOptions,
   ): Promise<Quorum<R>>;
   /**
-   * A store of the cluster. If its member is lost, a read or a write with an `id` is repeated at
-   * another; other writes fail with the outcome `unknown`.
+   * A store of the cluster. As on a member, the calls of a key take effect in order and at most once,
+   * also across a change of member. That needs protocol level 7.
    *
    * @example Usage
    * ```ts
@@ -77,8 +100,8 @@ export interface ClusterClient extends AsyncDisposable {
   /** The objects of a kind that the members declare. `T` has their methods. A call that may have run is never repeated. @throws {TypeError} Without `secret`. */
   objects<T extends object>(kind: string): ClientObjects<T>;
   /**
-   * A queue of the cluster, to add tasks to and to work on. If its member is lost, `add` is repeated at another with
-   * the same id, which adds no second task while the first exists.
+   * A queue of the cluster, to add tasks to and to work on. From protocol level 7, each `add` takes effect at
+   * most once, and those of a key in order, also across a change of member.
    *
    * @example Usage
    * ```ts

@@ -3,10 +3,11 @@ import { ClusterError } from "../coordination/errors.ts";
 import type { Held } from "../coordination/leaderships.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { listed } from "../kit/pure/words.ts";
+import { StoppedError } from "../kit/stopped_error.ts";
 import { watch } from "../kit/watch.ts";
 import { Cache } from "./cache.ts";
 import { call } from "./call.ts";
-import type { ClusterClient } from "./client.ts";
+import type { ClusterClient, PendingClient } from "./client.ts";
 import type { ClientData } from "./data/open.ts";
 import type { ClientExclusiveOptions } from "./data/types.ts";
 import { etcdSource } from "./etcd_source.ts";
@@ -38,17 +39,28 @@ import { UnusableResponseError } from "./topology.ts";
  * @throws {TypeError | RangeError} When an option is unknown, missing or wrong.
  * @throws {ClusterError} `unreachable`, with each endpoint's error; `otherSecret`. Nothing is left open.
  */
-export async function createClient(options: ClientOptions): Promise<ClusterClient> {
-  assertSupportedRuntime("create a client");
-  const settings = settingsOf(options);
-  try {
-    return await connect(settings);
-  } catch (error) {
-    if (mayConnectLater(error)) {
-      defineConnector(error, { connect: () => connect(settings), mayConnectLater });
-    }
-    throw error;
-  }
+export function createClient(options: ClientOptions): PendingClient {
+  const closed = new AbortController();
+  let latest: Promise<ClusterClient> | undefined;
+  const first = async () => {
+    assertSupportedRuntime("create a client");
+    const settings = settingsOf(options);
+    const signal = AbortSignal.any([closed.signal, settings.signal ?? closed.signal]);
+    const attempt = () => {
+      latest = connect({ ...settings, signal });
+      return latest;
+    };
+    return await attempt().catch((error) => {
+      if (mayConnectLater(error)) defineConnector(error, { connect: attempt, mayConnectLater });
+      throw error;
+    });
+  };
+  return Object.assign(first(), {
+    async close() {
+      closed.abort(new StoppedError("create a client"));
+      await latest?.then((client) => client.close(), () => {});
+    },
+  });
 }
 
 /** Whether `createClient()` may succeed later with the same options. */
@@ -132,7 +144,8 @@ async function viewWithin(
   throw new ClusterError("unreachable", `Cannot get the cluster's view: ${why}`, { cause });
 }
 
-function clientOf(
+/** Assembles the public handle. */
+export function clientOf(
   context: ClientContext,
   close: () => Promise<void>,
   data: ClientData | undefined,
@@ -185,6 +198,6 @@ function clientOf(
     close,
     [Symbol.asyncDispose]: close,
   };
-  defineClientInternals(client, (action) => data ?? needsSecret(action));
+  defineClientInternals(client, (action) => (data ?? needsSecret(action)).internals);
   return Object.freeze(client);
 }

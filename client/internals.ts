@@ -3,20 +3,8 @@
  *
  * @module
  */
-import type { ClientRequest } from "../cluster/clients/protocol.ts";
-import type { Logger } from "../kit/logger.ts";
-import type { StorePolicyOptions } from "../store/client/arguments.ts";
+import type { HostInternals } from "../cluster/internals.ts";
 import type { ClusterClient } from "./client.ts";
-import type { ClientStore } from "./data/types.ts";
-
-/** The internals of a client that has the secret. */
-export interface ClientInternals {
-  readonly logger: Logger;
-  /** Sends a request that may be repeated, on the workers' connection. */
-  send(request: ClientRequest, destination: string | undefined): Promise<string>;
-  /** A store whose writes declare its policy, and are repeated when their member is lost. */
-  adapterStore<V>(name: string, policy: StorePolicyOptions): ClientStore<V>;
-}
 
 /** Further attempts of a `createClient()` that met an outage. All its adapters share them. */
 export interface ConnectRetry {
@@ -41,13 +29,13 @@ const CONNECTOR = Symbol.for("@ck/cluster/client connector");
 
 export function defineClientInternals(
   client: object,
-  internalsOf: (action: string) => ClientInternals,
+  internalsOf: (action: string) => HostInternals,
 ): void {
   Object.defineProperty(client, INTERNALS, { value: internalsOf });
 }
 
 /** `undefined`: it is no client. @throws {TypeError} If it has no secret. */
-export function clientInternalsOf(client: unknown, action: string): ClientInternals | undefined {
+export function clientInternalsOf(client: unknown, action: string): HostInternals | undefined {
   return Object(client)[INTERNALS]?.(action);
 }
 

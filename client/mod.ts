@@ -4,7 +4,7 @@
  * @module
  */
 export { createClient } from "./create.ts";
-export type { ClusterClient } from "./client.ts";
+export type { ClusterClient, PendingClient } from "./client.ts";
 export type { ClientOptions } from "./options.ts";
 export type { Encryption } from "../kit/secrets.ts";
 export type {

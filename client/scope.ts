@@ -5,6 +5,7 @@
  */
 import { ClusterError } from "../coordination/errors.ts";
 import type { Member } from "../coordination/view.ts";
+import type { Clock } from "../kit/clock.ts";
 import { assertInteger } from "../kit/pure/options.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import { timeout } from "../kit/scheduling/system_timeouts.ts";
@@ -13,6 +14,14 @@ import { MAX_TIMEOUT_MS, type Settings } from "./options.ts";
 
 /** The shortest interval between deadline checks. */
 const TIMER_RESOLUTION_MS = 5;
+/** It is smaller than the system clock, for the browser's bundle. */
+const PLAIN_CLOCK: Clock = {
+  now: () => performance.now(),
+  setTimer(afterMs, fire) {
+    const timer = timeout(afterMs, fire);
+    return () => clearTimeout(timer);
+  },
+};
 
 /** The context of one attempt. */
 export interface Attempt {
@@ -80,7 +89,7 @@ export class Scope {
     this.#signal = signal;
     this.#scopes = scopes;
     this.timeoutMs = timeoutMs;
-    this.deadlineMs = performance.now() + timeoutMs;
+    this.deadlineMs = scopes.clock.now() + timeoutMs;
     scopes.add(this);
   }
 
@@ -132,16 +141,18 @@ export class Scope {
 /** The calls under way of one client. They share one timer, which calls that end in time never touch. */
 export class Scopes {
   readonly #open = new Set<Scope>();
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly clock: Clock;
+  #cancelTimer: (() => void) | undefined;
   #dueMs = Infinity;
   #closed = false;
 
-  constructor(cache: Cache) {
+  constructor(cache: Cache, clock: Clock = PLAIN_CLOCK) {
+    this.clock = clock;
     cache.watchers.subscribe(() => {
       for (const scope of this.#open) scope.abortDownMembers(cache.view.members);
     }, () => {
       this.#closed = true;
-      clearTimeout(this.#timer);
+      this.#cancelTimer?.();
       for (const scope of this.#open) scope.end("stopped", new StoppedError("finish the call"));
     });
   }
@@ -158,16 +169,16 @@ export class Scopes {
 
   #schedule(dueMs: number): void {
     if (dueMs >= this.#dueMs || this.#closed) return;
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
     this.#dueMs = dueMs;
-    this.#timer = timeout(
-      Math.max(TIMER_RESOLUTION_MS, dueMs - performance.now()),
+    this.#cancelTimer = this.clock.setTimer(
+      Math.max(TIMER_RESOLUTION_MS, dueMs - this.clock.now()),
       () => this.#expire(),
     );
   }
 
   #expire(): void {
-    const nowMs = performance.now();
+    const nowMs = this.clock.now();
     this.#dueMs = Infinity;
     for (const scope of this.#open) {
       if (scope.deadlineMs > nowMs) this.#schedule(scope.deadlineMs);

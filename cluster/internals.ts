@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Caller } from "../coordination/engine.ts";
 import { RELEASE } from "../kit/release.ts";
 import { misuse } from "../kit/pure/options.ts";
 import type { OwnRegistry } from "../metrics/_own_registry.ts";
@@ -41,6 +42,14 @@ export interface Internals<Context = MemberEngine> {
   readonly part: <T>(name: string, make: (internals: Internals) => T) => T;
 }
 
+/** The part of {@link Internals} that a client has too. Adapters and handles work with either. */
+export interface HostInternals
+  extends
+    Pick<Internals<Caller>, "release" | "onStart" | "running" | "waiting">,
+    Partial<Pick<Internals, "early" | "addMetrics" | "assertConsensus">> {
+  readonly part: <T>(name: string, make: (internals: HostInternals) => T) => T;
+}
+
 /** Registered globally, so that all loaded copies of the package share it. */
 const INTERNALS = Symbol.for("@ck/cluster/internals");
 
@@ -61,19 +70,22 @@ export function defineInternals(cluster: object, own: Omit<Internals, "part" | "
 /** Returns a member's internals. @throws {TypeError} If it is no `Cluster`, or comes from another version of the package. */
 export function internalsOf(cluster: object, action: string): Internals {
   const internals = (cluster as { readonly [INTERNALS]?: Internals } | undefined)?.[INTERNALS];
-  if (internals?.release === RELEASE) return internals;
-  if (internals !== undefined) {
-    const other = internals.release ?? "an older release";
-    throw new TypeError(
-      `Cannot ${action} as 'cluster' comes from another version of @ck/cluster (${other}) than this import (${RELEASE}): install a single version`,
-    );
-  }
+  if (internals !== undefined) return ofThisRelease(internals, action);
   if (typeof (cluster as Partial<PromiseLike<unknown>> | undefined)?.then === "function") {
     throw new TypeError(
       `Cannot ${action} as 'cluster' must be a Cluster, not a promise: await Cluster.join() first`,
     );
   }
   throw new TypeError(misuse(action, "'cluster' must be a Cluster", cluster));
+}
+
+/** @throws {TypeError} If they come from another version of the package. */
+export function ofThisRelease<T extends HostInternals>(internals: T, action: string): T {
+  if (internals.release === RELEASE) return internals;
+  const other = internals.release ?? "an older release";
+  throw new TypeError(
+    `Cannot ${action} as 'cluster' comes from another version of @ck/cluster (${other}) than this import (${RELEASE}): install a single version`,
+  );
 }
 
 /** For the engine's own components, and for tests. The engine must be on this thread. */
@@ -83,7 +95,7 @@ export function engineInternalsOf(cluster: object, action: string): Internals<Me
 }
 
 /** For calls that may precede the start. @throws {StoppedError} Once `close()` has drained all work. */
-export function assertNotClosed({ running }: Internals, action: string): void {
+export function assertNotClosed({ running }: HostInternals, action: string): void {
   try {
     running(action);
   } catch (error) {

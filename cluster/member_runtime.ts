@@ -30,6 +30,7 @@ import { DataPlane } from "../store/server/data_plane.ts";
 import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import { StoreClient } from "../store/client/client.ts";
+import { causeOfStall } from "../store/client/failures.ts";
 import type { Transfer } from "../store/transfer.ts";
 import type { MemberRpc } from "../transport/rpc/member_rpc.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
@@ -179,7 +180,10 @@ export class MemberRuntime implements DataContext, MemberEngine {
         !hasOwnData || this.assignments.isComplete(partition, added),
       checkHealth: () => lifecycle.checkHealth(),
     });
-    this.requests = new StoreClient(this, this.data, options.writer);
+    this.requests = new StoreClient(this, this.data, {
+      id: options.writer,
+      causeOf: (partition) => causeOfStall(this, partition),
+    });
     this.backups = new Backups(this, this.options.secret !== undefined);
     this.inventory = new LocalInventory(this);
     this.clients = new ClientService(this, options.clients);

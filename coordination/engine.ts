@@ -12,27 +12,35 @@ import type { LocalMember, MemberContext } from "./member_context.ts";
 import type { PeerMonitor } from "./peer_monitor.ts";
 import type { Environment } from "./strategy.ts";
 
+/** What the handles of stores, queues and channels use. A member and a client both provide it. */
+export interface Caller
+  extends
+    Environment,
+    Pick<MemberContext, "fail" | "logger" | "state" | "watchers" | "calls" | "services" | "pacer"> {
+  readonly local: Pick<LocalMember, "leaseMs" | "timing" | "failoverMs" | "hasQuorum">;
+  readonly data: {
+    /** The protocol level of the data plane. */
+    readonly level: number;
+    /** How far `wallMs` is ahead of the time by which entries expire; 0 unless the clock is wrong. */
+    readonly clockSkewMs: number;
+  };
+  /** A client has no health, and no phases of shutdown. */
+  readonly monitor?: Pick<PeerMonitor, "raise">;
+  readonly shutdown?: MemberContext["shutdown"];
+  /** A name that nothing else in the cluster has. */
+  uniqueName(): string;
+  /** Returns the one instance of an endpoint, which is local, in a thread or remote. */
+  connect<T>(endpoint: Endpoint<T>): T;
+}
+
 /** What the application side may use of a running member. */
 export interface Engine extends
-  Environment,
+  Caller,
   Pick<
     MemberContext,
-    | "fail"
-    | "tolerate"
-    | "logger"
-    | "coordination"
-    | "state"
-    | "view"
-    | "watchers"
-    | "calls"
-    | "isShutdownPending"
-    | "shutdown"
-    | "drains"
-    | "propose"
-    | "until"
-    | "services"
-    | "pacer"
+    "tolerate" | "coordination" | "view" | "isShutdownPending" | "drains" | "propose" | "until"
   > {
+  readonly shutdown: MemberContext["shutdown"];
   /** The application's `Date.now()`, if that can differ from `wallMs`: a test's mock does not reach another thread. */
   readonly dateMs?: (() => number) | undefined;
   readonly local: Omit<LocalMember, "holdsReadLease">;
@@ -41,11 +49,7 @@ export interface Engine extends
     add(work: LeaderWork, tier: "objects"): void;
   } & Pick<Leaderships, "epochOf" | "countOf">;
   readonly monitor: Pick<PeerMonitor, "hasStarted" | "declareKind" | "raise">;
-  readonly data: {
-    /** The protocol level of the data plane. */
-    readonly level: number;
-    /** How far `wallMs` is ahead of the time by which entries expire; 0 unless the clock is wrong. */
-    readonly clockSkewMs: number;
+  readonly data: Caller["data"] & {
     /** Whether a partition that this member leads refuses more data of objects. */
     isFull(partition: number): boolean;
   };
@@ -53,10 +57,6 @@ export interface Engine extends
   revoke(held: Pick<Held, "signal">, reason?: Error): void;
   /** Whether a lease has ended on its way to user code. */
   isRevoked(held: Held): boolean;
-  /** A name that nothing else in the cluster has. */
-  uniqueName(): string;
-  /** Returns the member's one instance of an endpoint. */
-  connect<T>(endpoint: Endpoint<T>): T;
 }
 
 /**

@@ -271,7 +271,10 @@ describe("a store's handle", () => {
         local: {},
       };
       let sent = 0;
-      const client = new StoreClient(context, { route: () => sent++ }, "a");
+      const client = new StoreClient(context, { route: () => sent++ }, {
+        id: "a",
+        causeOf: () => ["timeout", ""],
+      });
       const written = client.run(0, operation("set", "k", "1"), {}, () => {});
       client.update(state(1));
       nowMs[clock] += 600_000;

@@ -37,8 +37,11 @@ export class CallStats {
   }
 
   addFailure(error: unknown, count: number = 1): void {
-    if (!(error instanceof ClusterError)) return;
-    this.failures.set(error.reason, (this.failures.get(error.reason) ?? 0) + count);
+    if (error instanceof ClusterError) this.addReason(error.reason, count);
+  }
+
+  addReason(reason: string, count: number): void {
+    this.failures.set(reason, (this.failures.get(reason) ?? 0) + count);
   }
 }
 

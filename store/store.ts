@@ -8,6 +8,7 @@
  * @module
  */
 import { checkPolicy, HIT_LIMIT, IF_EXISTS, invalid, warnOfUnknown } from "./client/arguments.ts";
+import type { Caller } from "../coordination/engine.ts";
 import type { StoreHost } from "./client/member.ts";
 import type { Listing } from "./client/prefix_calls.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./client/store_calls.ts";
@@ -48,9 +49,29 @@ export function storeOf<V>(
   host: StoreHost,
 ): Store<V> {
   const calls = new StoreCalls(name, options?.ttlMs ?? Infinity, host);
+  const store = sharedMethodsOf<V>(calls, name, options, host);
+  return Object.freeze({ ...store, ...replicaMethodsOf<V>(calls, host) });
+}
+
+/** As {@link storeOf}, for a client. */
+export function clientStoreOf<V>(
+  name: string,
+  options: StoreOptions | undefined,
+  host: StoreHost<Caller>,
+): Omit<Store<V>, "entries"> {
+  const calls = new StoreCalls(name, options?.ttlMs ?? Infinity, host);
+  return sharedMethodsOf(calls, name, options, host);
+}
+
+function sharedMethodsOf<V>(
+  calls: StoreCalls,
+  name: string,
+  options: StoreOptions | undefined,
+  host: StoreHost<Caller>,
+): Omit<Store<V>, "entries"> {
   const { namespace } = calls;
   if (options !== undefined && options !== null) configure(name, options, host);
-  return Object.freeze<Store<V>>({
+  return {
     async get(key, options = NO_OPTIONS) {
       calls.enter(options, READ_OPTIONS);
       const read = calls.read(key, options);
@@ -108,6 +129,12 @@ export function storeOf<V>(
       const { signal } = options;
       return await calls.deliver(calls.stores.clear(prefix, { signal }), signal);
     },
+  };
+}
+
+function replicaMethodsOf<V>(calls: StoreCalls, host: StoreHost): Pick<Store<V>, "entries"> {
+  const { namespace } = calls;
+  return {
     async *entries(options = NO_OPTIONS) {
       calls.enterScan(options, ["led", "signal"]);
       const entries = calls.stores.entries(namespace, Boolean(options.led), {
@@ -123,10 +150,10 @@ export function storeOf<V>(
         yield [name, decode<V>(text)!];
       }
     },
-  });
+  };
 }
 
-function configure(name: string, options: StoreOptions, host: StoreHost): void {
+function configure(name: string, options: StoreOptions, host: StoreHost<Caller>): void {
   const { evict, maxBytes, persist } = options;
   checkPolicy(options);
   host.onStart((context) => {

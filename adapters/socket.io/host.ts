@@ -1,15 +1,12 @@
 import { createHash } from "node:crypto";
 import process from "node:process";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import type { ClusterClient } from "../../client/client.ts";
-import { clientInternalsOf, isOutage } from "../../client/internals.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import { internalsOf } from "../../cluster/internals.ts";
+import { isOutage } from "../../client/internals.ts";
+import type { HostInternals } from "../../cluster/internals.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import { systemClock } from "../../kit/clock.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
-import { channel, enqueue } from "../../messaging/channel/channel.ts";
+import { channelOf, enqueue } from "../../messaging/channel/channel.ts";
 import { MAX_NAME_LENGTH } from "../../messaging/channel/engine/limits.ts";
 import type { Channel, Subscription } from "../../messaging/channel/types.ts";
 import { type AdapterHost, HostResolver } from "../_host.ts";
@@ -34,8 +31,7 @@ export class Host {
   readonly #key: string;
   readonly #throttle = new LogThrottle(10_000);
   readonly #resolver: HostResolver;
-  #member: Cluster | undefined;
-  #client: ClusterClient | undefined;
+  #internals: HostInternals | undefined;
   #context: Pick<Engine, "clock" | "logger"> | undefined;
   #openNamespaces = 0;
 
@@ -49,14 +45,8 @@ export class Host {
       ready.resolve();
     };
     this.#resolver = new HostResolver(cluster, action, {
-      attach: (host) => {
-        const internals = clientInternalsOf(host, action);
-        if (internals === undefined) this.#attachMember(host as Cluster, action, setReady);
-        else {
-          this.#client = host as ClusterClient;
-          this.#context = { clock: systemClock(), logger: internals.logger };
-          setReady();
-        }
+      attach: (_, internals) => {
+        this.#attach(internals, setReady);
         joined.resolve();
       },
       fail: (error) => {
@@ -82,8 +72,7 @@ export class Host {
   }
 
   channel(suffix: string): Channel<Packet> {
-    const name = this.#nameOf(suffix);
-    return this.#client?.channel(name) ?? channel(this.#member!, name);
+    return channelOf(this.#internals!, this.#nameOf(suffix));
   }
 
   /** A client's subscription needs a member, so it waits out an outage. `undefined`: `closed` aborted first. */
@@ -96,8 +85,8 @@ export class Host {
       try {
         return await this.channel(suffix).subscribe(listener);
       } catch (error) {
-        if (this.#client === undefined || !isOutage(error)) throw error;
-        await pauseAtMost(systemClock(), SUBSCRIBE_RETRY_MS, closed);
+        if (!isOutage(error)) throw error;
+        await pauseAtMost(this.#context!.clock, SUBSCRIBE_RETRY_MS, closed);
       }
     }
   }
@@ -105,8 +94,7 @@ export class Host {
   /** @throws {Error} When the packet cannot be sent. */
   send(suffix: string, packet: Packet): void {
     if (this.failure !== undefined) throw this.failure;
-    if (this.#client === undefined) enqueue(this.#member!, this.#nameOf(suffix), packet);
-    else this.channel(suffix).publish(packet).catch((error) => this.report(NOT_SENT, error));
+    enqueue(this.#internals!, this.#nameOf(suffix), packet);
   }
 
   /** Logs an error, unless its cause is only that the member has not started or has closed. */
@@ -120,12 +108,11 @@ export class Host {
     else context.logger.error(message, { error });
   }
 
-  #attachMember(member: Cluster, action: string, setReady: () => void): void {
-    const { onStart } = internalsOf(member, action);
-    this.#member = member;
+  #attach(internals: HostInternals, setReady: () => void): void {
+    this.#internals = internals;
     this.state = "local";
     this.channel(""); // so that the member serves channels from its start
-    onStart((context) => {
+    internals.onStart((context) => {
       this.#context = context;
       const update = (): void => {
         if (hasFeature(context.state, "channels")) setReady();

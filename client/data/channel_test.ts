@@ -43,7 +43,7 @@ describe("a client's channel", { ...needs("net", "env", "sys"), timeout: 120_000
     assertEquals(await atA.channel("news").subscriberCount(), 3);
     second.subscription.close();
 
-    await b.close();
+    await b.close({ signal: AbortSignal.abort() }).catch(() => {});
     const gaps = (seen) => seen.filter((item) => item === "gap").length;
     await client.until((seen) => gaps(seen) > 0);
     await listen(atB.channel("other")); // resolves once the new stream has all subscriptions
@@ -110,19 +110,20 @@ describe("a member's relay of channels", () => {
     const stream = { isClosed: false, closeListeners: new Set() };
     const send = async (request, ms = 100) =>
       (await Promise.all([relay.handle(request, stream), world.advance(ms)]))[0];
-    return { send, close: () => stream.closeListeners.forEach((listener) => listener()) };
+    const poll = async () => (await send({ kind: "poll" })).map((one) => one && one.text);
+    return { send, poll, close: () => stream.closeListeners.forEach((listener) => listener()) };
   }
 
   it("passes on the gap of a crashed publisher, and forgets a closed stream", async () => {
     const { world, members: [a, b, c] } = await clusterOf("abc");
-    const { send, close } = streamAt(world, a);
+    const { send, poll, close } = streamAt(world, a);
     channel(c, "news");
     await send({ kind: "subscribe", counts: [["news", 2]] });
     await channel(c, "news").publish(1);
     await world.advance(100);
     world.crash("c");
     await world.advance(6_000);
-    assertEquals(await send({ kind: "poll" }), [{ channel: "news", text: "1" }, null]);
+    assertEquals(await poll(), ["1", null]);
     assertEquals(await channel(b, "news").subscriberCount(), 2);
     await world.advance(100, close());
     assertEquals(await channel(b, "news").subscriberCount(), 0);
@@ -130,13 +131,13 @@ describe("a member's relay of channels", () => {
 
   it("drops the backlog of a client that stopped polling, but not its member's", async () => {
     const { world, members: [a] } = await clusterOf("a");
-    const { send } = streamAt(world, a);
+    const { send, poll } = streamAt(world, a);
     const own = await listen(channel(a, "news"));
     await send({ kind: "subscribe", counts: [["news", 1]] });
     const text = "x".repeat(3 * MIB);
     for (const _ of range(11)) await channel(a, "news").publish(text);
     await channel(a, "news").publish(1);
-    assertEquals(await send({ kind: "poll" }), [null, { channel: "news", text: "1" }]);
+    assertEquals(await poll(), [null, "1"]);
     assert(!(await own.count(12)).includes("gap"));
   });
 

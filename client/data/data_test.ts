@@ -160,7 +160,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     await assertRejects(() => store.set("key", () => {}), TypeError);
     await assertRejects(() => store.get(7), TypeError);
     await assertRejects(() => store.set("key", 1, { ttlMs: -1 }), RangeError);
-    await assertRejects(() => client.store("a\0b").list().next(), TypeError, "NUL");
+    assertThrows(() => client.store("a\0b"), TypeError, "NUL");
     await assertFails(store.set("key", "x".repeat(2 ** 20)), "tooLarge", "not-done");
     await assertRejects(
       () => store.get("key", { signal: AbortSignal.abort(new URIError()) }),
@@ -168,7 +168,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     );
   });
 
-  it("never sends the secret, and repeats only what is safe", async () => {
+  it("never sends the secret, and applies a repeated write once", async () => {
     using proxy = await proxyTo(a.self.addr);
     await using far = await clientAt(proxy.addr, { discover: false, encryption: "off" });
     const store = far.store("repeats");
@@ -183,7 +183,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     }
     proxy.reset();
     const [plain, named, read] = await calls;
-    assertEquals([plain.reason?.reason, plain.reason?.outcome], ["unreachable", "unknown"]);
+    assertEquals(plain.value?.value, 1);
     assertEquals([named.value?.value, read.status], [1, "fulfilled"]);
     assertEquals([await store.get("plain"), await store.get("named")], [1, 1]);
     const bytes = Buffer.concat(proxy.sent);

@@ -16,10 +16,8 @@ export type Dialer = (addr: string, released: AbortSignal) => Promise<Conn>;
 /**
  * Each stream has a transport of its own. A pooled socket would lead to the same member behind a
  * load balancer, and may have died while the process was frozen.
- *
- * @param lowLatency Whether to try a plain TCP stream before HTTP.
  */
-export function dialerOf(settings: Settings, lowLatency: boolean): Dialer {
+export function dialerOf(settings: Settings): Dialer {
   const { secret, encryption, tls, connectTimeoutMs } = settings;
   return (addr, released) => {
     const over = (base: Transport, timeoutMs: number) => {
@@ -31,7 +29,7 @@ export function dialerOf(settings: Settings, lowLatency: boolean): Dialer {
       return dialWithin(protocols.transport(CLIENT_PROTOCOL), addr, timeoutMs);
     };
     const overHttp = () => over(http2(tls && { tls }), connectTimeoutMs);
-    if (!lowLatency || tls) return overHttp();
+    if (tls) return overHttp();
     return over(new DirectStreams(tls).over(http2(), () => true), DIRECT_DIAL_TIMEOUT_MS).catch(
       overHttp,
     );

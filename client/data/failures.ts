@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { REFUSALS } from "../../cluster/clients/protocol.ts";
+import { type ClientResponse, REFUSALS } from "../../cluster/clients/protocol.ts";
 import { rootMessageOf } from "../../cluster/http/retry.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { listed } from "../../kit/pure/words.ts";
+import { decodeError } from "../../objects/wire/errors.ts";
 import { NotServedError } from "../../transport/protocols/protocols.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 
@@ -31,16 +32,20 @@ export function failureOf(error: unknown): Failure {
     : { reason: "unreachable", why: rootMessageOf(error) };
 }
 
+/** Names the failure at each address. */
+export function describe(failures: ReadonlyMap<string, Failure>): string {
+  const causes = [...failures].map(([addr, { why }]) =>
+    why.startsWith(addr) ? why : `${addr}: ${why}`
+  );
+  return listed(causes, "; ") || "no address is known: give a member's own port in 'endpoints'";
+}
+
 export function errorOf(
   reason: string,
   failures: ReadonlyMap<string, Failure>,
   mayHaveRun: boolean,
 ): ClusterError {
-  const causes = [...failures].map(([addr, { why }]) =>
-    why.startsWith(addr) ? why : `${addr}: ${why}`
-  );
-  const why = listed(causes, "; ") ||
-    "no address is known: give a member's own port in 'endpoints'";
+  const why = describe(failures);
   const done = mayHaveRun ? "it may have been done" : "nothing was done";
   return new ClusterError(reason, `Cannot finish the call to the cluster, ${done}: ${why}`, {
     outcome: mayHaveRun ? "unknown" : "not-done",
@@ -49,6 +54,24 @@ export function errorOf(
 
 export function refusalOf(why: keyof typeof REFUSALS): ClusterError {
   return new ClusterError(REASONS[why], REFUSALS[why]);
+}
+
+/** @param mayHaveRun Whether an earlier attempt of the call may have taken effect. */
+export function thrownBy(
+  response: ClientResponse & { readonly type: "threw" },
+  mayHaveRun: boolean,
+): Error {
+  const { outcome } = response;
+  const error = decodeError(response);
+  return outcome ? Object.assign(error, { outcome: mayHaveRun ? "unknown" : outcome }) : error;
+}
+
+/** @throws {Error} The member's refusal, or what it threw. */
+export function valueOf(response: ClientResponse): string {
+  if (response.type === "refused") throw refusalOf(response.why);
+  if (response.type === "interrupted") throw refusalOf("closing");
+  if (response.type === "threw") throw thrownBy(response, false);
+  return response.value;
 }
 
 /** Given the failures at all addresses, returns the reason that no retry can overcome, if any. */

@@ -1,14 +1,21 @@
 import {
+  CHANGED,
   type ClientRequest,
   type ClientResponse,
+  EXECUTE,
+  type Follow,
+  type OperationRequest,
   PING,
   type REFUSALS,
   REQUEST,
+  type Routing,
 } from "../../cluster/clients/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Clock } from "../../kit/clock.ts";
+import type { Cause } from "../../store/client/failures.ts";
+import type { Result } from "../../store/core/operation.ts";
 import { Connection } from "../../transport/rpc/connection.ts";
-import type { Method } from "../../transport/rpc/method.ts";
+import type { Callback, Method } from "../../transport/rpc/method.ts";
 import type { Conn } from "../../transport/transport.ts";
 
 const PING_INTERVAL_MS = 1_000;
@@ -27,8 +34,10 @@ export interface LinkOptions {
   /** After twice this long, a call that was given up is forgotten. */
   readonly timeoutMs: number;
   readonly onClose: () => void;
-  /** It is called every second for as long as the member has no majority. */
-  readonly onNoMajority: () => void;
+  /** Returns what each probe asks of the member's status. */
+  readonly follow?: (link: Link) => Follow;
+  /** Gets the result of a probe every second, and when the member reports a change. */
+  readonly onProbe: (refusal: keyof typeof REFUSALS | undefined) => void;
 }
 
 /** A stream to one member. It closes when the member stops responding, however long its calls take. */
@@ -37,12 +46,17 @@ export class Link {
   /** It changes with each bootstrap. It is empty for members of release 0.6.0 or earlier. */
   clusterId: string = "";
   isRetired: boolean = false;
+  /** These three are the member's last status. */
+  routing: Routing | undefined;
+  isClosing: boolean = false;
+  causes: ReadonlyMap<number, Cause> = new Map();
   readonly #options: LinkOptions;
   readonly #connection: Connection;
   /** The `reject` of each call in flight, with whether the call is movable. */
   readonly #calls = new Map<(cause: unknown) => void, boolean>();
   #cancelCheck: () => void;
   #awakeAtMs: number;
+  #isReleased = false;
   #silentIntervals = 0;
   #suspicions = 0;
   #clearedSuspicions = 0;
@@ -57,7 +71,7 @@ export class Link {
       clock,
       defer: (act) => queueMicrotask(act),
       timeoutMs: 2 * Math.max(timeoutMs, PING_INTERVAL_MS * MAX_SILENT_INTERVALS),
-      services: new Map(),
+      services: new Map([[CHANGED.name, { method: CHANGED, handle: () => this.#refresh() }]]),
       onError: () => {}, // the calls in flight get it
     });
     this.#cancelCheck = clock.setTimer(PING_INTERVAL_MS, () => this.#check());
@@ -84,9 +98,17 @@ export class Link {
   /** Resolves to the reason for which the member refuses calls, if it does. */
   async probe(): Promise<keyof typeof REFUSALS | undefined> {
     const suspicions = this.#suspicions;
-    const response = await this.#call(REQUEST, { type: "ready" });
+    const response = await this.#call(REQUEST, {
+      type: "ready",
+      follow: this.#options.follow?.(this),
+    });
     if (response.type === "refused") return response.why;
-    if (response.type === "result") this.clusterId = response.value;
+    if (response.type === "result") {
+      this.clusterId = response.value;
+      this.routing = response.status?.routing ?? this.routing;
+      this.isClosing = response.status?.isClosing === true;
+      this.causes = new Map(response.status?.causes);
+    }
     this.#detectPause();
     this.#clearedSuspicions = suspicions;
   }
@@ -116,6 +138,7 @@ export class Link {
         resolve: (response) => {
           this.#calls.delete(reject);
           resolve(response);
+          if (this.#isReleased) this.release();
         },
         reject: (cause) => {
           this.#calls.delete(reject);
@@ -123,6 +146,17 @@ export class Link {
         },
       });
     });
+  }
+
+  /** An operation does not keep a retired link open, as its caller sends it again on the next. */
+  execute(request: OperationRequest, callback: Callback<Result>): void {
+    this.#connection.call(EXECUTE, request, callback);
+  }
+
+  /** Closes it as soon as its calls have ended, for a member that waits for that. */
+  release(): void {
+    this.#isReleased = true;
+    if (this.#calls.size === 0) this.close();
   }
 
   rejectMovable(cause: Error): void {
@@ -150,7 +184,7 @@ export class Link {
   }
 
   #check(): void {
-    const { clock, onNoMajority } = this.#options;
+    const { clock } = this.#options;
     if (this.isRetired && this.#calls.size === 0) return this.close();
     if (++this.#silentIntervals > MAX_SILENT_INTERVALS) {
       return this.close(
@@ -159,7 +193,11 @@ export class Link {
     }
     this.#cancelCheck = clock.setTimer(PING_INTERVAL_MS, () => this.#check());
     this.#detectPause();
-    this.probe().then((refusal) => refusal === "noMajority" && onNoMajority(), () => {});
+    this.#refresh();
+  }
+
+  #refresh(): void {
+    this.probe().then(this.#options.onProbe, () => {});
   }
 }
 

@@ -4,38 +4,41 @@
  *
  * @module
  */
+import type { BullmqCalls } from "../../adapters/bullmq/engine/endpoint.ts";
 import { packAll, unpack } from "../../cluster/clients/protocol.ts";
+import type { HostInternals } from "../../cluster/internals.ts";
+import { compatibleQueue, compatibleStore } from "../../compat/client/handles.ts";
+import { RELEASE } from "../../kit/release.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
 import { inSpan, traceContext } from "../../kit/tracing.ts";
+import { channelOf } from "../../messaging/channel/channel.ts";
+import { settingsOf } from "../../messaging/queue/api/handle.ts";
+import type { TaskHandler } from "../../messaging/queue/api/types.ts";
+import { policyOf } from "../../messaging/queue/engine/arguments.ts";
+import { queueClientOf } from "../../messaging/queue/engine/client.ts";
+import type { QueueOptions } from "../../messaging/queue/engine/types.ts";
 import { labelOf } from "../../objects/failures.ts";
 import { assertName } from "../../objects/values.ts";
+import { clientStoreOf } from "../../store/store.ts";
 import type { ClusterClient } from "../client.ts";
-import type { ClientInternals } from "../internals.ts";
 import type { ClientContext } from "../scope.ts";
-import { adapterStore } from "./adapter_store.ts";
-import { clientChannel } from "./channel.ts";
-import { dialerOf } from "./dialer.ts";
-import { environmentOf } from "./environment.ts";
-import type { Link } from "./link.ts";
+import { ClientChannels } from "./channels.ts";
+import { ClientEngine } from "./engine.ts";
+import { type ClientEnvironment, environmentOf } from "./environment.ts";
 import { ClientLocks } from "./locks.ts";
-import { Publisher } from "./publisher.ts";
-import { clientQueue } from "./queue.ts";
-import { DeclaredPolicies } from "./policies.ts";
+import { ClientQueues } from "./queues.ts";
 import { Session } from "./session.ts";
-import { clientStore } from "./store.ts";
-import { Subscriptions } from "./subscriptions.ts";
-import type { ClientObjects } from "./types.ts";
+import { ClientStores } from "./stores.ts";
+import type { ClientObjects, ClientQueue, ClientStoreOptions } from "./types.ts";
 import { ClientWorkers } from "./workers.ts";
 
 export { viewFetchFor } from "./view_fetch.ts";
 
-/** It is taken now, so that a test's mock of the time does not look like a freeze. */
-const realWallMs = Date.now;
-
 /** What the secret adds to a client. */
 export type ClientData =
   & Pick<ClusterClient, "store" | "objects" | "queue" | "channel">
-  & ClientInternals
   & {
+    readonly internals: HostInternals;
     exclusive: ClientLocks["exclusive"];
     /** Ends the work that needs last requests. Call it while those are served. */
     drain(): Promise<unknown>;
@@ -43,56 +46,78 @@ export type ClientData =
   };
 
 /** Resolves when a member has accepted the secret. @throws {ClusterError} `otherSecret`, `unreachable`. Nothing is left open. */
-export async function openData(context: ClientContext): Promise<ClientData> {
-  const restore = (link: Link) => policies.restore(link);
-  const session = new Session(context, {
-    dial: dialerOf(context.settings, false),
-    wallMs: realWallMs,
-    restore,
-    // The workers of other processes need the policies, even while this client is idle.
-    staysConnected: () => !policies.isEmpty,
-  });
-  const policies: DeclaredPolicies = new DeclaredPolicies(session);
-  const { signal } = context.settings;
+export async function openData(
+  context: ClientContext,
+  environment: ClientEnvironment = environmentOf(context.settings),
+): Promise<ClientData> {
+  const engine = new ClientEngine(context, environment);
+  const { session, policies, requests } = engine;
   try {
-    await session.request({ type: "ready" }, { ...(signal && { signal }), repeat: "read" });
+    await session.request({ type: "ready" }, { signal: context.settings.signal, repeat: "read" });
   } catch (error) {
-    session.close();
+    engine.close();
     throw error;
   }
-  const environment = environmentOf(context.settings);
   // Workers and locks have their own, so that no renewal waits behind the program's calls.
-  let forLeases: Session | undefined;
-  const leaseSession = () =>
-    forLeases ??= new Session(context, { dial: dialerOf(context.settings, true), restore });
-  const workers = new ClientWorkers(leaseSession, environment, policies);
-  const publisher = new Publisher(session);
-  const subscriptions = new Subscriptions(context, environment);
+  const leases = new Session(context, environment, { restore: (link) => policies.restore(link) });
+  const workers = new ClientWorkers(leases, environment, policies);
   const locks = new ClientLocks({
     ...environment,
     async request(request, timeoutMs) {
       const options = { timeoutMs, repeat: "read" } as const;
-      const { value } = await leaseSession().request(
-        { type: "lock", request, timeoutMs },
-        options,
+      return JSON.parse(
+        (await leases.request({ type: "lock", request, timeoutMs }, options)).value,
       );
-      return JSON.parse(value);
     },
   });
+  const queues = new ClientQueues(engine);
+  const channels = new ClientChannels(session, environment);
+  engine.endpoints.set("stores", new ClientStores(engine)).set("queues", queues)
+    .set("channels", channels).set("bullmq", clientBullmq(leases));
+  const internals: HostInternals = {
+    release: RELEASE,
+    waiting: environment.waiting,
+    onStart: (listener) => listener(engine),
+    part: (name, make) => engine.services.get({ name }, () => make(internals)),
+    running(action) {
+      if (requests.isClosed) throw new StoppedError(action);
+      return engine;
+    },
+  };
+  const host = { ...internals, partition: (key: string) => engine.partition(key) };
   return {
-    store: (name, options) => clientStore(session, name, options),
+    internals,
+    store: <V>(name: string, options?: ClientStoreOptions) =>
+      Object.freeze(compatibleStore(engine, clientStoreOf<V>(name, options, host), name, options)),
     objects: (kind) => clientObjects(session, kind),
-    queue: (name, options) =>
-      clientQueue({ session, workers, policies, logger: environment.logger }, name, options),
-    channel: (name) => clientChannel({ session, publisher, subscriptions }, name),
+    queue<T, R>(name: string, options?: QueueOptions) {
+      const handle = compatibleQueue(engine, queues, queueClientOf<T, R>(name, host));
+      const policy = policyOf(options);
+      if (policy !== undefined) policies.declare(name, policy);
+      return Object.freeze<ClientQueue<T, R>>({
+        ...handle,
+        work: (handler, options = {}) =>
+          workers.start(settingsOf(name, handler as TaskHandler<unknown>, options)),
+      });
+    },
+    channel: (name) => channelOf(internals, name),
     exclusive: (name, work, options) => locks.exclusive(name, work, options),
-    drain: () => Promise.all([workers.stop(), locks.stop(), session.drain()]),
-    logger: environment.logger,
-    adapterStore: (name, policy) => adapterStore(session, name, policy),
-    send: async (request, destination) =>
-      (await leaseSession().request(request, { repeat: "deduplicated", destination })).value,
+    drain: () =>
+      Promise.all([workers.stop(), locks.stop(), session.drain(() => requests.size > 0)]),
     close() {
-      for (const part of [session, forLeases, subscriptions]) part?.close();
+      for (const part of [engine, leases, channels]) part.close();
+    },
+  };
+}
+
+function clientBullmq(session: Session): Pick<BullmqCalls, "send"> {
+  return {
+    async send(partition, request) {
+      const { cache, source } = session.context;
+      source.touch?.();
+      const destination = cache.view.partitions[partition]?.leader?.addr;
+      const options = { repeat: "deduplicated", destination } as const;
+      return (await session.request({ type: "bullmq", partition, request }, options)).value;
     },
   };
 }

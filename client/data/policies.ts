@@ -1,8 +1,11 @@
 import { abortable } from "@std/async";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
 import type { ClusterError } from "../../coordination/errors.ts";
-import { decodeError } from "../../objects/wire/errors.ts";
-import { refusalOf } from "./failures.ts";
+import { trimOldest } from "../../kit/pure/trim_oldest.ts";
+import type { CallSettings } from "../../store/client/call.ts";
+import type { DeclaredPolicy } from "../../store/client/policy.ts";
+import type { Operation } from "../../store/core/operation.ts";
+import { valueOf } from "./failures.ts";
 import type { Link } from "./link.ts";
 import type { Session } from "./session.ts";
 
@@ -16,13 +19,21 @@ interface Declared {
   clusterId?: string | undefined;
 }
 
+interface DeclaredStore extends Pick<Declared, "clusterId"> {
+  readonly policy: DeclaredPolicy;
+}
+
 /** The policies that a client has declared. It commits each once, and after a failure with the next call. */
 export class DeclaredPolicies {
-  readonly #session: Pick<Session, "request">;
+  readonly #session: Pick<Session, "request" | "link">;
   readonly #declared = new Map<string, Declared>();
   readonly #restored = new WeakMap<Link, Promise<unknown>>();
+  readonly #complete = new WeakSet<Link>();
+  readonly #stores = new Map<string, DeclaredStore>();
+  /** The link on which the policies of all stores have been sent. */
+  #storesLink: Link | undefined;
 
-  constructor(session: Pick<Session, "request">) {
+  constructor(session: Pick<Session, "request" | "link">) {
     this.#session = session;
   }
 
@@ -35,17 +46,40 @@ export class DeclaredPolicies {
     if (JSON.stringify(before?.policy) === JSON.stringify(policy)) return;
     this.#declared.set(queue, { policy, committed: undefined });
     this.#commit(queue, before?.committed);
-    if (this.#declared.size > MAX_DECLARED) {
-      this.#declared.delete(this.#declared.keys().next().value!);
-    }
+    trimOldest(this.#declared, MAX_DECLARED);
+  }
+
+  /** A store's calls need not wait here, as the member holds those that depend on the policy. */
+  declareStore(store: string, policy: DeclaredPolicy): void {
+    if (JSON.stringify(this.#stores.get(store)?.policy) === JSON.stringify(policy)) return;
+    const declared = { policy };
+    trimOldest(this.#stores.set(store, declared), MAX_DECLARED);
+    const { link } = this.#session;
+    if (link !== undefined && link === this.#storesLink) this.#sendStore(link, store, declared);
+    else this.#storesLink = undefined;
+  }
+
+  /** Sends the policies that must precede an operation on this link. Returns whether it must wait for them. */
+  holds(link: Link, { type }: Operation): boolean {
+    this.sendStores(link);
+    if ((type !== "call" && type !== "query") || this.#complete.has(link)) return false;
+    this.restore(link);
+    return true;
+  }
+
+  /** Sends the policies of stores that the link's cluster has not committed. */
+  sendStores(link: Link): void {
+    if (link === this.#storesLink) return;
+    this.#storesLink = link;
+    for (const [store, declared] of this.#stores) this.#sendStore(link, store, declared);
   }
 
   /** Calls `send` in call order, once the queue's declared policy is in force. Rejects if that fails. */
   whenInForce<T>(
     queue: string,
-    signal: AbortSignal | undefined,
-    send: () => Promise<T>,
-  ): Promise<T> {
+    { signal }: CallSettings,
+    send: () => T | Promise<T>,
+  ): T | Promise<T> {
     const sent = this.#commit(queue)?.then(send);
     if (sent === undefined) return send();
     sent.catch(() => {}); // after an abort
@@ -60,8 +94,20 @@ export class DeclaredPolicies {
       [...this.#declared].map(([queue, one]) => this.#restoreOne(link, queue, one)),
     );
     this.#restored.set(link, restored);
-    restored.catch(() => this.#restored.delete(link));
+    restored.then(() => this.#complete.add(link), () => this.#restored.delete(link));
     return restored;
+  }
+
+  #sendStore(link: Link, store: string, declared: DeclaredStore): void {
+    const { clusterId } = link;
+    if (clusterId === "" || declared.clusterId === clusterId) return;
+    const ifAbsent = declared.clusterId !== undefined;
+    link.request({ type: "storePolicy", store, policy: declared.policy, ifAbsent }).then(valueOf)
+      .then(() => {
+        declared.clusterId = clusterId;
+      }, () => {
+        this.#storesLink = undefined;
+      });
   }
 
   async #restoreOne(link: Link, queue: string, declared: Declared): Promise<void> {
@@ -69,11 +115,10 @@ export class DeclaredPolicies {
     if (clusterId === "" || (declared.clusterId ?? clusterId) === clusterId) return;
     const call = { method: "configureIfAbsent", policy: declared.policy } as const;
     const response = await link.request({ type: "queue", queue, call }, true);
-    if (response.type === "refused") throw refusalOf(response.why);
-    if (response.type === "interrupted") throw refusalOf("closing");
-    if (response.type === "threw") {
-      const error = decodeError(response) as ClusterError;
-      if (error.reason !== "tooLarge") throw error;
+    try {
+      valueOf(response);
+    } catch (error) {
+      if ((error as ClusterError).reason !== "tooLarge") throw error;
       // The next call of this queue reports it, and other queues are not held up.
       declared.committed = undefined;
     }

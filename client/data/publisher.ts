@@ -1,6 +1,10 @@
 import { ClusterError } from "../../coordination/errors.ts";
 import { Queue } from "../../kit/pure/queue.ts";
-import { MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../../messaging/channel/engine/limits.ts";
+import {
+  MAX_OUTBOX_BYTES,
+  MAX_TURN_BYTES,
+  OUTBOX_SLICE_BYTES,
+} from "../../messaging/channel/engine/limits.ts";
 import { type Message, sizeOf } from "../../messaging/channel/engine/wire.ts";
 import type { Session } from "./session.ts";
 
@@ -22,11 +26,16 @@ export class Publisher {
 
   /** @throws {ClusterError} `overloaded` */
   publish(message: Message): Promise<void> {
+    return this.enqueue(message, MAX_TURN_BYTES);
+  }
+
+  /** As {@link publish}, with the larger bound for a caller that cannot await. */
+  enqueue(message: Message, maxBytes: number = MAX_OUTBOX_BYTES): Promise<void> {
     const bytes = sizeOf(message.text), batches = this.#batches;
-    if (this.#bytes + bytes > MAX_TURN_BYTES) {
+    if (this.#bytes + bytes > maxBytes) {
       throw new ClusterError(
         "overloaded",
-        `Cannot publish as at most ${MAX_TURN_BYTES} bytes may wait to be sent: await earlier calls of publish()`,
+        `Cannot publish as at most ${maxBytes} bytes may wait to be sent: await earlier calls of publish()`,
       );
     }
     if (batches.size === 0 || batches.at(batches.size - 1)!.bytes >= OUTBOX_SLICE_BYTES) {

@@ -19,15 +19,18 @@ const PENDING: Failure = { reason: "timeout", why: "it has not responded" };
 const RESTARTING: Failure = { reason: "unreachable", why: "it is starting or closing" };
 
 /** Options of {@link Reconnector}. */
-export interface ReconnectorOptions extends Pick<LinkOptions, "clock" | "wallMs" | "timeoutMs"> {
+export interface ReconnectorOptions
+  extends Pick<LinkOptions, "clock" | "wallMs" | "timeoutMs" | "follow"> {
   readonly dial: Dialer;
   readonly clusterName: string;
   /** Returns the known addresses, best first. */
   readonly addresses: () => readonly string[];
   /** Returns whether a link is needed although no call waits. */
   readonly staysConnected: () => boolean;
-  /** Gets each link that the loop has chosen, before any call does. */
-  readonly onConnect: (link: Link) => void;
+  /** Gets each link that the loop has chosen, before any call does. A closing member's link stays open until this settles. */
+  readonly restore?: (link: Link) => Promise<unknown>;
+  /** Gets the current link when it is chosen, and after each probe. */
+  readonly onStatus?: (link: Link) => void;
 }
 
 /** A call that needs a link. */
@@ -64,6 +67,11 @@ export class Reconnector {
 
   constructor(options: ReconnectorOptions) {
     this.#options = options;
+  }
+
+  /** The link for new calls, if there is one now. */
+  get current(): Link | undefined {
+    return this.#current?.isUsable() ? this.#current : undefined;
   }
 
   /** Resolves to a link, or to the reason of a permanent failure. It never settles once `attempt` has aborted. */
@@ -113,6 +121,21 @@ export class Reconnector {
     if (this.#options.staysConnected()) this.#start();
   }
 
+  #probed(link: Link, refusal: Parameters<LinkOptions["onProbe"]>[0]): void {
+    if (refusal !== undefined) {
+      this.retire(link);
+      if (refusal !== "noMajority") return;
+      // While no member is better, the calls are served soonest where they are.
+      if (this.#current === undefined) this.#start();
+      else link.rejectMovable(refusalOf(refusal));
+    } else if (link === this.#current) {
+      this.#options.onStatus?.(link);
+      if (!link.isClosing) return;
+      this.#suspect = link.addr;
+      this.#start();
+    } else if (link.isClosing) this.retire(link);
+  }
+
   /** It dials in the background, as the address may be out of this client's reach. */
   #linkAt(addr: string): Link | undefined {
     const link = this.#links.get(addr);
@@ -129,7 +152,7 @@ export class Reconnector {
 
   get #isNeeded(): boolean {
     return !this.#isClosed &&
-      (this.#waiters.size > 0 || (!this.#current && this.#options.staysConnected()));
+      (this.#waiters.size > 0 || (this.#current?.isClosing ?? this.#options.staysConnected()));
   }
 
   async #run(): Promise<void> {
@@ -144,7 +167,7 @@ export class Reconnector {
       const link = await this.#race(wanted);
       if (link?.isUsable()) {
         this.#use(link);
-        continue;
+        if (!link.isClosing) continue;
       }
       for (const waiter of waiters) {
         const reason = permanentReasonOf(
@@ -162,7 +185,8 @@ export class Reconnector {
   }
 
   #addresses(): readonly string[] {
-    const current = this.#current?.addr, suspect = this.#suspect;
+    const current = this.#current?.isClosing ? undefined : this.#current?.addr;
+    const suspect = this.#suspect;
     const all = new Set([current ?? [], this.#options.addresses()].flat());
     if (suspect !== undefined && suspect !== current && all.delete(suspect)) all.add(suspect);
     for (const addr of this.failures.keys()) if (!all.has(addr)) this.failures.delete(addr);
@@ -170,9 +194,13 @@ export class Reconnector {
   }
 
   #use(link: Link): void {
+    const previous = this.#current;
     this.#current = link;
     this.#hasConnected = true;
-    this.#options.onConnect(link);
+    void Promise.allSettled([this.#options.restore?.(link)]).then(() => {
+      if (previous?.isClosing && previous !== this.#current) previous.release();
+    });
+    this.#options.onStatus?.(link);
     for (const waiter of this.#waiters) {
       if (!waiter.skipped.has(link.addr)) this.#settle(waiter, link);
     }
@@ -218,7 +246,8 @@ export class Reconnector {
 
   async #connect(addr: string): Promise<Link> {
     const known = this.#links.get(addr);
-    if (known === undefined) return await this.#dial(addr);
+    // A load balancer may choose another member for the address of one that is closing.
+    if (known === undefined || known.isClosing) return await this.#dial(addr);
     const refusal = await known.probe();
     if (refusal === undefined) return known;
     this.retire(known);
@@ -240,18 +269,13 @@ export class Reconnector {
           release.abort();
           this.retire(link);
         },
-        onNoMajority: () => {
-          this.retire(link);
-          // While no member is better, the calls are served soonest where they are.
-          if (this.#current === undefined) this.#start();
-          else link.rejectMovable(refusalOf("noMajority"));
-        },
+        onProbe: (refusal) => this.#probed(link, refusal),
       });
       signal.addEventListener("abort", () => link.close());
       const [name, refusal] = await Promise.all([link.ping(), link.probe()]);
       if (name !== clusterName) throw new Error(`it belongs to the cluster ${shown(name)}`);
       if (refusal !== undefined) throw refusalOf(refusal);
-      if (link.isRetired) throw refusalOf("closing");
+      if (link.isRetired || (link.isClosing && this.current)) throw refusalOf("closing");
       this.#links.set(addr, link);
       return link;
     } catch (error) {

@@ -1,14 +1,21 @@
 import type { ClientRequest, ClientResponse } from "../../cluster/clients/protocol.ts";
 import { backoffMs } from "../../cluster/http/retry.ts";
-import { type Clock, systemClockOf } from "../../kit/clock.ts";
-import { REAL_TIMERS } from "../../kit/real_timers.ts";
+import type { Clock } from "../../kit/clock.ts";
 import { pause, pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
-import { decodeError } from "../../objects/wire/errors.ts";
 import { type ClientContext, Scope, type TimedOptions } from "../scope.ts";
-import type { Dialer } from "./dialer.ts";
-import { errorOf, type Failure, failureOf, outageReasonOf, refusalOf } from "./failures.ts";
+import type { Cause } from "../../store/client/failures.ts";
+import type { ClientEnvironment } from "./environment.ts";
+import {
+  describe,
+  errorOf,
+  type Failure,
+  failureOf,
+  outageReasonOf,
+  refusalOf,
+  thrownBy,
+} from "./failures.ts";
 import type { Link } from "./link.ts";
-import { Reconnector } from "./reconnector.ts";
+import { Reconnector, type ReconnectorOptions } from "./reconnector.ts";
 
 const DRAIN_TIMEOUT_MS = 2_000;
 const DRAIN_INTERVAL_MS = 1;
@@ -17,7 +24,8 @@ const DRAIN_INTERVAL_MS = 1;
 export type Served = ClientResponse & { readonly type: "result" | "conflict" };
 
 /** Options of {@link Session.request}. */
-export interface RequestOptions extends TimedOptions {
+export interface RequestOptions extends Pick<TimedOptions, "timeoutMs"> {
+  readonly signal?: AbortSignal | undefined;
   /** Whether it may be sent again after it may have been executed. */
   readonly repeat?: "read" | "deduplicated" | "atLeastOnce" | undefined;
   /** The address of the member that the request is for. It goes there directly once that is connected. */
@@ -27,62 +35,87 @@ export interface RequestOptions extends TimedOptions {
 }
 
 /** Options of {@link Session}. */
-export interface SessionOptions {
-  readonly dial: Dialer;
-  readonly clock?: Clock;
-  /** If given, a call after a freeze first waits for a probe. Renewals of leases cannot afford that. */
-  readonly wallMs?: () => number;
-  /** Restores the policies of queues. The calls of queues and workers wait for it. */
-  readonly restore?: (link: Link) => Promise<unknown>;
-  /** Returns whether to reconnect although no call waits. */
-  readonly staysConnected?: () => boolean;
+export interface SessionOptions
+  extends Partial<Pick<ReconnectorOptions, "follow" | "onStatus" | "restore" | "staysConnected">> {
+  /** Whether a call after a freeze first waits for a probe. Renewals of leases cannot afford that. */
+  readonly detectsFreezes?: boolean;
+  /** Whether all requests wait for `restore`. Otherwise only those of queues and workers do. */
+  readonly restoresFirst?: boolean;
 }
 
 /** Sends requests to one member, and changes to another when that one cannot serve them. */
 export class Session {
   readonly context: ClientContext;
   readonly #clock: Clock;
-  readonly #restore: SessionOptions["restore"];
+  readonly #options: SessionOptions;
   readonly #reconnector: Reconnector;
   /** The number of unfinished requests that {@link drain} waits for. */
   #undrained = 0;
 
-  constructor(context: ClientContext, options: SessionOptions) {
+  constructor(
+    context: ClientContext,
+    { clock, dial, random, wallMs }: ClientEnvironment,
+    options: SessionOptions,
+  ) {
     const { settings: { tls, endpoints, discover, timeoutMs }, cache } = context;
-    const { dial, restore, wallMs, staysConnected = () => false } = options;
     const given = endpoints.map((url) => new URL(url))
       .filter(({ protocol }) => protocol === (tls ? "https:" : "http:"))
       .map(({ hostname, port }) => `${hostname}:${port || (tls ? 443 : 80)}`);
     this.context = context;
-    this.#clock = options.clock ?? systemClockOf(undefined, REAL_TIMERS);
-    this.#restore = restore;
+    this.#clock = clock;
+    this.#options = options;
+    // The order is random, so that clients spread over the members, also after a failure.
+    const shuffled = (addresses: readonly string[]) =>
+      addresses.map((addr) => ({ addr, rank: random() })).sort((a, b) => a.rank - b.rank).map((
+        { addr },
+      ) => addr);
     this.#reconnector = new Reconnector({
+      staysConnected: () => false,
+      ...options,
       dial,
-      clock: this.#clock,
-      wallMs,
+      clock,
+      wallMs: options.detectsFreezes ? wallMs : undefined,
       timeoutMs,
-      staysConnected,
       clusterName: cache.received!.cluster,
       // Endpoints come before members, whose own addresses a script may not reach.
       addresses: () => [
-        ...given,
-        ...cache.view.members.filter(({ live }) => live && discover).map(({ addr }) => addr),
+        ...shuffled(given),
+        ...shuffled(
+          cache.view.members.filter(({ live }) => live && discover).map(({ addr }) => addr),
+        ),
       ],
-      onConnect: (link) => void restore?.(link).catch(() => {}),
     });
+  }
+
+  /** The link for new calls, if there is one now. */
+  get link(): Link | undefined {
+    return this.#reconnector.current;
+  }
+
+  /** Why there is no link. */
+  get outage(): Cause | undefined {
+    const { current, failures } = this.#reconnector;
+    if (current !== undefined || failures.size === 0) return undefined;
+    return [outageReasonOf([...failures.values()]), describe(failures)];
+  }
+
+  suspect(link: Link): void {
+    this.#reconnector.suspect(link);
   }
 
   /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
   async request(request: ClientRequest, options: RequestOptions = {}): Promise<Served> {
     const { repeat } = options, reconnector = this.#reconnector;
-    const scope = new Scope(this.context, options);
+    const scope = new Scope(this.context, options as TimedOptions);
     const failures = new Map<string, Failure>();
     const caller = {
       failures,
       destination: this.context.settings.discover ? options.destination : undefined,
     };
     const isMovable = repeat === "read" || repeat === "deduplicated";
-    const restore = needsPolicies(request) ? this.#restore : undefined;
+    const restore = this.#options.restoresFirst || needsPolicies(request)
+      ? this.#options.restore
+      : undefined;
     let mayHaveRun = false;
     const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && repeat !== "read");
     if (isDrained(request)) this.#undrained++;
@@ -111,6 +144,8 @@ export class Session {
           });
         } catch (error) {
           if (scope.ended === "stopped") throw error;
+          // Only `restore` fails for these reasons, which no retry overcomes.
+          if (["upgradePending", "overloaded"].includes(Object(error).reason)) throw error;
           if (scope.ended === undefined || !hasFailedHere) failures.set(addr, failureOf(error));
           if (scope.ended === "timeout") {
             reconnector.suspect(link);
@@ -127,10 +162,7 @@ export class Session {
             options.served?.(link);
             return response;
           }
-          const isOpen = mayHaveRunBefore && repeat !== "read";
-          const { outcome } = response;
-          const error = decodeError(response);
-          throw outcome ? Object.assign(error, { outcome: isOpen ? "unknown" : outcome }) : error;
+          throw thrownBy(response, mayHaveRunBefore && repeat !== "read");
         }
         if (mayHaveRun && repeat === undefined) throw failure("unreachable");
         // A member may pass every probe and still fail this request. The next step reports the scope's end.
@@ -145,18 +177,11 @@ export class Session {
     }
   }
 
-  /** Sends a read, and resolves to the stream that served it. @throws As {@link request} does. */
-  async linkFor(request: ClientRequest): Promise<Link> {
-    let served: Link | undefined;
-    await this.request(request, { repeat: "read", served: (link) => served = link });
-    return served!;
-  }
-
   /** Waits briefly for unfinished calls. It polls, as a call such as `update` is no request between its steps. */
-  async drain(): Promise<void> {
+  async drain(isBusy: () => boolean): Promise<void> {
     const untilMs = this.#clock.now() + DRAIN_TIMEOUT_MS;
     do await pause(this.#clock, DRAIN_INTERVAL_MS); while (
-      this.#undrained > 0 && this.#clock.now() < untilMs
+      (this.#undrained > 0 || isBusy()) && this.#clock.now() < untilMs
     );
   }
 
@@ -171,5 +196,6 @@ function needsPolicies({ type }: ClientRequest): boolean {
 
 /** A task's result may take any time. Reads count, as an `update` begins with one. */
 function isDrained(request: ClientRequest): boolean {
+  if (request.type === "ready") return false;
   return request.type !== "queue" || request.call.method !== "result";
 }

@@ -51,6 +51,9 @@ function sessionAt(routes) {
     dial,
     clock,
     wallMs: () => clock.now(),
+    random: () => 0,
+  }, {
+    detectsFreezes: true,
     restore: (link) => policies.restore(link),
     staysConnected: () => !policies.isEmpty,
   });
@@ -216,7 +219,7 @@ describe("a client's session", () => {
     Object.assign(a, { clusterId: "second", response }).stream.close();
     await world.clock.advance(0);
     await assertRejects(
-      () => world.policies.whenInForce("q", undefined, () => {}),
+      () => world.policies.whenInForce("q", {}, () => {}),
       Error,
       "no room",
     );

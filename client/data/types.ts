@@ -7,19 +7,16 @@ import type { CallOptions } from "../../kit/calls.ts";
 import type { QueueClient, QueueControls } from "../../messaging/queue/engine/types.ts";
 import type { QueueWorker, TaskHandler, WorkOptions } from "../../messaging/queue/api/types.ts";
 import type { Remote } from "../../objects/types.ts";
-import type { Store } from "../../store/types.ts";
+import type { Store, StoreOptions } from "../../store/types.ts";
 
 /**
  * A `Store` for a program that is not a member. Each call, or page of `list` and `clear`, has the
- * client's `timeoutMs`. `update` calls `change` again whenever another write came first.
+ * client's `timeoutMs`.
  */
-export type ClientStore<V> = Omit<Store<V>, "entries" | "getOrSet">;
+export type ClientStore<V> = Omit<Store<V>, "entries">;
 
-/** Options of `client.store()`. Eviction and size limits are the members' to set. */
-export interface ClientStoreOptions {
-  /** The time to live of this handle's writes, in ms. @default {Infinity} */
-  readonly ttlMs?: number;
-}
+/** Options of `client.store()`, which are those of a member's store. */
+export type ClientStoreOptions = StoreOptions;
 
 /** A queue, for a program that is not a member. */
 export type ClientQueue<T, R = unknown> = QueueClient<T> & QueueControls<R> & {

@@ -17,7 +17,7 @@ export class ClientWorkers {
   #isStopping = false;
 
   constructor(
-    leaseSession: () => Session,
+    session: Session,
     environment: ClientEnvironment,
     policies: DeclaredPolicies,
   ) {
@@ -25,12 +25,11 @@ export class ClientWorkers {
       ...environment,
       isolation: new Isolation(),
       request: async (request, { timeoutMs, isIdempotent }) => {
-        const session = leaseSession();
         const repeat = isIdempotent ? "deduplicated" : undefined;
         const send = () => session.request({ type: "worker", request }, { timeoutMs, repeat });
         // A worker claims nothing before its first heartbeat.
         const sent = request.kind === "heartbeat"
-          ? policies.whenInForce(request.queue, undefined, send)
+          ? policies.whenInForce(request.queue, {}, send)
           : send();
         return (await sent).value;
       },

@@ -1,6 +1,6 @@
 /**
  * The requests of `@ck/cluster/client` to a member, on a stream that has passed the members'
- * handshake. The member executes them as its own calls, so any member serves any key.
+ * handshake. Any member serves any key.
  *
  * @module
  */
@@ -9,37 +9,55 @@ import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
 import type { LeaseRequest } from "../../jobs/engine/messages.ts";
 import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
-import type { FailedPage } from "../../messaging/queue/core/commands.ts";
+import type { OlderQueueCall, OlderRequest } from "../../compat/cluster/client_requests.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
-import type { StorePolicyOptions } from "../../store/client/arguments.ts";
-import type { ScanPosition } from "../../store/core/operation.ts";
-import type { Store } from "../../store/types.ts";
-import { decodeValue, encodeStored, encodeValue, type Readers } from "../../store/values.ts";
+import type { Cause } from "../../store/client/failures.ts";
+import type { DeclaredPolicy } from "../../store/client/policy.ts";
+import type { Operation, Result } from "../../store/core/operation.ts";
+import { operationCodec, resultCodec } from "../../store/wire/operation_codec.ts";
+import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
 import { jsonMethod, type Method } from "../../transport/rpc/method.ts";
 
 /** The name of the stream's protocol. */
 export const CLIENT_PROTOCOL = "client";
 
-/**
- * The methods of a store that a member calls with the client's arguments. The others have requests
- * of their own, or are not offered to clients.
- */
-export type StoreMethod = Exclude<
-  keyof Store<unknown>,
-  "update" | "list" | "clear" | "entries" | "getOrSet"
->;
+/** In the `argument` of a `get`: the member may serve it from its own replica, if that is current. */
+export const ANY_REPLICA = 2;
+/** The number of stalled partitions that a member explains at a time. */
+export const MAX_STALLED = 64;
 
-/** A member refuses a `store` request for any other method. */
-export const STORE_METHODS: Readonly<Record<StoreMethod, true>> = {
-  get: true,
-  entry: true,
-  set: true,
-  add: true,
-  delete: true,
-  take: true,
-  touch: true,
-  increment: true,
-};
+/** One attempt of a call. An operation of a later release decodes as `undefined`. */
+export interface OperationRequest {
+  readonly partition: number;
+  readonly operation: Operation | undefined;
+}
+
+/** What a client needs of the cluster's state to send operations. */
+export interface Routing {
+  /** It is above 0, and has a meaning only at the member that sent it. */
+  readonly version: number;
+  readonly level: number;
+  readonly hash: string;
+  readonly leaseMs: number;
+  readonly failoverMs: number;
+  /** Each partition's leader. Equal numbers mean the same member. */
+  readonly leaders: readonly (readonly [member: number, epoch: number] | null)[];
+}
+
+/** Asks for a {@link MemberStatus}, and for {@link CHANGED} once that is outdated. */
+export interface Follow {
+  /** The version of the routing that this stream has, or 0. Without it, no routing is sent. */
+  readonly version?: number;
+  readonly stalled?: readonly number[];
+}
+
+export interface MemberStatus {
+  /** It is absent if the stream has this version. */
+  readonly routing: Routing | undefined;
+  /** Whether the client should move. The member serves it meanwhile. */
+  readonly isClosing: boolean;
+  readonly causes: readonly (readonly [stalledPartition: number, cause: Cause])[];
+}
 
 /** Calls a method of an object. */
 export interface ObjectRequest {
@@ -51,14 +69,9 @@ export interface ObjectRequest {
   readonly trace: string;
 }
 
-/** A call of a queue, other than `add`. */
+/** A call of a queue that a member executes. */
 export type QueueCall =
-  | { readonly method: "stats" | "pause" | "resume" | "isPaused" }
-  | {
-    readonly method: "get" | "retry" | "remove";
-    readonly id: string;
-    readonly key: string | undefined;
-  }
+  | { readonly method: "pause" | "resume" | "isPaused" }
   /** The result is a `TaskOutcome`, which is `pending` if the task has not ended within `waitMs`. */
   | {
     readonly method: "result";
@@ -69,49 +82,22 @@ export type QueueCall =
   | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy }
   /** Keeps any policy that the queue has. Members know it if they respond to `ready` with an id. */
   | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy }
-  | { readonly method: "failed"; readonly partition: number; readonly cursor: number };
+  | OlderQueueCall;
 
-/** The result of `failed`. */
-export interface ClientFailedPage extends Pick<FailedPage, "tasks"> {
-  /** Absent after the last page of the last partition. */
-  readonly next?: { readonly partition: number; readonly cursor: number };
-}
-
-/** `args`, `expected` and `value` are written by {@link pack}. */
+/** The requests other than operations. The member executes them as its own calls. */
 export type ClientRequest =
-  /** The result is the cluster's id. It is empty up to release 0.6.0. */
-  | { readonly type: "ready" }
+  /** The result is the cluster's id. Up to release 0.6.0 it is empty, and `follow` is ignored. */
+  | { readonly type: "ready"; readonly follow?: Follow | undefined }
+  /** Responds once the policy is committed. With `ifAbsent`, any policy that the store has stays. */
   | {
-    readonly type: "store";
+    readonly type: "storePolicy";
     readonly store: string;
-    readonly method: StoreMethod;
-    readonly args: readonly string[];
-    /** For an adapter's write. Release 0.5.0 ignores it. */
-    readonly policy?: StorePolicyOptions | undefined;
-    /** For an adapter's read: `AWAIT_PENDING_WRITES`. Release 0.5.0 ignores it. */
-    readonly awaitsPendingWrites?: boolean | undefined;
+    readonly policy: DeclaredPolicy;
+    readonly ifAbsent: boolean;
   }
-  /** Writes `value` if the key still holds `expected`. */
-  | {
-    readonly type: "swap";
-    readonly store: string;
-    readonly key: string;
-    readonly expected: string;
-    readonly value: string;
-    readonly options: object;
-  }
-  /** One page of a partition, from cursor 0 on. The result is a {@link ClientPage}. */
-  | {
-    readonly type: "scan" | "clear";
-    readonly store: string;
-    readonly prefix: string;
-    readonly partition: number;
-    readonly cursor: number;
-    /** Asks for a survey of all partitions instead. Release 0.5.0 ignores it. */
-    readonly wantsSurvey?: boolean;
-  }
-  /** `args` are those of a queue's `add`. */
-  | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] }
+  /** Reports a call's timeout to the member's health. */
+  | { readonly type: "timedOut"; readonly partition: number }
+  | OlderRequest
   /** The result is JSON, or empty. */
   | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
   | { readonly type: "channel"; readonly request: ChannelRequest }
@@ -121,18 +107,8 @@ export type ClientRequest =
   | { readonly type: "bullmq"; readonly partition: number; readonly request: BullmqRequest }
   | { readonly type: "worker"; readonly request: RelayRequest };
 
-/** The result of `scan` and `clear`. */
-export interface ClientPage {
-  readonly entries: readonly (readonly [key: string, value: string])[];
-  readonly deleted: number;
-  /** Absent after the last page. */
-  readonly cursor?: number;
-  /** After a survey: the only partitions that need further requests. */
-  readonly remaining?: readonly ScanPosition[];
-}
-
 export type ClientResponse =
-  | { readonly type: "result"; readonly value: string }
+  | { readonly type: "result"; readonly value: string; readonly status?: MemberStatus | undefined }
   /** `swap` found this value. */
   | { readonly type: "conflict"; readonly value: string }
   /** As `objects/wire/errors.ts` encodes it. `outcome` is that of a `ClusterError`. */
@@ -158,25 +134,30 @@ export const REFUSALS = {
 export const REQUEST: Method<ClientRequest, ClientResponse> = jsonMethod("client.request", "data");
 /** The response is the cluster's name. */
 export const PING: Method<null, string> = jsonMethod("client.ping", "data");
+/** From a member to a client that follows it, which then asks for the status again. */
+export const CHANGED: Method<null, null> = jsonMethod("client.changed", "data");
+/** It needs protocol level 7. Operations and results have the encoding that members use. */
+export const EXECUTE: Method<OperationRequest, Result> = {
+  name: "client.execute",
+  lane: "data",
+  request: {
+    write(writer, { partition, operation }) {
+      writer.uint(partition);
+      operationCodec.write(writer, operation);
+    },
+    read: (reader) => ({ partition: reader.uint(), operation: operationCodec.read(reader) }),
+  },
+  response: resultCodec,
+};
 
 /** Both ends read all types. The member checks them against its peers when it writes. */
-const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
+export const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
 /** Above the limits of stores and objects, which the member enforces. */
-const MAX_LENGTH = 32 * 1024 * 1024;
+export const MAX_LENGTH = 32 * 1024 * 1024;
 
 /** Encodes a value or `undefined`. @throws {TypeError | ClusterError} As `encodeValue` does. */
 export function pack(value: unknown): string {
   return value === undefined ? "" : encodeValue(value, READERS, MAX_LENGTH);
-}
-
-/** Like {@link pack} for a store's value, which may contain class instances. */
-export function packStored(value: unknown): string {
-  return value === undefined ? "" : encodeStored(value, READERS, MAX_LENGTH);
-}
-
-/** Encodes a channel's message, as a member does. */
-export function encodeSent(message: unknown, maxLength: number): string {
-  return encodeStored(message, READERS, maxLength);
 }
 
 /** Encodes the arguments of one call, which share the limit. */

@@ -21,6 +21,9 @@ const DISCOVERY_TIMEOUT_MS = 1_000;
 /** Shorter waits for a successor are not logged. */
 const WARN_AFTER_MS = 1_000;
 
+/** How long clients may take to move to another member. */
+const CLIENT_MOVE_MS = 2_000;
+
 /** The graceful shutdown of one member. */
 export class Shutdown {
   /** Whether the application's calls still work. */
@@ -52,6 +55,7 @@ export class Shutdown {
     this.#discoveryDeadlineMs = refreshed ? clock.now() + DISCOVERY_TIMEOUT_MS : -Infinity;
     void refreshed?.then(() => this.#discoveryDeadlineMs = -Infinity);
     shutdown.hasBegun = true;
+    runtime.clients.followers.dismiss(Math.min(CLIENT_MOVE_MS, drainTimeoutMs / 4));
     shutdown.endBy(clock.now() + drainTimeoutMs);
     for (const listener of runtime.shutdownListeners) listener(drainTimeoutMs);
   }
@@ -124,8 +128,11 @@ export class Shutdown {
     }
   }
 
-  #handOff(permanent: boolean, wait: Wait): Promise<void> {
-    return handOffPartitions(this.#runtime, permanent, wait, () => this.#awaitsSuccessor());
+  /** Clients move first, while this member still relays their calls and messages. */
+  async #handOff(permanent: boolean, wait: Wait): Promise<void> {
+    const { followers } = this.#runtime.clients;
+    if (followers.areMoving) await wait(() => followers.areMoving);
+    await handOffPartitions(this.#runtime, permanent, wait, () => this.#awaitsSuccessor());
   }
 
   /** Checks again, since the handoff and the application's work may have taken long. */

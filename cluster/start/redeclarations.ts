@@ -6,7 +6,7 @@
  * @module
  */
 import { isGranted, readVariable } from "../../kit/environment.ts";
-import type { Internals } from "../internals.ts";
+import type { HostInternals } from "../internals.ts";
 
 /** Declarations that follow each other more closely belong to one evaluation. */
 const SAME_LOAD_MS = 500;
@@ -28,7 +28,7 @@ const processLoads = new Map<string, Load>();
  *
  * @returns Registers the function that ends the new declaration.
  */
-export function redeclare(internals: Internals, key: string): (dispose: () => void) => void {
+export function redeclare(internals: HostInternals, key: string): (dispose: () => void) => void {
   return redeclareIn(() => internals.part("module loads", () => new Map<string, Load>()), key);
 }
 

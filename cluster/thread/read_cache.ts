@@ -7,12 +7,8 @@
  * @module
  */
 import type { Endpoint, Engine, Returned } from "../../coordination/engine.ts";
-import {
-  type ReadResult,
-  type ReadSettings,
-  StoreEndpoint,
-  type Stores,
-} from "../../store/client/endpoint.ts";
+import { StoreEndpoint, type Stores } from "../../store/client/endpoint.ts";
+import type { ReadResult, ReadSettings } from "../../store/client/operations.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { ReadPacer } from "../../store/client/read_pacer.ts";
 import { MAX_SKEW_MS } from "../../store/core/clock_vote.ts";

@@ -117,6 +117,8 @@ const LEVELS = {
   generationTags: 7,
   /** The state records that the cluster has had three members. */
   hadThreeMembers: 7,
+  /** All members relay clients' numbered operations, and number the messages of channels. */
+  clientOperations: 7,
   /** Leaders list and clear by prefix in the data of queues and objects, as operators do. */
   groupPrefixes: 7,
   /** A queue's command that throws in its leader has the result `leaderFailed`. */

@@ -6,7 +6,7 @@
  */
 import { abortable } from "@std/async";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { type Internals, internalsOf } from "../../cluster/internals.ts";
+import { type HostInternals, internalsOf } from "../../cluster/internals.ts";
 import { redeclare } from "../../cluster/start/redeclarations.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
@@ -18,7 +18,7 @@ import { MAX_MESSAGE_LENGTH } from "./engine/limits.ts";
 import { metricsOf } from "./metrics.ts";
 import { assertChannelName, callbacksOf } from "./arguments.ts";
 import type { Channel, SubscribeOptions } from "./types.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { Caller } from "../../coordination/engine.ts";
 import { MemberChannels } from "./member_channels.ts";
 import { warnIgnored } from "../../kit/ignored_options.ts";
 
@@ -52,11 +52,15 @@ const CALL_OPTIONS = ["signal"];
  */
 export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T> {
   warnIgnored("channel", arguments[2]);
-  const internals = internalsOf(cluster, "use a channel");
+  return channelOf(internalsOf(cluster, "use a channel"), name);
+}
+
+/** Creates the handle of a channel, for a member or a client. */
+export function channelOf<T>(internals: HostInternals, name: string): Channel<T> {
   assertChannelName(name);
   const part = internals.part("channels", channelsPart);
 
-  function enter(action: string, options: CallOptions, known: readonly string[]): Engine {
+  function enter(action: string, options: CallOptions, known: readonly string[]): Caller {
     if (options !== NO_OPTIONS) {
       assertOptions(action, options, known);
       options.signal?.throwIfAborted();
@@ -94,23 +98,22 @@ export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T>
       return await internals.waiting(part.channels!.broker.subscriberCount(name, options));
     },
   });
-  return internals.early.wrap(handle, { publish: 1, subscribe: 1, subscriberCount: 0 }, [
+  return internals.early?.wrap(handle, { publish: 1, subscribe: 1, subscriberCount: 0 }, [
     "publish",
-  ]);
+  ]) ?? handle;
 }
 
 /**
- * Publishes through the member's outbox, for an adapter whose library cannot await.
+ * Publishes through an outbox, for an adapter whose library cannot await.
  *
  * @throws What `publish()` rejects with.
  */
-export function enqueue(cluster: Cluster, name: string, message: unknown): void {
-  const internals = internalsOf(cluster, "publish");
+export function enqueue(internals: HostInternals, name: string, message: unknown): void {
   const text = encodeStored(message, readyMember(internals, "publish"), MAX_MESSAGE_LENGTH);
   internals.part("channels", channelsPart).channels!.enqueue(name, text);
 }
 
-function readyMember(internals: Internals, action: string): Engine {
+function readyMember(internals: HostInternals, action: string): Caller {
   const context = internals.running(action);
   const { state } = context;
   if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
@@ -119,11 +122,13 @@ function readyMember(internals: Internals, action: string): Engine {
 }
 
 /** `channels` is set when the member starts. */
-function channelsPart({ onStart, addMetrics, waiting }: Internals): { channels?: MemberChannels } {
+function channelsPart(
+  { onStart, addMetrics, waiting }: HostInternals,
+): { channels?: MemberChannels } {
   const part: { channels?: MemberChannels } = {};
   onStart((context) => {
     part.channels = new MemberChannels(context, waiting);
-    context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.channels)));
+    if (addMetrics) context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.channels)));
   });
   return part;
 }

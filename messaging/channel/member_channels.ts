@@ -1,18 +1,18 @@
 import type { Internals } from "../../cluster/internals.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { Caller } from "../../coordination/engine.ts";
 import { CHANNELS, type Channels } from "./engine/broker.ts";
 import type { Callbacks } from "./subscriber.ts";
 import { Subscribers } from "./subscribers.ts";
 import type { Subscription } from "./types.ts";
 
-/** The application side of a member's channels. */
+/** The application side of a member's or client's channels. */
 export class MemberChannels {
   readonly subscribers: Subscribers;
   readonly broker: Channels;
   published: number = 0;
   readonly #waiting: Internals["waiting"];
 
-  constructor(engine: Engine, waiting: Internals["waiting"]) {
+  constructor(engine: Caller, waiting: Internals["waiting"]) {
     const subscribers = this.subscribers = new Subscribers(engine);
     const close = (): void => subscribers.close();
     this.#waiting = waiting;
@@ -29,7 +29,7 @@ export class MemberChannels {
     return sent;
   }
 
-  /** @throws {ClusterError} `overloaded`. The refusal of an engine on another thread is logged. */
+  /** @throws {ClusterError} `overloaded`. The refusal of an engine on another thread or member is logged. */
   enqueue(channel: string, text: string): void {
     const queued = this.broker.enqueue(channel, text);
     this.published++;

@@ -20,24 +20,14 @@ export class Subscribers implements SubscriberHost {
   readonly pacer: Engine["pacer"];
   size: number = 0;
   readonly #context: SubscribersContext;
-  readonly #owner: string;
   readonly #channels = new Map<string, Set<Subscriber>>();
   readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
   /** The subscribers that have yet to hear of a gap. */
   readonly #gaps = new Set<Subscriber>();
 
-  constructor(context: SubscribersContext, owner: "member" | "client" = "member") {
-    this.#owner = owner;
+  constructor(context: SubscribersContext) {
     this.#context = context;
     this.pacer = context.pacer;
-  }
-
-  get channels(): readonly string[] {
-    return [...this.#channels.keys()];
-  }
-
-  countOf(channel: string): number {
-    return this.#channels.get(channel)?.size ?? 0;
   }
 
   /** @throws {ClusterError} `overloaded` */
@@ -45,7 +35,7 @@ export class Subscribers implements SubscriberHost {
     if (this.size >= MAX_SUBSCRIPTIONS) {
       throw new ClusterError(
         "overloaded",
-        `Cannot subscribe as a ${this.#owner} may have at most ${MAX_SUBSCRIPTIONS} subscriptions: close those that are no longer used`,
+        `Cannot subscribe as a member or client may have at most ${MAX_SUBSCRIPTIONS} subscriptions: close those that are no longer used`,
       );
     }
     const subscriber = new Subscriber(channel, callbacks, this);

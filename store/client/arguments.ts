@@ -60,6 +60,8 @@ export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster await
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
 /** An internal option of a leader-only `increment`: a rate limiter's limit. The leader may then count in memory. */
 export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");
+/** An internal option of a client's store: below protocol level 7, its writes are repeated at another member. */
+export const FOR_ADAPTER: unique symbol = Symbol.for("@ck/cluster forAdapter");
 
 /** Logs a message once for each member. */
 export function warnOnce(context: Pick<Engine, "services" | "logger">, message: string): void {

@@ -1,5 +1,5 @@
 /**
- * The client side of a member's stores: it sends each operation to its partition's leader, wherever
+ * The calling side of stores, in a member or a client: it sends each operation to its partition's leader, wherever
  * that is by now, and retries until it is served.
  *
  * @module
@@ -9,8 +9,8 @@ import { tuple } from "../../kit/pure/tuple.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
-import { type Callback, FailedResponseError, UnsendableError } from "../../transport/rpc/method.ts";
+import type { Caller } from "../../coordination/engine.ts";
+import { type Callback, UnsendableError } from "../../transport/rpc/method.ts";
 import {
   AWAIT_COMMIT,
   isRead,
@@ -26,7 +26,7 @@ import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
 import { CallOrder } from "./call_order.ts";
-import { failureOf, permanentFailureOf } from "./failures.ts";
+import { type Cause, failureOf, permanentFailureOf, refusalAfter } from "./failures.ts";
 import { OwnWrites } from "./own_writes.ts";
 import { ReadPacer } from "./read_pacer.ts";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
@@ -43,6 +43,22 @@ const LARGE_RESULT_LENGTH = 1_024;
 /** Waiting calls may always take this much heap. */
 const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 
+type Context = Pick<Caller, "calls" | "clock" | "defer" | "fail" | "local" | "pacer" | "wallMs">;
+
+/** Options of {@link StoreClient}. */
+export interface StoreClientOptions {
+  /** Identifies this process in the cluster. */
+  readonly id: string;
+  /** Explains why a partition's calls have timed out. */
+  readonly causeOf: (partition: number) => Cause;
+  /** How long a call is retried. @default {CALL_TIMEOUT_MS} */
+  readonly timeoutMs?: number;
+  /** Whether a member relays the operations, and so decides whether a restore is in progress. */
+  readonly isRelayed?: boolean;
+  /** Is told of each timeout for which the cluster's state shows no cause. */
+  readonly onTimeout?: (partition: number) => void;
+}
+
 /** Sends operations to their partitions' leaders, and retries them. One timer serves all calls. */
 export class StoreClient {
   readonly ownWrites: OwnWrites;
@@ -53,9 +69,10 @@ export class StoreClient {
     canPipelineCalls: () => hasFeature(this.#data, "procedureCallOrder"),
   });
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites((id) => this.barrier(id));
-  readonly #context: MemberContext;
+  readonly #context: Context;
   readonly #data: Pick<DataPlane, "route" | "replica" | "level">;
   readonly #id: string;
+  readonly #options: StoreClientOptions;
   readonly #calls = new CallList((call, reason) => this.#fail(call, reason));
   // Reads do not wait behind writes that cannot commit, and neither waits behind parked claims.
   readonly #reads = new SendWindow((call) => this.#attempt(call));
@@ -80,15 +97,15 @@ export class StoreClient {
   #isClosed = false;
   #cancelTick: (() => void) | undefined;
 
-  /** @param id Identifies this process in the cluster. */
   constructor(
-    context: MemberContext,
+    context: Context,
     data: Pick<DataPlane, "route" | "replica" | "level">,
-    id: string,
+    options: StoreClientOptions,
   ) {
     this.#context = context;
     this.#data = data;
-    this.#id = id;
+    this.#id = options.id;
+    this.#options = options;
     this.pacer = new ReadPacer(context);
     this.ownWrites = new OwnWrites(data);
   }
@@ -156,9 +173,13 @@ export class StoreClient {
     await this.run(partition, operation("acknowledge", ""), { signal }, () => {});
   }
 
-  /** Applies a new state. A call whose partition has a new leader does not wait for the old one. */
-  update(state: State): void {
-    const previous = this.#state.partitions;
+  /**
+   * Applies a new state. A call whose partition has a new leader does not wait for the old one.
+   *
+   * @param hasMoved Whether another member relays the calls now, so that all are sent again.
+   */
+  update(state: State, hasMoved: boolean = false): void {
+    const previous = hasMoved ? [] : this.#state.partitions;
     this.#state = state;
     if (previous === state.partitions || this.size === 0) return;
     for (let partition = 0; partition < state.partitions.length; partition++) {
@@ -170,12 +191,25 @@ export class StoreClient {
     }
   }
 
+  /** Yields the partition of each call that has waited this long, oldest first. */
+  *stalled(ageMs: number): Generator<number> {
+    const beforeMs = this.#context.clock.now() - ageMs;
+    for (let call = this.#calls.oldest; call && call.startedMs <= beforeMs; call = call.newer) {
+      yield call.partition;
+    }
+  }
+
+  /** Ends all calls with an error that no retry can overcome. */
+  failAll(errorOf: (mayHaveRun: boolean) => Error): void {
+    for (let call = this.#calls.oldest; call !== undefined; call = this.#calls.oldest) {
+      this.#fail(call, errorOf(call.openWrites > 0));
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#cancelTick?.();
-    for (let call; (call = this.#calls.oldest) !== undefined;) {
-      this.#fail(call, this.#context.calls.errorOf("use a store", call.openWrites > 0));
-    }
+    this.failAll((mayHaveRun) => this.#context.calls.errorOf("use a store", mayHaveRun));
   }
 
   /** For {@link Attempt}: ends a call whose repetition would fail in the same way. */
@@ -196,6 +230,10 @@ export class StoreClient {
     if (isDone && result.isUnlogged && number !== call.attempts) return;
     if (result.type === "refused") this.#refused(call, result.reason);
     else this.#served(call, result);
+  }
+
+  #failureOf(call: Call): ClusterError {
+    return failureOf(call, this.#context.clock.now(), this.#options.causeOf);
   }
 
   #windowOf({ type }: Operation): SendWindow {
@@ -237,7 +275,7 @@ export class StoreClient {
       // The monotonic clock stands still while a machine sleeps.
       const ageMs = Math.max(clock.now() - call.startedMs, wallMs() - call.startedWallMs);
       if (call.openWrites > 0 && ageMs > MAX_RETRY_AGE_MS) {
-        return this.#fail(call, failureOf(call, this.#context));
+        return this.#fail(call, this.#failureOf(call));
       }
     }
     if (writes(operation)) call.openWrites++;
@@ -260,9 +298,9 @@ export class StoreClient {
     const isFinal = reason === "full" || reason === "unsupported" ||
       (reason === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||
       // The leader may not know yet that a restore has ended.
-      (reason === "restoring" && this.#state.restore !== undefined) ||
+      (reason === "restoring" && (this.#options.isRelayed || this.#state.restore !== undefined)) ||
       (reason === "diskFailed" && ageMs >= local.leaseMs);
-    if (isFinal) this.#fail(call, failureOf(call, this.#context));
+    if (isFinal) this.#fail(call, this.#failureOf(call));
     else this.#retries.set(call, clock.now() + Math.min(MAX_BACKOFF_MS, ageMs / 4));
   }
 
@@ -360,13 +398,14 @@ export class StoreClient {
   readonly #tick = (): void => {
     const { clock } = this.#context;
     const nowMs = clock.now();
+    const { timeoutMs = CALL_TIMEOUT_MS, onTimeout } = this.#options;
     const overdue: [Call, ClusterError][] = [];
     for (
       let call = this.#calls.oldest;
-      call && nowMs - call.startedMs >= CALL_TIMEOUT_MS;
+      call && nowMs - call.startedMs >= timeoutMs;
       call = call.newer
     ) {
-      overdue.push([call, failureOf(call, this.#context)]);
+      overdue.push([call, this.#failureOf(call)]);
     }
     // The newest first, so that none is sent into the room that an older one leaves.
     for (const [call, error] of overdue.reverse()) {
@@ -376,12 +415,11 @@ export class StoreClient {
           message: error.message,
           untilMs: nowMs + CALL_TIMEOUT_MS,
         };
+        onTimeout?.(call.partition);
       }
       this.#fail(
         call,
-        call.openWrites > 0 && error.outcome === "not-done"
-          ? failureOf(call, this.#context)
-          : error,
+        call.openWrites > 0 && error.outcome === "not-done" ? this.#failureOf(call) : error,
       );
     }
     for (const [call, dueMs] of [...this.#retries]) if (nowMs >= dueMs) this.#attempt(call);
@@ -420,15 +458,9 @@ class Attempt implements Callback<Result> {
     this.#client.receive(this, result);
   }
 
-  /** Only a refused connection proves that the request did not arrive. */
   reject(error: unknown): void {
-    if (error instanceof UnsendableError || error instanceof FailedResponseError) {
-      return this.#client.giveUp(this, error);
-    }
-    this.resolve(
-      (error as { refused?: boolean } | undefined)?.refused === true
-        ? REFUSED.notLeader
-        : REFUSED.interrupted,
-    );
+    const refusal = refusalAfter(error);
+    if (refusal === undefined) this.#client.giveUp(this, error as Error);
+    else this.resolve(refusal);
   }
 }

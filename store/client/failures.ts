@@ -2,8 +2,8 @@ import { remedyFor, tooFewReplicas } from "../../coordination/core/replicas/min_
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { UnsendableError } from "../../transport/rpc/method.ts";
-import { isRead } from "../core/operation.ts";
+import { FailedResponseError, UnsendableError } from "../../transport/rpc/method.ts";
+import { isRead, REFUSED, type Refused } from "../core/operation.ts";
 import type { Call } from "./call.ts";
 
 /** The error of a call that starts during a restore. */
@@ -14,8 +14,17 @@ export function restoring(action: string): ClusterError {
   );
 }
 
+/** The `reason` of an error, and a sentence without its full stop. */
+export type Cause = readonly [reason: string, text: string];
+
+const OVERLOADED: Cause = ["overloaded", "too many calls are waiting. Lower the rate"];
+
 /** Explains why a call was refused or has timed out. */
-export function failureOf(call: Call, context: MemberContext): ClusterError {
+export function failureOf(
+  call: Call,
+  nowMs: number,
+  causeOf: (partition: number) => Cause,
+): ClusterError {
   const { refusal } = call;
   const fail = (reason: string, text: string) =>
     new ClusterError(reason, `${subjectOf(call)} ${text}`, { outcome: outcomeOf(call) });
@@ -32,10 +41,12 @@ export function failureOf(call: Call, context: MemberContext): ClusterError {
   if (refusal === "unsupported") {
     return fail("upgradePending", "was refused: its leader runs an older release. Upgrade it.");
   }
-  const [reason, cause] = causeOfTimeout(call, context);
+  const stall = causeOf(call.partition);
+  const isQueued = refusal === "busy" || call.attempts === 0;
+  const [reason, cause] = stall[0] === "timeout" && isQueued ? OVERLOADED : stall;
   return fail(
     reason,
-    `timed out after ${Math.round((context.clock.now() - call.startedMs) / 1_000)} s: ${cause}.`,
+    `timed out after ${Math.round((nowMs - call.startedMs) / 1_000)} s: ${cause}.`,
   );
 }
 
@@ -50,6 +61,13 @@ export function permanentFailureOf(call: Call, cause: Error): ClusterError {
   });
 }
 
+/** The result of an attempt that got no response; `undefined` if a retry would fail in the same way. */
+export function refusalAfter(error: unknown): Refused | undefined {
+  if (error instanceof UnsendableError || error instanceof FailedResponseError) return undefined;
+  // Only a refused connection proves that the request did not arrive.
+  return Object(error).refused === true ? REFUSED.notLeader : REFUSED.interrupted;
+}
+
 function subjectOf({ partition, operation: { type } }: Call): string {
   return `${isRead(type) || type === "read" ? "Read from" : "Write to"} partition ${partition}`;
 }
@@ -58,10 +76,8 @@ function outcomeOf({ openWrites, operation: { type } }: Call): ClusterError["out
   return openWrites > 0 && type !== "read" ? "unknown" : "not-done";
 }
 
-function causeOfTimeout(
-  call: Call,
-  { state, local, monitor }: MemberContext,
-): [reason: string, cause: string] {
+/** Explains why a partition does not complete calls. */
+export function causeOfStall({ state, local, monitor }: MemberContext, partition: number): Cause {
   if (!local.hasQuorum) {
     if (state.persistence !== undefined) {
       return [
@@ -71,11 +87,11 @@ function causeOfTimeout(
     }
     return ["noMajority", "this member cannot reach a majority. See cluster.health"];
   }
-  const { leader, inSync = [], loading } = state.partitions[call.partition] ?? {};
+  const { leader, inSync = [], loading } = state.partitions[partition] ?? {};
   const members = inSync.flatMap(({ member }) => memberOf(state, member) ?? []);
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
   if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
-  const tooFew = tooFewReplicas(state, call.partition);
+  const tooFew = tooFewReplicas(state, partition);
   if (tooFew !== undefined) return ["tooFewReplicas", tooFew];
   const problem = monitor.reportOf(leader.member)?.databaseProblem;
   if (problem !== undefined || loading) {
@@ -84,9 +100,6 @@ function causeOfTimeout(
   const failed = members.find(({ disk }) => disk === "fails");
   if (failed !== undefined) {
     return ["diskFailed", `the disk of "${failed.name}" accepts no writes. Free space on it`];
-  }
-  if (call.refusal === "busy" || call.attempts === 0) {
-    return ["overloaded", "too many calls are waiting. Lower the rate"];
   }
   return [
     "timeout",

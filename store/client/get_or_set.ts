@@ -8,7 +8,7 @@ import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
 import { warnOnce } from "./arguments.ts";
 import type { Served } from "./call.ts";
 import type { StoreHost } from "./member.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { Caller } from "../../coordination/engine.ts";
 import { STORES } from "./endpoint.ts";
 
 /** After this long another caller may compute the value, so that one that hangs does not block its key. */
@@ -44,13 +44,13 @@ type Exchange = readonly [result: Served, sentAt: number];
 
 /** Lets one caller in the cluster compute a missing value: one per member asks the leader for the claim. */
 export class SingleFlight {
-  readonly #context: Engine;
+  readonly #context: Caller;
   readonly #waiting: StoreHost["waiting"];
   readonly #flights = new Map<string, Flight>();
   /** A logical clock that orders calls and requests. */
   #tick = 0;
 
-  constructor(context: Engine, waiting: StoreHost["waiting"]) {
+  constructor(context: Caller, waiting: StoreHost["waiting"]) {
     this.#waiting = waiting;
     this.#context = context;
   }

@@ -1,7 +1,7 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import type { StoreClient } from "./client.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { Caller, Engine } from "../../coordination/engine.ts";
 
 /** A running member, with both sides of its data plane. */
 export interface StoreContext extends MemberContext {
@@ -9,11 +9,18 @@ export interface StoreContext extends MemberContext {
   readonly requests: StoreClient;
 }
 
-/** What a store's handle needs of its member, which may not have started yet. */
-export interface StoreHost<Context extends Engine = Engine> {
+/** The part of {@link StoreContext} that sends operations. A client has it too, without replicas. */
+export interface RequestContext
+  extends Pick<Caller, "clock" | "defer" | "local" | "pacer" | "services" | "state"> {
+  readonly data: Pick<DataPlane, "level" | "stats"> & Partial<Pick<DataPlane, "localReads">>;
+  readonly requests: StoreClient;
+}
+
+/** What a handle needs of its client, or of its member, which may not have started yet. */
+export interface StoreHost<Context extends Caller = Engine> {
   /** @throws {Error} Before the start and after `close()`. */
   readonly running: (action: string) => Context;
-  readonly onStart: (listener: (context: Engine) => void) => void;
+  readonly onStart: (listener: (context: Caller) => void) => void;
   readonly partition: (key: string) => number;
   /** Lets virtual time pass while a promise is pending. */
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;

@@ -5,7 +5,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
-import { warnOnce } from "./arguments.ts";
+import { type StorePolicyOptions, warnOnce } from "./arguments.ts";
 import type { StoreContext } from "./member.ts";
 import { pages } from "./scans.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
@@ -15,20 +15,39 @@ const STORE_POLICIES: ServiceKey<Map<string, { text: string; done: Promise<void>
 };
 
 /** How a store limits its memory and whether it is persisted, in the whole cluster. */
-export type Policy = Omit<ConfigureStore, "type" | "hasEntries">;
+type Policy = Omit<ConfigureStore, "type" | "hasEntries">;
+
+/** A policy as the user has given it. */
+export type DeclaredPolicy = {
+  readonly [Name in keyof StorePolicyOptions]?: StorePolicyOptions[Name] | undefined;
+};
 
 const RETRY_MS = 250;
 
 /**
  * Commits a policy as soon as the protocol level allows. A process proposes each policy once, so
- * that members with different code do not overwrite each other with every request.
+ * that members with different code do not overwrite each other with every request. It never rejects.
  */
-export function declarePolicy(context: StoreContext, policy: Policy): void {
-  const { name } = policy;
+export function declarePolicy(
+  context: StoreContext,
+  name: string,
+  { evict, maxBytes, persist }: DeclaredPolicy,
+): Promise<void> | undefined {
+  const keepsLimits = evict === undefined && maxBytes === undefined;
+  const setsPersist = persist !== undefined && context.data.database !== undefined;
+  if (keepsLimits && !setsPersist) return;
+  const isLimited = maxBytes !== undefined && maxBytes <= Number.MAX_SAFE_INTEGER;
+  const policy: Policy = {
+    name,
+    evict: evict === "lru",
+    ...(keepsLimits && { keepsLimits }),
+    ...(setsPersist && { persist }),
+    ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
+  };
   const declared = context.services.get(STORE_POLICIES, () => new Map());
   const text = JSON.stringify(policy);
   const previous = declared.get(name);
-  if (previous?.text === text) return;
+  if (previous?.text === text) return previous.done;
   const release = holdWrites(context, storeNamespace(name));
   const commit = async () => {
     await previous?.done;
@@ -47,7 +66,9 @@ export function declarePolicy(context: StoreContext, policy: Policy): void {
       );
     }
   };
-  declared.set(name, { text, done: commit().catch(() => {}).then(release) }); // the member has closed
+  const done = commit().catch(() => {}).then(release); // the member has closed
+  declared.set(name, { text, done });
+  return done;
 }
 
 /** Makes the next declaration count even if it repeats the last, which another member may have replaced since. */

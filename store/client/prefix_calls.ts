@@ -17,7 +17,7 @@ import {
 import { encodePartitions } from "../core/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { type LeaderGroup, leaderGroupsOf } from "./leader_groups.ts";
-import type { StoreContext } from "./member.ts";
+import type { RequestContext } from "./member.ts";
 import { CONCURRENT_PARTITIONS, nextTurn } from "./scans.ts";
 
 type Signal = AbortSignal | undefined;
@@ -33,7 +33,7 @@ function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<
 
 /** A survey is routed and retried as a read of its first partition. */
 async function sendSurvey(
-  { requests }: StoreContext,
+  { requests }: RequestContext,
   { partitions, canSurvey }: LeaderGroup,
   prefix: string,
   argument: number,
@@ -46,7 +46,10 @@ async function sendSurvey(
   return await requests.run(partitions[0]!, survey, { signal }, (result) => result as Survey);
 }
 
-async function joined(context: StoreContext, parts: readonly Promise<Listing>[]): Promise<Listing> {
+export async function joined(
+  context: RequestContext,
+  parts: readonly Promise<Listing>[],
+): Promise<Listing> {
   const turn = nextTurn(context);
   const entries: Listing["entries"][number][] = [], remaining: ScanPosition[] = [];
   for (const part of await Promise.all(parts)) {
@@ -59,7 +62,7 @@ async function joined(context: StoreContext, parts: readonly Promise<Listing>[])
 
 /** Lists the first entries with a prefix, after this member's earlier writes. */
 export async function startListing(
-  context: StoreContext,
+  context: RequestContext,
   prefix: string,
   signal: Signal,
 ): Promise<Listing> {
@@ -74,7 +77,7 @@ export async function startListing(
   const groups = leaderGroupsOf(context.state);
   signal?.throwIfAborted();
   const nowMs = context.clock.now();
-  const local = context.data.localReads.list(prefix, nowMs);
+  const local = context.data.localReads?.list(prefix, nowMs);
   // Each partition that it leaves costs a request.
   if (local !== undefined && local.remaining.length <= groups.length) {
     return requests.pacer.admit(nowMs)?.then(() => local) ?? local;
@@ -87,7 +90,7 @@ export async function startListing(
 
 /** Lists one more page of some of the partitions that a listing has left. */
 export async function continueListing(
-  context: StoreContext,
+  context: RequestContext,
   prefix: string,
   positions: readonly ScanPosition[],
   signal: Signal,
@@ -110,7 +113,7 @@ export async function continueListing(
 
 /** Yields the entries of a whole listing. No request is in flight while the consumer has some. */
 export async function* listEntries(
-  context: StoreContext,
+  context: RequestContext,
   prefix: string,
   signal: Signal,
 ): AsyncGenerator<Listing["entries"]> {
@@ -123,8 +126,8 @@ export async function* listEntries(
 }
 
 /** The partitions of a group that need a `clear`. The others count as cleared. */
-async function partitionsToClear(
-  context: StoreContext,
+export async function partitionsToClear(
+  context: RequestContext,
   group: LeaderGroup,
   prefix: string,
   earlier: EarlierCalls,
@@ -165,22 +168,12 @@ function without(all: readonly number[], some: readonly number[]): readonly numb
   });
 }
 
-/** Starts the `clear` of a client, which goes on from the returned positions page by page. */
-export function startClearing(context: StoreContext, prefix: string): Promise<Listing> {
-  const earlier = context.requests.order.pending(prefix, "all");
-  const parts = leaderGroupsOf(context.state).map(async (group) => {
-    const partitions = await partitionsToClear(context, group, prefix, earlier, undefined);
-    return { entries: [], remaining: partitions.map((partition) => ({ partition, cursor: 0 })) };
-  });
-  return joined(context, parts);
-}
-
 /**
  * Deletes the entries with a prefix, and returns how many. In each partition it follows this
  * member's earlier calls and precedes its later ones.
  */
 export async function clearEntries(
-  context: StoreContext,
+  context: RequestContext,
   prefix: string,
   signal: Signal,
 ): Promise<number> {

@@ -17,16 +17,9 @@ import { delivered, type StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
-import type { Engine, Returned } from "../../coordination/engine.ts";
-import {
-  type ReadResult,
-  StoreEndpoint,
-  STORES,
-  type Stores,
-  type WriteResult,
-  type WriteSettings,
-  type WriteType,
-} from "./endpoint.ts";
+import type { Caller, Returned } from "../../coordination/engine.ts";
+import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
+import type { ReadResult, WriteResult, WriteSettings, WriteType } from "./operations.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 
 const STORE_FLIGHTS: ServiceKey<SingleFlight> = { name: "store flights" };
@@ -44,7 +37,7 @@ export const decode = <V>(text: string | null | undefined): V | undefined =>
 
 const PACED: WriteSettings = { isPaced: true };
 
-function encode(context: Engine, value: unknown): string | null {
+function encode(context: Caller, value: unknown): string | null {
   return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
 }
 
@@ -63,13 +56,13 @@ function settingsOf({ id, confirm = "all", signal }: WriteOptions): WriteSetting
 export class StoreCalls {
   readonly namespace: string;
   readonly #name: string;
-  readonly #host: StoreHost;
+  readonly #host: StoreHost<Caller>;
   readonly #defaultTtlMs: number;
   /** Set by `enter`. */
   stores!: Stores;
-  #engine: Engine | undefined;
+  #engine: Caller | undefined;
 
-  constructor(name: string, ttlMs: number, host: StoreHost) {
+  constructor(name: string, ttlMs: number, host: StoreHost<Caller>) {
     checkName("its name", name);
     if (name.includes("\0")) invalid("its name must not contain NUL", name);
     this.namespace = storeNamespace(name);
@@ -79,7 +72,7 @@ export class StoreCalls {
   }
 
   /** @param method Given for a method that needs protocol 2. */
-  enter(options: unknown, known: readonly string[], method?: string): Engine {
+  enter(options: unknown, known: readonly string[], method?: string): Caller {
     const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
     if (context !== this.#engine) this.stores = (this.#engine = context).connect(STORES);
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
@@ -89,7 +82,7 @@ export class StoreCalls {
     return context;
   }
 
-  #ttlOf(context: Engine, ttlMs: number | undefined): number {
+  #ttlOf(context: Caller, ttlMs: number | undefined): number {
     if (hasFeature(context.data, "expiry")) {
       return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
     }

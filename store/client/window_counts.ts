@@ -1,7 +1,8 @@
 import type { Engine } from "../../coordination/engine.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { CountedWindow, WindowName } from "../core/window_count.ts";
-import { STORES, type WriteSettings } from "./endpoint.ts";
+import { STORES } from "./endpoint.ts";
+import type { WriteSettings } from "./operations.ts";
 
 /** Hits of one counter of a store, in the window that they name. */
 export interface WindowCount extends WriteSettings {

@@ -280,6 +280,7 @@ export class Leader<Caller> {
     const { log, deduplication, timeMs } = this.#replica;
     const { tail } = this;
     tail.compact(this.executor.hits);
+    this.#replica.followers?.writeOrder.expire(now.monotonicMs);
     // Deduplication records age with the log's time, which only changes advance.
     const dueMs = Math.max(deduplication.earliestExpiryMs, timeMs + IDLE_TIME_STEP_MS);
     if (log.commitIndex === log.lastIndex && tail.logicalTimeMs(now.monotonicMs) >= dueMs) {

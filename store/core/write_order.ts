@@ -12,18 +12,20 @@ import type { OrderStamp } from "./operation.ts";
 
 /** A write whose predecessor is further back than this is refused, and sent again after it. */
 const HISTORY_LENGTH = 256;
+const SWEEP_INTERVAL_MS = 10_000;
 
 interface Client {
   generation: number;
   seenMs: number;
-  /** The sequence numbers of recent writes that are in the log, each at its remainder. */
-  readonly appended: Float64Array;
+  /** The sequence numbers of recent writes that are in the log, each at its remainder. It grows with use. */
+  readonly appended: number[];
 }
 
 /** The order of each client's writes to one partition in one epoch. */
 export class WriteOrder {
   readonly #epoch: number;
   readonly #clients = new Map<string, Client>();
+  #sweepDueMs = -Infinity;
 
   constructor(epoch: number) {
     this.#epoch = epoch;
@@ -56,11 +58,17 @@ export class WriteOrder {
     this.#clients.get(stamp.client)!.appended[stamp.sequence % HISTORY_LENGTH] = stamp.sequence;
   }
 
-  #add(name: string, nowMs: number): Client {
-    for (const [other, { seenMs }] of this.#clients) {
-      if (nowMs - seenMs >= RETENTION_MS) this.#clients.delete(other);
+  /** Forgets the clients that have been idle for the retention period. */
+  expire(nowMs: number): void {
+    if (nowMs < this.#sweepDueMs) return;
+    this.#sweepDueMs = nowMs + SWEEP_INTERVAL_MS;
+    for (const [name, { seenMs }] of this.#clients) {
+      if (nowMs - seenMs >= RETENTION_MS) this.#clients.delete(name);
     }
-    const client = { generation: 0, seenMs: nowMs, appended: new Float64Array(HISTORY_LENGTH) };
+  }
+
+  #add(name: string, nowMs: number): Client {
+    const client = { generation: 0, seenMs: nowMs, appended: [] };
     this.#clients.set(name, client);
     return client;
   }

@@ -95,6 +95,11 @@ export class Connection {
     return this.#outbox.isBacklogged;
   }
 
+  /** The bytes that wait for the peer to read. */
+  get unwrittenBytes(): number {
+    return this.#outbox.unwrittenBytes;
+  }
+
   /** Whether a call awaits its response. Close listeners still see the calls that are about to fail. */
   get hasCallsInFlight(): boolean {
     return this.#pending.size > 0;

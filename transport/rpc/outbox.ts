@@ -25,6 +25,10 @@ export class Outbox {
     return this.#unwrittenBytes > BACKLOG_BYTES;
   }
 
+  get unwrittenBytes(): number {
+    return this.#unwrittenBytes;
+  }
+
   push(frame: Uint8Array): void {
     if ((this.#unwrittenBytes += frame.length) > MAX_UNWRITTEN_BYTES) {
       return microtask(() => this.#failed(new Error("The peer has stopped reading")));

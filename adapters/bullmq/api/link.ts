@@ -5,10 +5,7 @@
  */
 import { setMaxListeners } from "node:events";
 import process from "node:process";
-import type { ClusterClient } from "../../../client/client.ts";
-import { type ClientInternals, clientInternalsOf } from "../../../client/internals.ts";
-import type { Cluster } from "../../../cluster/cluster.ts";
-import { assertNotClosed, internalsOf } from "../../../cluster/internals.ts";
+import { assertNotClosed, type HostInternals } from "../../../cluster/internals.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { type Clock, systemClockOf } from "../../../kit/clock.ts";
@@ -16,12 +13,13 @@ import type { Logger } from "../../../kit/logger.ts";
 import { REAL_TIMERS } from "../../../kit/real_timers.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
-import { type AdapterHost, HostResolver } from "../../_host.ts";
+import { type AdapterHost, HostResolver, type ReadyHost } from "../../_host.ts";
 import { BULLMQ_CALLS } from "../engine/endpoint.ts";
 import type { BullmqRequest } from "../engine/method.ts";
 import { NoHostError } from "./request_errors.ts";
 
 const ACTION = "use BullMQ";
+const CLIENT_NAME = `client-${process.pid}`;
 /** Taken now, so that a test's mock of the time ages no batch. */
 const realWallMs = Date.now;
 
@@ -34,7 +32,7 @@ export interface Link {
   /** It is absent until the member has started, or the client has connected. */
   readonly logger?: Logger;
   /** A client has none. */
-  readonly shutdown?: Engine["shutdown"];
+  readonly shutdown?: Engine["shutdown"] | undefined;
   /** Names this process for BullMQ's list of workers. */
   readonly host: string;
   /** Lets virtual time pass while a promise is pending. */
@@ -53,11 +51,11 @@ export interface Link {
  * @throws {TypeError | ClusterError} For no member or client, or one that cannot store data.
  */
 export function linkTo(host: AdapterHost): () => Link {
-  let member: Cluster | undefined;
+  let attached: HostInternals | undefined;
   const start = new AbortController();
   setMaxListeners(0, start.signal);
   let link = systemLink(() => {
-    if (member !== undefined) assertNotClosed(internalsOf(member, ACTION), ACTION);
+    if (attached !== undefined) assertNotClosed(attached, ACTION);
     resolver.request();
     throw resolver.outage ??
       new ClusterError(
@@ -70,14 +68,10 @@ export function linkTo(host: AdapterHost): () => Link {
     link = systemLink(() => Promise.reject(error));
     start.abort();
   };
-  const attach = (ready: Cluster | ClusterClient): void => {
-    const internals = clientInternalsOf(ready, ACTION);
-    if (internals !== undefined) {
-      link = clientLink(ready as ClusterClient, internals);
-      return start.abort();
-    }
-    internalsOf(member = ready as Cluster, ACTION).assertConsensus(ACTION);
-    whenStarted(member, start, (started) => link = started);
+  const attach = (ready: ReadyHost, internals: HostInternals): void => {
+    attached = internals;
+    internals.assertConsensus?.(ACTION);
+    whenStarted(ready, internals, start, (started) => link = started);
   };
   // Each retry of a command requests the host again.
   const resolver: HostResolver = new HostResolver(host, ACTION, {
@@ -95,7 +89,7 @@ function systemLink(send: Link["send"], startEnded?: AbortSignal): Link {
     wallMs: realWallMs,
     defer: nextTurn,
     pacer: new Pacer({ clock, defer: nextTurn }),
-    host: `client-${process.pid}`,
+    host: CLIENT_NAME,
     waiting: (promise) => promise,
     startEnded,
     uniqueName: () => crypto.randomUUID(),
@@ -103,17 +97,13 @@ function systemLink(send: Link["send"], startEnded?: AbortSignal): Link {
   };
 }
 
-function clientLink(client: ClusterClient, { send, logger }: ClientInternals): Link {
-  const link = systemLink((placement, request) => {
-    const partition = client.partition(placement);
-    return send({ type: "bullmq", partition, request }, client.leader(partition)?.addr);
-  });
-  return { ...link, logger };
-}
-
-function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link) => void): void {
-  const { early, onStart, running, waiting } = internalsOf(cluster, ACTION);
-  onStart((engine: Engine) => {
+function whenStarted(
+  cluster: ReadyHost,
+  { early, onStart, running, waiting }: HostInternals,
+  start: AbortController,
+  use: (link: Link) => void,
+): void {
+  onStart((engine) => {
     use({
       clock: engine.clock,
       wallMs: engine.wallMs,
@@ -122,7 +112,7 @@ function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link)
       logger: engine.logger,
       shutdown: engine.shutdown,
       get host() {
-        return cluster.self.addr;
+        return "self" in cluster ? cluster.self.addr : CLIENT_NAME;
       },
       waiting,
       startEnded: start.signal,
@@ -135,7 +125,7 @@ function whenStarted(cluster: Cluster, start: AbortController, use: (link: Link)
       },
     });
     const end = () => start.abort();
-    if (early.isHolding) early.hold(end, undefined, Infinity).catch(end);
+    if (early?.isHolding) early.hold(end, undefined, Infinity).catch(end);
     else end();
   });
 }

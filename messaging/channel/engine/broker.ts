@@ -1,3 +1,4 @@
+import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { until } from "../../../kit/scheduling/until_condition.ts";
@@ -52,6 +53,8 @@ export class Broker {
   /** The calls that wait for links. */
   readonly #watchers = new Watchers((callback) => runStep(callback, this.#fail));
   #turn: Turn | undefined;
+  #origin: number | undefined;
+  #lastSequence = 0;
   #isLeaving = false;
 
   constructor(context: MeshContext) {
@@ -154,6 +157,15 @@ export class Broker {
     const turn = this.#turn;
     if (turn === undefined) return;
     this.#turn = undefined;
+    if (this.#origin === undefined && hasFeature(this.#context.state, "clientOperations")) {
+      this.#origin = Math.floor(this.#context.random() * 2 ** 52);
+    }
+    if (this.#origin !== undefined) {
+      for (const message of turn.messages) {
+        message.origin = this.#origin;
+        message.sequence = ++this.#lastSequence;
+      }
+    }
     this.#mesh.send(turn.messages);
     this.subscribers.deliver(turn.messages);
     const isCongested = () => this.#mesh.peers.some(({ outbound }) => outbound?.isCongested);

@@ -7,6 +7,8 @@ export class Inbox {
   readonly counts: Map<string, number> = new Map();
   /** Whether a subscription is in force or a message has arrived. Before that nothing can be missed. */
   isActive: boolean = false;
+  /** Whether its client has moved, so that nothing more is added. */
+  isFinished: boolean = false;
   /** Called when there is something to fetch. */
   wake: (() => void) | undefined;
   readonly #backlog: Backlog;

@@ -31,8 +31,10 @@ export type ChannelRequest =
   | { readonly kind: "count"; readonly channel: string }
   /** Sets the stream's counts of these channels, and responds once the other members know them. */
   | { readonly kind: "subscribe"; readonly counts: Counts }
-  /** A long poll for the stream's next {@link Delivery}s. */
-  | { readonly kind: "poll" };
+  /** A long poll for the stream's next {@link Delivery}s, or `null` once a finished stream has no more. */
+  | { readonly kind: "poll" }
+  /** From level 7: ends the stream's subscriptions, after all messages that members have sent so far. */
+  | { readonly kind: "finish" };
 
 /** What the relay needs of a client's connection. */
 export type ClientStream = Pick<Connection, "isClosed" | "closeListeners">;
@@ -64,6 +66,8 @@ export class ChannelRelay {
       case "subscribe":
         if (!Array.isArray(request.counts) || !request.counts.every(isCount)) break;
         return stream.isClosed ? undefined : await this.#subscribe(request.counts, stream);
+      case "finish":
+        return await this.#finish(this.#inboxOf(stream));
       case "poll":
         return stream.isClosed ? [] : await this.#poll(this.#inboxOf(stream));
     }
@@ -93,15 +97,25 @@ export class ChannelRelay {
     inbox.isActive ||= counts.length > 0;
   }
 
-  async #poll(inbox: Inbox): Promise<readonly Delivery[]> {
-    if (inbox.isEmpty) {
+  async #finish(inbox: Inbox): Promise<void> {
+    const channels = [...inbox.counts.keys()];
+    // Each peer's acknowledgement follows its earlier messages on the same link.
+    await this.#broker.announce(channels, undefined);
+    for (const channel of channels) this.#broker.subscribers.inboxes.set(inbox, channel, 0);
+    inbox.isFinished = true;
+    inbox.wake?.();
+    await this.#broker.announce(channels, undefined);
+  }
+
+  async #poll(inbox: Inbox): Promise<readonly Delivery[] | null> {
+    if (inbox.isEmpty && !inbox.isFinished) {
       await within(
         this.#context.clock,
         MAX_POLL_MS,
         new Promise<void>((wake) => inbox.wake = wake),
       );
     }
-    return inbox.take();
+    return inbox.isEmpty && inbox.isFinished ? null : inbox.take();
   }
 
   #inboxOf(stream: ClientStream): Inbox {

@@ -12,6 +12,9 @@ import { MAX_NAME_LENGTH, MAX_SUBSCRIPTIONS, OVERHEAD_BYTES } from "./limits.ts"
 export interface Message {
   readonly channel: string;
   readonly text: string;
+  /** From protocol level 7, these name the member that sent it, and its place among that member's messages. */
+  origin?: number;
+  sequence?: number;
 }
 
 /** Opens a link. */
@@ -70,11 +73,21 @@ const messages: Codec<readonly Message[]> = {
       writer.symbol(channel);
       writer.string(text);
     }
+    const origin = messages[0]?.origin;
+    if (origin === undefined) return;
+    writer.uint(origin);
+    for (const { sequence } of messages) writer.uint(sequence!);
   },
   read(reader) {
     const messages: Message[] = [];
     for (let left = reader.count(); left > 0; left--) {
       messages.push({ channel: reader.symbol(), text: reader.string() });
+    }
+    if (!reader.hasMore) return messages;
+    const origin = reader.uint();
+    for (const message of messages) {
+      message.origin = origin;
+      message.sequence = reader.uint();
     }
     return messages;
   },

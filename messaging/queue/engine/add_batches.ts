@@ -5,7 +5,7 @@
  * @module
  */
 import type { CallSettings } from "../../../store/client/call.ts";
-import type { StoreContext } from "../../../store/client/member.ts";
+import type { RequestContext } from "../../../store/client/member.ts";
 import type { CallStats } from "../../../store/stats.ts";
 import type { Add, AddRefusal } from "../core/commands.ts";
 import { sendCommand } from "./send.ts";
@@ -30,16 +30,16 @@ interface Batch {
 }
 
 /** The member's one instance. */
-export function addBatchesOf(context: StoreContext): AddBatches {
+export function addBatchesOf(context: RequestContext): AddBatches {
   return context.services.get(ADD_BATCHES, () => new AddBatches(context));
 }
 
 /** Collects consecutive adds, and sends them as one command. */
 export class AddBatches {
-  readonly #context: StoreContext;
+  readonly #context: RequestContext;
   #open: Batch | undefined;
 
-  constructor(context: StoreContext) {
+  constructor(context: RequestContext) {
     this.#context = context;
   }
 

@@ -17,7 +17,7 @@ import { encodeData } from "./data.ts";
 import { failedTaskOf, resultOf, taskInfoOf } from "./responses.ts";
 import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
-import type { Engine } from "../../../coordination/engine.ts";
+import type { Caller } from "../../../coordination/engine.ts";
 import { type QueueEndpoint, QUEUES } from "./endpoint.ts";
 import type { ServiceKey } from "../../../coordination/services.ts";
 
@@ -27,14 +27,14 @@ const ADD = "add a task";
 const CALL_OPTIONS = ["signal"];
 const NO_OPTIONS = Object.freeze({});
 
-type Host = Omit<StoreHost, "onStart">;
+type Host = Omit<StoreHost<Caller>, "onStart">;
 
 /** The member, if it can serve a call that needs a protocol level. */
 export function servingContext(
   host: Host,
   action: string,
   feature: Feature = "queues",
-): Engine {
+): Caller {
   const context = host.running(action);
   if (context.state.partitions.length === 0) {
     throw new Error(`Cannot ${action} as the member must be started first`);
@@ -101,7 +101,7 @@ export function queueClientOf<T, R = unknown>(
 ): QueueClient<T> & QueueControls<R> {
   assertName("use a queue", "its name", queue);
 
-  let engine: Engine;
+  let engine: Caller;
 
   function enter(action: string, options: CallOptions, known: readonly string[]): QueueEndpoint {
     if (options !== NO_OPTIONS) assertOptions(action, options, known);

@@ -27,6 +27,8 @@ export class QueueCounters {
 }
 
 /** The member's one instance. */
-export function queueCountersOf(context: MemberContext): NamedCounters<QueueCounters> {
+export function queueCountersOf(
+  context: Pick<MemberContext, "services">,
+): NamedCounters<QueueCounters> {
   return context.services.get(COUNTERS_SERVICE, () => new NamedCounters(() => new QueueCounters()));
 }

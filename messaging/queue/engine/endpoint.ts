@@ -6,7 +6,7 @@
 import { hasFeature } from "../../../coordination/core/features.ts";
 import type { Endpoint } from "../../../coordination/engine.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
-import type { StoreContext } from "../../../store/client/member.ts";
+import type { RequestContext, StoreContext } from "../../../store/client/member.ts";
 import { addBatchesOf } from "./add_batches.ts";
 import type { Add, Command, FailedPage, FoundTask, Query, TaskOutcome } from "../core/commands.ts";
 import { queueCountersOf } from "./counters.ts";
@@ -35,11 +35,11 @@ export const QUEUES: Endpoint<QueueEndpoint> = {
   },
 };
 
-/** Serves the calls that the application makes on its queues. */
-export class QueueEndpoint {
-  readonly #context: StoreContext;
+/** The calls of queues that are operations of the store, for members and clients alike. */
+export class QueueOperations {
+  readonly #context: RequestContext;
 
-  constructor(context: StoreContext) {
+  constructor(context: RequestContext) {
     this.#context = context;
   }
 
@@ -72,12 +72,12 @@ export class QueueEndpoint {
   }
 
   command(partition: number, command: Command, settings: Settings): Promise<string | null> {
-    return sendCommand(this.#afterAdds(), partition, command, settings);
+    return sendCommand(this.afterAdds(), partition, command, settings);
   }
 
   /** Resolves to the results of the partitions that have tasks of the queue. */
   async query<Part>(query: Query, { signal }: Settings): Promise<readonly Part[]> {
-    const context = this.#afterAdds();
+    const context = this.afterAdds();
     const results = await Promise.all(
       context.state.partitions.map((_, partition) =>
         sendQuery<Part>(context, partition, query, signal)
@@ -92,7 +92,7 @@ export class QueueEndpoint {
     name: string,
     { signal }: Settings,
   ): Promise<FoundTask | undefined> {
-    return sendQuery(this.#afterAdds(), partition, { type: "get", queue, name }, signal);
+    return sendQuery(this.afterAdds(), partition, { type: "get", queue, name }, signal);
   }
 
   failedPage(
@@ -101,7 +101,23 @@ export class QueueEndpoint {
     cursor: number,
     { signal }: Settings,
   ): Promise<FailedPage> {
-    return failedPage(this.#afterAdds(), queue, partition, cursor, signal);
+    return failedPage(this.afterAdds(), queue, partition, cursor, signal);
+  }
+
+  /** Sends the open batch, so that no later call overtakes it. */
+  protected afterAdds(): RequestContext {
+    addBatchesOf(this.#context).flush();
+    return this.#context;
+  }
+}
+
+/** Serves the calls that a member's application makes on its queues. */
+export class QueueEndpoint extends QueueOperations {
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    super(context);
+    this.#context = context;
   }
 
   outcome(
@@ -113,11 +129,13 @@ export class QueueEndpoint {
   }
 
   configure(...args: Parameters<Policies["commit"]>): Promise<void> {
-    return policiesOf(this.#afterAdds()).commit(...args);
+    this.afterAdds();
+    return policiesOf(this.#context).commit(...args);
   }
 
   async isPaused(queue: string, { signal }: Settings): Promise<boolean> {
-    const context = this.#afterAdds();
+    const context = this.#context;
+    this.afterAdds();
     // After a commit, this member's state is current.
     await context.propose({ type: "advance", past: 0 }, signal);
     return policiesOf(context).recordOf(queue)?.paused === true;
@@ -125,11 +143,5 @@ export class QueueEndpoint {
 
   declare(...args: Parameters<Policies["declare"]>): void {
     policiesOf(this.#context).declare(...args);
-  }
-
-  /** Sends the open batch, so that no later call overtakes it. */
-  #afterAdds(): StoreContext {
-    addBatchesOf(this.#context).flush();
-    return this.#context;
   }
 }

@@ -26,6 +26,8 @@ import type { CallSettings } from "../../../store/client/call.ts";
 import type { ServiceKey } from "../../../coordination/services.ts";
 
 const QUEUE_POLICIES: ServiceKey<Policies> = { name: "queue policies" };
+/** What holds calls for a declared policy: a member's {@link Policies}, or a client's counterpart. */
+export const POLICY_GATE: ServiceKey<Pick<Policies, "whenInForce">> = QUEUE_POLICIES;
 
 const CONFIGURE = "set the policy of a queue";
 const RETRY_MS = 250;
@@ -38,6 +40,16 @@ type Held = (error?: unknown) => void;
 /** The member's one instance. */
 export function policiesOf(context: MemberContext): Policies {
   return context.services.get(QUEUE_POLICIES, () => new Policies(context));
+}
+
+/** Calls `send` now, or in call order once the policy that this process has declared is in force. */
+export function whenInForce<T>(
+  { services }: Pick<MemberContext, "services">,
+  queue: string,
+  settings: CallSettings,
+  send: () => Promise<T>,
+): T | Promise<T> {
+  return services.find(POLICY_GATE)?.whenInForce(queue, settings, send) ?? send();
 }
 
 /** A member's access to each queue's policy, and to whether the queue is paused. */

@@ -5,7 +5,7 @@
  * @module
  */
 import type { CallSettings, Served } from "../../../store/client/call.ts";
-import type { StoreContext } from "../../../store/client/member.ts";
+import type { RequestContext } from "../../../store/client/member.ts";
 import { TASKS } from "../../../store/core/keys.ts";
 import { type Done, operation } from "../../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../../store/core/procedure.ts";
@@ -19,7 +19,7 @@ import {
   type Renewal,
 } from "../core/commands.ts";
 import { placementOf, taskKey } from "../core/records.ts";
-import { policiesOf } from "./policies.ts";
+import { whenInForce } from "./policies.ts";
 import { leaderFailedError } from "./responses.ts";
 
 const NO_SETTINGS: CallSettings = {};
@@ -32,7 +32,7 @@ const resultOf = (served: Served): string | null => (served as Done).result ?? n
  * only adds, or it could never drain. `core/room.ts` bounds what the other commands add.
  */
 export async function sendCommand(
-  context: StoreContext,
+  context: RequestContext,
   partition: number,
   command: Command | Renewal,
   settings: CallSettings = NO_SETTINGS,
@@ -50,9 +50,7 @@ export async function sendCommand(
   );
   const send = () => context.requests.run(partition, call, settings, resultOf);
   const result =
-    await (FOLLOW_POLICY.has(type)
-      ? policiesOf(context).whenInForce(command.queue, settings, send)
-      : send());
+    await (FOLLOW_POLICY.has(type) ? whenInForce(context, command.queue, settings, send) : send());
   if ((type === "retry" || type === "remove") && result === JSON.stringify(LEADER_FAILED)) {
     throw leaderFailedError(type, command.queue);
   }
@@ -61,20 +59,20 @@ export async function sendCommand(
 
 /** Resolves to `undefined` if the queue has no task in the partition. Rejects as a read from a store does. */
 export async function sendQuery<T>(
-  context: StoreContext,
+  context: RequestContext,
   partition: number,
   query: Query,
   signal: AbortSignal | undefined,
 ): Promise<T | undefined> {
   const read = operation("query", TASKS, encodeCommand(query));
   const send = () => context.requests.run(partition, read, { signal }, resultOf);
-  const result = await policiesOf(context).whenInForce(query.queue, { signal }, send);
+  const result = await whenInForce(context, query.queue, { signal }, send);
   return result === null ? undefined : JSON.parse(result);
 }
 
 /** A page of a partition's failed tasks, from cursor 0 on. */
 export async function failedPage(
-  context: StoreContext,
+  context: RequestContext,
   queue: string,
   partition: number,
   cursor: number,

@@ -1,4 +1,4 @@
-import type { Engine } from "../../../coordination/engine.ts";
+import type { Caller } from "../../../coordination/engine.ts";
 
 const MAX_BATCH = 64;
 const MAX_BATCH_MS = 250;
@@ -8,13 +8,13 @@ const MAX_BATCH_MS = 250;
  * are a batch, and `placementOf` gives it one partition: they share appends, claims and reports.
  */
 export class TaskIds {
-  readonly #context: Engine;
+  readonly #context: Caller;
   readonly #prefix: string;
   #batch = 0;
   #endMs = -Infinity;
   #size = 0;
 
-  constructor(context: Engine) {
+  constructor(context: Caller) {
     this.#context = context;
     this.#prefix = Math.floor(context.random() * 2 ** 52).toString(36).padStart(11, "0");
   }

@@ -41,6 +41,7 @@ describe("WriteOrder", () => {
     const order = new WriteOrder(7);
     const sizes = [["a", 0], ["b", 0], ["b", 1], ["c", RETENTION_MS]].map(([client, nowMs]) => {
       order.admit(stamp({ client }), nowMs);
+      order.expire(nowMs);
       return order.size;
     });
     assertEquals(sizes, [1, 2, 2, 2]);

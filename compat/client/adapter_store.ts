@@ -1,8 +1,8 @@
-import { checkPolicy, type StorePolicyOptions } from "../../store/client/arguments.ts";
+import type { StorePolicyOptions } from "../../store/client/arguments.ts";
 import type { WriteOptions } from "../../store/types.ts";
-import type { Session } from "./session.ts";
+import type { Session } from "../../client/data/session.ts";
 import { clientStore } from "./store.ts";
-import type { ClientStore } from "./types.ts";
+import type { ClientStore } from "../../client/data/types.ts";
 
 /**
  * The store of an adapter, whose library expects a write to outlast the loss of a member. Replicas
@@ -14,9 +14,6 @@ export function adapterStore<V>(
   name: string,
   policy: StorePolicyOptions,
 ): ClientStore<V> {
-  checkPolicy(policy);
-  // JSON has no Infinity.
-  if (policy.maxBytes === Infinity) policy = { ...policy, maxBytes: Number.MAX_VALUE };
   const store = clientStore<V>(session, name, {}, { policy, repeat: "atLeastOnce" });
   if (policy.evict === "lru") return store;
   const withId = (options?: WriteOptions) => ({ ...options, id: crypto.randomUUID() });

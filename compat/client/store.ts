@@ -1,31 +1,31 @@
 import { abortable } from "@std/async";
-import {
-  type ClientPage,
-  pack,
-  packStored,
-  type StoreMethod,
-  unpack,
-} from "../../cluster/clients/protocol.ts";
+import { MAX_LENGTH, pack, READERS, unpack } from "../../cluster/clients/protocol.ts";
+import type { ClientPage, StoreMethod } from "../cluster/client_requests.ts";
+import { encodeStored } from "../../store/values.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import {
   AWAIT_PENDING_WRITES,
   checkedTtlMs,
   checkKey,
-  checkName,
   invalid,
   type StorePolicyOptions,
 } from "../../store/client/arguments.ts";
 import type { ScanPosition } from "../../store/core/operation.ts";
 import type { PrefixOptions, ReadOptions, WriteOptions } from "../../store/types.ts";
-import type { RequestOptions, Session } from "./session.ts";
-import type { ClientStore, ClientStoreOptions } from "./types.ts";
+import type { RequestOptions, Session } from "../../client/data/session.ts";
+import type { ClientStore, ClientStoreOptions } from "../../client/data/types.ts";
 
 const ACTION = "use a store";
 const CONCURRENT_PARTITIONS = 16;
 
 /** The last `update` of each key, by session. Calls of one client take turns, and do not conflict. */
 const lastUpdates = new WeakMap<Session, Map<string, Promise<unknown>>>();
+
+/** Like {@link pack} for a store's value, which may contain class instances. */
+function packStored(value: unknown): string {
+  return value === undefined ? "" : encodeStored(value, READERS, MAX_LENGTH);
+}
 
 function checkOptions(options: object, known: readonly string[]): void {
   if (typeof options !== "object" || options === null) {
@@ -41,15 +41,13 @@ export interface WriteDefaults {
   readonly repeat?: RequestOptions["repeat"];
 }
 
-/** See `client.store()`. */
+/** A store whose calls a member executes. They keep no order across a change of member. */
 export function clientStore<V>(
   session: Session,
   store: string,
   defaults: ClientStoreOptions = {},
   { policy, repeat }: WriteDefaults = {},
 ): ClientStore<V> {
-  checkName("its name", store);
-  checkOptions(defaults, ["ttlMs"]);
   const defaultTtlMs = checkedTtlMs(defaults.ttlMs ?? Infinity);
   const updates = lastUpdates.get(session) ?? new Map<string, Promise<unknown>>();
   lastUpdates.set(session, updates);
@@ -94,7 +92,7 @@ export function clientStore<V>(
     [options, own]: ReturnType<typeof split>,
   ): Promise<V | undefined> {
     const { timeoutMs } = session.context.settings;
-    const untilMs = performance.now() + timeoutMs;
+    const untilMs = session.context.scopes.clock.now() + timeoutMs;
     let expected = await read("get", key, own.signal ? { signal: own.signal } : {});
     do {
       const value = packStored(change(unpack(expected) as V));
@@ -102,7 +100,7 @@ export function clientStore<V>(
       const response = await session.request(request, own);
       if (response.type === "result") return unpack(response.value) as V;
       expected = response.value;
-    } while (performance.now() < untilMs);
+    } while (session.context.scopes.clock.now() < untilMs);
     throw new ClusterError(
       "timeout",
       `Cannot update the key as other writes came first for ${timeoutMs} ms: use increment(), or an object`,
@@ -170,6 +168,13 @@ export function clientStore<V>(
       updates.set(name, turn);
       return await (options.signal ? abortable(result, options.signal) : result);
     },
+    getOrSet: () =>
+      Promise.reject(
+        new ClusterError(
+          "upgradePending",
+          "Cannot call getOrSet() from a client as all members must support protocol version 7: upgrade @ck/cluster, or raise 'maxProtocol', on them",
+        ),
+      ),
     async *list(options = {}) {
       for await (const { entries } of pages("scan", options)) {
         for (const [key, value] of entries) {

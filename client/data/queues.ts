@@ -1,0 +1,64 @@
+import type { QueueCall } from "../../cluster/clients/protocol.ts";
+import type { CallOptions } from "../../kit/calls.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
+import type { TaskOutcome } from "../../messaging/queue/core/commands.ts";
+import { parseTaskName } from "../../messaging/queue/core/records.ts";
+import { type QueueEndpoint, QueueOperations } from "../../messaging/queue/engine/endpoint.ts";
+import { POLICY_GATE } from "../../messaging/queue/engine/policies.ts";
+import { isOutage } from "../../messaging/queue/engine/responses.ts";
+import type { TaskAddress } from "../../messaging/queue/engine/results.ts";
+import type { ClientEngine } from "./engine.ts";
+import type { RequestOptions } from "./session.ts";
+
+const RETRY_MS = 250;
+
+/** The remote endpoint of queues. A member executes the calls that need the control plane or a long poll. */
+export class ClientQueues extends QueueOperations {
+  readonly #engine: ClientEngine;
+
+  constructor(engine: ClientEngine) {
+    super(engine);
+    this.#engine = engine;
+    engine.services.get(POLICY_GATE, () => engine.policies);
+  }
+
+  async outcome(
+    { queue, name }: Omit<TaskAddress, "partition">,
+    _maxWaitMs: undefined,
+    options: CallOptions,
+  ): Promise<TaskOutcome> {
+    const { clock, session } = this.#engine;
+    const waitMs = session.context.settings.timeoutMs / 4;
+    const call = { method: "result", ...parseTaskName(name), waitMs } as const;
+    for (;;) {
+      const outcome = await this.send<TaskOutcome>(queue, call, options, "read").catch((error) => {
+        if (!isOutage(error)) throw error;
+      });
+      if (!outcome) await pause(clock, RETRY_MS, options.signal);
+      else if (outcome[0] !== "pending") return outcome;
+    }
+  }
+
+  configure(
+    ...[, { name, paused }, options]: Parameters<QueueEndpoint["configure"]>
+  ): Promise<void> {
+    return this.send(name, { method: paused ? "pause" : "resume" }, options, "deduplicated");
+  }
+
+  isPaused(queue: string, options: CallOptions): Promise<boolean> {
+    return this.send(queue, { method: "isPaused" }, options, "read");
+  }
+
+  async send<Value>(
+    queue: string,
+    call: QueueCall,
+    { signal }: CallOptions,
+    repeat?: RequestOptions["repeat"],
+  ): Promise<Value> {
+    const { session, policies } = this.#engine;
+    this.afterAdds();
+    const request = () => session.request({ type: "queue", queue, call }, { signal, repeat });
+    const { value } = await policies.whenInForce(queue, { signal }, request);
+    return value === "" ? undefined as Value : JSON.parse(value);
+  }
+}
