@@ -113,6 +113,34 @@ describe("list() and clear() of a few keys", () => {
     assert(usageOf(member).prefixIndexBytes < 0.45 * bytes);
   });
 
+  it("leave a partition to its leader once its replica may be stale, even if no key there has the prefix", async () => {
+    const mark = { position: 1e6, epoch: 1e6 };
+    const events = {
+      "an uncommitted key": ({ replica, replica: { log, epoch } }) =>
+        replica.put({ position: log.lastIndex + 1, epoch, timeMs: 0, writes: [["s\0ada:1", "1"]] }),
+      "a later leader": ({ replica }) => replica.fence(replica.epoch + 1),
+      "a gap in its log": ({ replica, replica: { epoch } }) =>
+        replica.step({ type: "append", epoch, previous: mark, changes: [], commitIndex: 0 }),
+      "a snapshot": ({ replica }) => replica.clear(),
+      "a demotion": (local, { data, state }) => {
+        local.isInSync = false;
+        data.localReads.update(state);
+      },
+    };
+    for (const [name, happen] of Object.entries(events)) {
+      const { world, members } = await clusterOf("ab", { partitions: 1 });
+      const follower = members.find((member) => !member.isLeader("key"));
+      // No key has a separator, so the table names the partition for no prefix.
+      await Promise.all(range(40).map((i) => follower.store("s").set(`key${i}`, 1)));
+      await world.advance(2_000);
+      const runtime = runtimeOf(follower), { data, clock } = runtime;
+      const left = () => data.localReads.list("s\0ada:", clock.now()).remaining.length;
+      assertEquals([left(), left(), usageOf(follower).isQuiet], [0, 0, [true]]);
+      happen(data.replicas.get(0), runtime);
+      assertEquals([left(), left()], [1, 1], name);
+    }
+  });
+
   it("go on at the successors of a leader that has crashed", async () => {
     const { world, members: [member] } = await clusterOf("abc");
     const store = member.store("sessions");

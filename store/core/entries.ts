@@ -36,10 +36,10 @@ export class Entries {
   /** The memory of tables and groups themselves. It counts for the member, and for no store. */
   #indexBytes = 0;
 
-  constructor(usage: Usage, hash: KeyHash) {
+  constructor(usage: Usage, hash: KeyHash, partition: number = 0) {
     this.#usage = usage;
     this.queueBytes = new QueueBytes(usage.queues);
-    this.prefixIndexes = new PrefixIndexes(usage, hash);
+    this.prefixIndexes = new PrefixIndexes(usage, hash, partition);
     this.#hash = hash;
   }
 

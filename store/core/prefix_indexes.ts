@@ -13,13 +13,15 @@ const MIN_INDEXED_KEYS = 32;
 export class PrefixIndexes {
   readonly #usage: Usage;
   readonly #hash: KeyHash;
+  readonly #partition: number;
   /** The last used is last. */
   readonly #byTable = new Map<Table, PrefixIndex[]>();
   #lastUsed: PrefixIndex | undefined;
 
-  constructor(usage: Usage, hash: KeyHash) {
+  constructor(usage: Usage, hash: KeyHash, partition: number) {
     this.#usage = usage;
     this.#hash = hash;
+    this.#partition = partition;
   }
 
   /** The keys with a prefix, in one page of a table. It creates the index for such prefixes on first need. */
@@ -73,7 +75,7 @@ export class PrefixIndexes {
         table,
         this.#hash,
         prefix,
-        (places) => this.#usage.prefixTable.open(prefix, this.#hash, this, places),
+        (places) => this.#usage.prefixTable.open(prefix, this.#hash, this.#partition, places),
       )
       : indexes.splice(at, 1)[0]!;
     if (indexes.push(index) > MAX_INDEXES_PER_TABLE) this.#drop(indexes.shift()!);

@@ -1,6 +1,6 @@
 /**
- * A member's table of the replicas that may hold a prefix, so that a survey searches few of their
- * indexes. It may name too many replicas, never too few: it rules out only a replica whose finished
+ * A member's table of the partitions that may hold a prefix, so that a survey searches few of their
+ * indexes. It may name too many partitions, never too few: it rules out only a partition whose finished
  * index it mirrors. Like the indexes, it knows only committed keys.
  *
  * @module
@@ -12,7 +12,7 @@ import { END_CURSOR } from "../table/table.ts";
 import type { Prefix } from "./prefix.ts";
 
 const PREFIX_HASHES = 2 ** 21;
-/** A lookup names about one in this many of the replicas that lack the prefix. */
+/** A lookup names about one in this many of the partitions that lack the prefix. */
 const BITS_PER_KEY = 16;
 /** One lookup copies at most this many bits from the indexes, so that it never blocks the member. */
 const MAX_COPIED_BITS = 4_096;
@@ -53,28 +53,28 @@ export class PrefixTable {
     this.#memory = memory;
   }
 
-  /** Mirrors a finished index of prefixes like this one. @param owner Stands for its replica in lookups. */
-  open(prefix: Prefix, hash: KeyHash, owner: object, places: SortedNumbers): PrefixColumn {
+  /** Mirrors a finished index of prefixes like this one. */
+  open(prefix: Prefix, hash: KeyHash, partition: number, places: SortedNumbers): PrefixColumn {
     const name = sectionNameOf(prefix);
     const section = this.#sections.get(name) ?? new Section(this.#memory, hash);
-    assert(!section.columns.has(owner), "a replica has one index in each section");
+    assert(section.columns[partition] === undefined, "a partition has one index in each section");
     const column = { places, offset: 0, copiedRows: 0 };
     this.#sections.set(name, section);
     section.reset();
-    section.columns.set(owner, column);
+    section.columns[partition] = column;
     return {
       added: (place) => section.added(column, place),
       deleted: (place) => section.deleted(column, place),
       close: () => {
         section.reset();
-        section.columns.delete(owner);
-        if (section.columns.size === 0) this.#sections.delete(name);
+        section.columns[partition] = undefined;
+        if (!section.columns.some(Boolean)) this.#sections.delete(name);
       },
     };
   }
 
-  /** Returns a test of whether a replica may hold the prefix. It is valid until the next lookup. */
-  lookup(prefix: Prefix): (owner: object) => boolean {
+  /** Returns a test of whether a partition may hold the prefix. It is valid until the next lookup. */
+  lookup(prefix: Prefix): (partition: number) => boolean {
     return this.#sections.get(sectionNameOf(prefix))?.lookup(prefix) ?? (() => true);
   }
 }
@@ -85,11 +85,13 @@ function sectionNameOf({ namespace, separator, depth }: Prefix): string {
 
 /** A matrix of bits, with a column for each index and a row for each range of prefix hashes. */
 class Section {
-  readonly columns: Map<object, Column> = new Map();
+  /** A column is at its partition's number. */
+  readonly columns: (Column | undefined)[] = [];
   readonly #memory: MemoryCounter;
   readonly #hash: KeyHash;
   /** Only a lookup allocates and fills them, so no write pays for a resize. */
   #bits: Uint8Array | undefined;
+  #width = 0;
   #hashesPerRow = 1;
   /** The bits were allocated for this many keys. */
   #plannedKeys = 0;
@@ -102,12 +104,12 @@ class Section {
     this.#hash = hash;
   }
 
-  lookup(prefix: Prefix): (owner: object) => boolean {
+  lookup(prefix: Prefix): (partition: number) => boolean {
     if (this.#bits === undefined) this.#allocate();
     this.#copy();
     const row = this.#rowOf(firstPlaceOf(prefix.hashBy(this.#hash)));
-    return (owner) => {
-      const column = this.columns.get(owner);
+    return (partition) => {
+      const column = this.columns[partition];
       return column === undefined || row >= column.copiedRows || this.#isSet(column, row);
     };
   }
@@ -127,18 +129,19 @@ class Section {
     if (this.#keys < this.#plannedKeys / 2) this.reset();
   }
 
-  /** Frees the bits. Every replica may then hold every prefix, until lookups have copied them again. */
+  /** Frees the bits. Every partition may then hold every prefix, until lookups have copied them again. */
   reset(): void {
     if (this.#bits === undefined) return;
     this.#memory.prefixIndexBytes -= this.#bits.length;
     this.#bits = undefined;
     this.#uncopied = [];
-    for (const column of this.columns.values()) column.copiedRows = 0;
+    for (const column of this.columns) if (column !== undefined) column.copiedRows = 0;
   }
 
   #allocate(): void {
-    const columns = [...this.columns.values()];
+    const columns = this.columns.filter((column) => column !== undefined);
     for (const [offset, column] of columns.entries()) column.offset = offset;
+    this.#width = columns.length;
     this.#uncopied = columns;
     this.#keys = columns.reduce((sum, { places }) => sum + places.size, 0);
     this.#plannedKeys = this.#keys;
@@ -172,12 +175,12 @@ class Section {
   }
 
   #isSet({ offset }: Column, row: number): boolean {
-    const bit = row * this.columns.size + offset;
+    const bit = row * this.#width + offset;
     return (this.#bits![Math.floor(bit / 8)]! & 1 << (bit & 7)) !== 0;
   }
 
   #write({ offset }: Column, row: number, isSet: boolean): void {
-    const bit = row * this.columns.size + offset;
+    const bit = row * this.#width + offset;
     const at = Math.floor(bit / 8), mask = 1 << (bit & 7);
     if (isSet) this.#bits![at]! |= mask;
     else this.#bits![at]! &= ~mask;

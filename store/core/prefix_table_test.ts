@@ -16,7 +16,7 @@ const range = (length) => Array.from({ length }, (_, at) => at);
 
 function memberOf(partitions, hash) {
   const usage = new Usage(), { prefixTable } = usage;
-  const replicas = range(partitions).map(() => new Replica(true, usage, hash));
+  const replicas = range(partitions).map((at) => new Replica(true, usage, hash, at));
   return {
     usage,
     replicas,
@@ -26,7 +26,7 @@ function memberOf(partitions, hash) {
       entries.prefixIndexes.page(entries.tableOf(text), new Prefix(text), 0, maxBytes),
     named(text) {
       const mayHold = prefixTable.lookup(new Prefix(text));
-      return range(partitions).filter((at) => mayHold(replicas[at].entries.prefixIndexes));
+      return range(partitions).filter(mayHold);
     },
     survey: (text, isForClear) =>
       survey({

@@ -49,6 +49,7 @@ export class Replica {
   /** With a database: no later committed change needs to be in it. */
   persistedIndex: number = 0;
   readonly #usage: Usage;
+  readonly #partition: number;
   readonly #chunks = new Set<number>();
   #chunkCount = Infinity;
   /** The snapshot is consistent once the changes up to here are applied over it. */
@@ -58,11 +59,12 @@ export class Replica {
   #dirtyKeys: DirtyKeys | undefined;
 
   /** @param isComplete True for a partition that has no data yet. */
-  constructor(isComplete: boolean, usage: Usage, hash: KeyHash) {
+  constructor(isComplete: boolean, usage: Usage, hash: KeyHash, partition: number = 0) {
     this.isComplete = isComplete;
     this.#usage = usage;
+    this.#partition = partition;
     this.log = new ChangeLog(usage);
-    this.entries = new Entries(usage, hash);
+    this.entries = new Entries(usage, hash, partition);
     this.deduplication = new DeduplicationTable(usage, hash);
   }
 
@@ -95,6 +97,7 @@ export class Replica {
 
   /** Handles a leader's request. The response may be sent once all records are synced. */
   step(request: ReplicaRequest): ReplicaResponse {
+    this.#endQuiet();
     if (request.type === "chunk") return this.#addChunk(request);
     if (request.epoch < this.epoch) return { type: "fenced", epoch: this.epoch };
     return request.type === "append" ? this.#append(request) : this.#startSnapshot(request);
@@ -106,6 +109,7 @@ export class Replica {
   }
 
   put(change: Change): void {
+    this.#endQuiet();
     if (change.position <= this.log.lastIndex) this.#dirtyKeys = undefined;
     this.log.put(change);
     const { readers } = this.#usage;
@@ -145,6 +149,7 @@ export class Replica {
 
   /** Performs a transition, for the first time or in a replay. */
   apply(record: ReplicaRecord): void {
+    this.#endQuiet();
     switch (record[0]) {
       case "change":
         return this.put(unpackChange(record[1]));
@@ -176,6 +181,7 @@ export class Replica {
 
   /** Frees all data. The log continues after `from`. */
   clear(from: Mark = { position: 0, epoch: 0 }): void {
+    this.#endQuiet();
     this.isComplete = false;
     this.#checkedEpoch = 0;
     this.#dirtyKeys = undefined;
@@ -187,6 +193,10 @@ export class Replica {
     this.#chunks.clear();
     this.#chunkCount = Infinity;
     this.#consistentIndex = from.position;
+  }
+
+  #endQuiet(): void {
+    this.#usage.isQuiet[this.#partition] = false;
   }
 
   /** Keeps the log a prefix of some leader's log. */

@@ -32,13 +32,15 @@ export interface SurveyOptions {
   readonly partitions: string;
   readonly isForClear: boolean;
   readonly find: (partition: number) => Surveyed;
+  /** A `list` need not call `find` for these partitions to know that their replicas are current. */
+  readonly isQuiet?: readonly boolean[];
   /** Entries that expire by this wall time are left to a `scan`. */
   readonly expiryMs: number;
 }
 
 /** Evaluates a survey. It visits about one page in all. */
 export function survey(options: SurveyOptions): Survey {
-  const { prefix, prefixTable, partitions, isForClear, find, expiryMs } = options;
+  const { prefix, prefixTable, partitions, isForClear, find, isQuiet, expiryMs } = options;
   const mayHold = prefixTable.lookup(prefix);
   const entries: [string, string][] = [];
   const remaining: ScanPosition[] = [];
@@ -46,11 +48,10 @@ export function survey(options: SurveyOptions): Survey {
   let visitedBytes = 0;
 
   /** Returns the cursor from which the caller must go on. */
-  const visit = (replica: Replica): number => {
+  const visit = (replica: Replica, isNamed: boolean): number => {
     if (isForClear && hasHiddenMatches(replica, prefix.text, claimsPrefix)) return 0;
     const committed = replica.entries;
-    if (!mayHold(committed.prefixIndexes)) return END_CURSOR;
-    const table = committed.tables.get(prefix.namespace);
+    const table = isNamed ? committed.tables.get(prefix.namespace) : undefined;
     if (table === undefined) return END_CURSOR;
     let cursor = 0;
     // A page also ends where an unfinished index does, and the next one extends that index.
@@ -70,9 +71,11 @@ export function survey(options: SurveyOptions): Survey {
 
   for (let at = 0; at < partitions.length; at++) {
     const partition = partitions.charCodeAt(at);
+    const isNamed = mayHold(partition);
+    if (!isNamed && isQuiet?.[partition] === true) continue;
     const found = find(partition);
     if (found === "empty") continue;
-    const cursor = found === undefined ? 0 : visit(found);
+    const cursor = found === undefined ? 0 : visit(found, isNamed);
     if (cursor < END_CURSOR) remaining.push({ partition, cursor: isForClear ? 0 : cursor });
   }
   return { type: "survey", entries, remaining };

@@ -55,6 +55,11 @@ export class Usage {
   allowsPrefixIndexes: boolean = true;
   /** It summarises those indexes, and its memory counts among theirs. */
   readonly prefixTable: PrefixTable = new PrefixTable(this);
+  /**
+   * A local `list` sets a partition's flag once it has found the replica current, with all changes
+   * committed. Every later transition of that replica clears the flag, as does a new cluster state.
+   */
+  readonly isQuiet: boolean[] = [];
   /** All changes in logs. */
   logBytes: number = 0;
   /** The part of `logBytes` that is not known to be committed. */

@@ -35,6 +35,7 @@ export class LocalReads {
   /** Applies a state, after the replicas have. */
   update(state: State): void {
     this.#state = state;
+    this.#replicas.usage.isQuiet.fill(false);
     this.#session = memberOf(state, this.#context.local.member)?.session?.number;
     if (this.#listedPartitions === undefined) return;
     if (this.#hasAllReplicas && this.#listedPartitions.length === state.partitions.length) return;
@@ -72,13 +73,17 @@ export class LocalReads {
     const now = { monotonicMs, wallMs: this.#context.wallMs() };
     if (prefix.depth === 0 || !this.#mayRead(now)) return undefined;
     this.#listedPartitions ??= encodePartitions([...this.#state.partitions.keys()]);
+    const { prefixTable, isQuiet } = this.#replicas.usage;
     const found = survey({
       prefix,
-      prefixTable: this.#replicas.usage.prefixTable,
+      prefixTable,
+      isQuiet,
       partitions: this.#listedPartitions,
       isForClear: false,
       find: (partition) => {
         const replica = this.#confirmed(partition);
+        isQuiet[partition] = replica !== undefined &&
+          replica.log.commitIndex === replica.log.lastIndex;
         return replica?.hasDirtyKeys(text) ? undefined : replica;
       },
       expiryMs: this.#nearExpiryMs(now),

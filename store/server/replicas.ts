@@ -79,7 +79,7 @@ export class Replicas implements JournalContent {
         break;
       case "make": {
         const [, partition, id, storedSince, isComplete] = record;
-        const replica = new Replica(isComplete, this.usage, this.#hash);
+        const replica = new Replica(isComplete, this.usage, this.#hash, partition);
         this.#drop(partition);
         this.all.set(partition, {
           id,

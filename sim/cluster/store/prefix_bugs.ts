@@ -86,6 +86,14 @@ export const prefixBugs: readonly ClusterBug[] = [
     ),
     trips: "indexed partition",
   },
+  {
+    ...bug("replica-stays-quiet", "A local `list` skips a replica that has an uncommitted key.", [
+      "store/core/replica.ts",
+      "this.#usage.isQuiet[this.#partition] = false;",
+      "",
+    ]),
+    trips: "indexed partition",
+  },
   bug("survey-before-ready", "A new leader surveys without the keys in its log's tail.", [
     "store/server/router.ts",
     "isCurrent && core.isReady",

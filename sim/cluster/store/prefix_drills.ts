@@ -169,13 +169,13 @@ const indexedPartition: Drill = async ({ caller, leader, prefix, key }) => {
   const others = Array.from({ length: 40 }, (_, at) => keyIn(0, `other${at}:`));
   await Promise.all(others.map((other) => store.set(other, 1)));
   const steps: readonly (readonly [change: () => unknown, keys: number])[] = [
-    [() => keysOn(leader, prefix), 0],
+    [() => keysOn(leader, prefix).then(() => sleep(leader, TIMES.leaseMs / 2)), 0],
     [() => Promise.all([store.set(key, 1), store.set(sibling, 1)]), 2],
     [() => store.delete(sibling), 1],
   ];
   for (const [change, count] of steps) {
     await change();
-    for (const process of [leader, caller]) {
+    for (const process of [caller, leader]) {
       if ((await keysOn(process, prefix)).length !== count) {
         return "list missed a key of an indexed partition";
       }
