@@ -31,7 +31,7 @@ const { values: flags } = parseOrExit(
       },
     }),
 );
-const { exports, version } = await manifest();
+const { exports } = await manifest();
 
 /** A step that is a Deno command. */
 function command(...args: readonly string[]): () => Promise<boolean> {
@@ -92,26 +92,6 @@ async function goPrograms(): Promise<boolean> {
   return passed;
 }
 
-/** The JSR and npm manifests must export the same modules, as source and as build output. */
-async function manifestsAgree(): Promise<boolean> {
-  const built = Object.entries(exports).map(([name, source]) => {
-    const path = source.slice(2, -3);
-    const esm = `./dist/${path}.js`;
-    return [name, { source, "module-sync": esm, require: `./dist/cjs/${path}.js`, default: esm }];
-  });
-  // TypeScript's `node10` resolution ignores `exports`.
-  const types = Object.entries(exports).filter(([name]) => name !== ".")
-    .map(([name, source]) => [name.slice(2), [`./dist/cjs/${source.slice(2, -3)}.d.ts`]]);
-  const other = JSON.parse(await Deno.readTextFile(`${rootFolder}package.json`));
-  // Inside the repository, Bun resolves the package's name to the sources through these paths.
-  const { compilerOptions } = JSON.parse(await Deno.readTextFile(`${rootFolder}jsconfig.json`));
-  const paths = Object.entries(exports).map(([name, path]) => [other.name + name.slice(1), [path]]);
-  return JSON.stringify(compilerOptions.paths) === JSON.stringify(Object.fromEntries(paths)) &&
-    JSON.stringify(other.exports) === JSON.stringify(Object.fromEntries(built)) &&
-    JSON.stringify(other.typesVersions["*"]) === JSON.stringify(Object.fromEntries(types)) &&
-    other.version === version;
-}
-
 const NOT_SOURCE =
   `**/*_test.ts,${TEST_INDEX},**/_harness*.ts,**/_conformance.ts,**/node_modules,.runtimes,.site,.examples,tasks/links,dist`;
 
@@ -119,7 +99,7 @@ type Step = readonly [name: string, passes: () => Promise<boolean>];
 
 const groups: Readonly<Record<string, readonly Step[]>> = {
   static: [
-    ["deno.json, package.json and jsconfig.json agree", manifestsAgree],
+    ["deno.json, package.json and jsconfig.json agree", command("task", "exports", "--check")],
     ["fmt", command("fmt", "--check")],
     ["lint, purity of the cores included", command("lint")],
     ["test:index --check", command("task", "test:index", "--check")],

@@ -111,13 +111,9 @@ export type StreamMessage =
   | Prefix & { readonly type: "leaveAck" }
   | Reject;
 
-/** Codes of {@link Reject}. */
+/** Codes of {@link Reject}. The codes 3 and 5 are reserved, and never sent. */
 export const REJECT_CLUSTER = 1;
 /** The wire version is unsupported. */
 export const REJECT_VERSION = 2;
-/** The sender claims the receiver's id. */
-export const REJECT_CONFLICT = 3;
 /** Too many joins at once. */
 export const REJECT_OVERLOADED = 4;
-/** The node is shutting down. */
-export const REJECT_CLOSED = 5;

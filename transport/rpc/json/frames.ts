@@ -16,12 +16,7 @@ export interface Frame {
   readonly value: unknown;
 }
 
-/** Encodes one value. @throws {RangeError} When it is too large. */
-export function frameOf(id: number, value: unknown): Uint8Array {
-  return frameOfText(id, value === undefined ? "" : JSON.stringify(value));
-}
-
-/** Encodes a value that is JSON already. */
+/** Encodes a value that is JSON already. @throws {RangeError} When it is too large. */
 export function frameOfText(id: number, text: string): Uint8Array {
   const length = Buffer.byteLength(text);
   if (length > MAX_FRAME_BYTES) {

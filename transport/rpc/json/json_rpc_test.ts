@@ -7,7 +7,7 @@ import { memoryNetwork } from "../../memory/memory.ts";
 import { type Transport, UnreachableError } from "../../transport.ts";
 import { NoResponseError } from "../method.ts";
 import { JsonRpc } from "./json_rpc.ts";
-import { frameOf, Frames } from "./frames.ts";
+import { frameOfText, Frames } from "./frames.ts";
 import { SecretError, secured } from "../secret.ts";
 
 function member(transport: Transport, respond: (request: unknown) => Promise<unknown>): JsonRpc {
@@ -21,7 +21,7 @@ const limits = { timeoutMs: 60_000 };
 describe("Frames", () => {
   it("decodes values at any chunk boundaries", () => {
     fc.assert(fc.property(fc.array(fc.jsonValue()), fc.array(fc.nat(30)), (values, cuts) => {
-      const frames = values.map((value, id) => frameOf(id, value));
+      const frames = values.map((value, id) => frameOfText(id, JSON.stringify(value) ?? ""));
       const bytes = Uint8Array.from(frames.flatMap((frame) => [...frame]));
       const reader = new Frames();
       const read: unknown[] = [];
