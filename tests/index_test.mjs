@@ -37,6 +37,8 @@ import "../cluster/acceptance/superseded_test.ts";
 import "../cluster/backup/gzip_test.ts";
 import "../cluster/backup/pages_test.ts";
 import "../cluster/backup/serve_test.ts";
+import "../cluster/clients/operation_checks_test.ts";
+import "../cluster/clients/operation_relay_test.ts";
 import "../cluster/cluster_test.ts";
 import "../cluster/core/hook_queue_test.ts";
 import "../cluster/handoff/assignments_test.ts";

@@ -17,6 +17,8 @@ const MAX_ID_LENGTH = 32 * 1024;
 const MAX_KEY_LENGTH = 200 + 1 + 4_096;
 /** A task's data comes with its name and settings. */
 const MAX_COMMAND_LENGTH = MAX_VALUE_LENGTH + MAX_ID_LENGTH;
+/** An update reserves its key for at most a lease. Other writes of the key wait that long. */
+const MAX_RESERVATION_MS = 600_000;
 const QUERIES = ["stats", "failed", "find", "get"];
 
 /** What an operation counts as in the member's metrics. */
@@ -50,7 +52,8 @@ export function subjectOf(
   if (type === "claim" || type === "unclaim") {
     return /^"[\w ]+"$/.test(`${text}`) ? OTHER : undefined;
   }
-  if (type === "reserve" || type === "unreserve" || type === "fill") return OTHER;
+  if (type === "reserve") return argument <= MAX_RESERVATION_MS ? OTHER : undefined;
+  if (type === "unreserve" || type === "fill") return OTHER;
   const kind = type === "get" || type === "read" ? "reads" : "writes";
   return { kind, name: key.slice(0, nameLength), count: 1 };
 }

@@ -71,6 +71,16 @@ describe("the codecs of channels", () => {
     );
   });
 
+  it("append the messages' numbers to what earlier releases read", () => {
+    const codec = PUBLISH.request, sequences = fc.array(fc.maxSafeNat(), { minLength: 1 });
+    fc.assert(fc.property(text, fc.maxSafeNat(), sequences, (text, origin, sequences) => {
+      const plain = encode(codec, sequences.map(() => ({ channel: "c", text })));
+      const numbered = sequences.map((sequence) => ({ channel: "c", text, origin, sequence }));
+      const bytes = encode(codec, numbered);
+      assertEquals([decode(codec, bytes), bytes.subarray(0, plain.length)], [numbered, plain]);
+    }));
+  });
+
   it("refuse subscriptions beyond their bounds", () => {
     const codec = SUBSCRIBE.request;
     for (const counts of [[["x".repeat(201), 1]], new Array(100_001).fill(["x", 1])]) {
