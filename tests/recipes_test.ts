@@ -230,4 +230,12 @@ describe("the recipes", needs("posix", "net", "read", "write", "run", "env", "sy
       await sender.hears("[1]");
     }
   });
+
+  it("end their streams on SIGTERM, and exit", async () => {
+    const stream = openStream(b);
+    await stream.gets("event: ready");
+    await Promise.all([b, c].map(({ program }) => program.end("SIGTERM")));
+    await stream.gets("\r\n0\r\n\r\n");
+    assertEquals(b.program.code, 0);
+  });
 });
