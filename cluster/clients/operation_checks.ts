@@ -5,6 +5,7 @@
  */
 import { decodeCommand } from "../../messaging/queue/core/commands.ts";
 import { placementOf } from "../../messaging/queue/core/records.ts";
+import { MAX_TTL_MS } from "../../store/client/arguments.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import type { Operation } from "../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
@@ -18,7 +19,7 @@ const MAX_KEY_LENGTH = 200 + 1 + 4_096;
 /** A task's data comes with its name and settings. */
 const MAX_COMMAND_LENGTH = MAX_VALUE_LENGTH + MAX_ID_LENGTH;
 /** An update reserves its key for at most a lease. Other writes of the key wait that long. */
-const MAX_RESERVATION_MS = 600_000;
+const MAX_RESERVATION_MS = 60_000;
 const QUERIES = ["stats", "failed", "find", "get"];
 
 /** What an operation counts as in the member's metrics. */
@@ -40,7 +41,7 @@ export function subjectOf(
   const { type, key, text, argument, ttlMs, request, stamp } = operation;
   const idLength = Math.max(request?.[0].length ?? 0, stamp?.client.length ?? 0);
   if (key.length > MAX_KEY_LENGTH || idLength > MAX_ID_LENGTH) return;
-  if (!Number.isFinite(argument) || !Number.isFinite(ttlMs) || ttlMs < 0) return;
+  if (!Number.isFinite(argument) || !(ttlMs >= 0 && ttlMs <= MAX_TTL_MS)) return;
   if (type === "acknowledge") return OTHER;
   if (type === "call" || type === "query") return queueSubjectOf(operation, partition, partitionOf);
   const nameLength = key.indexOf("\0");

@@ -12,7 +12,7 @@ const STORE_WARNINGS: ServiceKey<Set<string>> = { name: "store warnings" };
 
 const MAX_WARNINGS = 256;
 /** A hundred years. Expiry times must be valid dates. */
-const MAX_TTL_MS = 100 * 365 * 86_400_000;
+export const MAX_TTL_MS: number = 100 * 365 * 86_400_000;
 
 export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
   throw new Type(misuse("use a store", rule, String(value).slice(0, 80)));
