@@ -12,7 +12,7 @@ import { rootFolder } from "./runtimes.ts";
 const SLOW: readonly RegExp[] = [
   /^adapters\/bullmq\/api\/link_test/,
   /^(examples|tests\/embedding)\//,
-  /^adapters\/(bullmq|bullmq\/(bounds|copy|monitoring|parity)|calls|express-session|host|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
+  /^adapters\/(bullmq|bullmq\/(bounds|copy|monitoring|parity)|calls|counters|express-session|host|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|secret|tls|up)_test/,
   /^client\/(call|client|data\/(data|channel|locks))_test/,

@@ -466,6 +466,7 @@ for (
     "adapters/bullmq/standby_test.ts",
     "adapters/bullmq_test.ts",
     "adapters/calls_test.ts",
+    "adapters/counters_test.ts",
     "adapters/express-session_test.ts",
     "adapters/host_test.ts",
     "adapters/keyv_test.ts",
