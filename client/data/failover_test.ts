@@ -5,7 +5,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import { channel, queue } from "../../messaging/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
-import { virtualClient } from "../../tests/support/virtual_client.ts";
+import { virtualClient } from "../../sim/cluster/clients/virtual_client.ts";
 import { clientInternalsOf } from "../internals.ts";
 
 const secret = "correct horse battery staple";
