@@ -44,7 +44,10 @@ export class Host {
     this.#joinShutdown();
     drains.add((signal) => this.#drain(signal));
     detached(() => this.#tick());
-    watchers.subscribe(() => this.gateway.update(), () => this.#close());
+    watchers.subscribe(() => {
+      this.gateway.update();
+      this.#closeSocketsIfDraining();
+    }, () => this.#close());
   }
 
   declare(kind: Kind): void {
@@ -66,11 +69,15 @@ export class Host {
     const { clock } = this.#context;
     this.#cancelTick = clock.setTimer(TICK_MS, () => {
       this.#tick();
-      // A server that drains waits for its WebSockets.
-      if (this.#context.isShutdownPending) this.gateway.closeSockets();
+      this.#closeSocketsIfDraining();
       this.gateway.tick(clock.now());
       this.owner.tick(clock.now());
     });
+  }
+
+  /** A server that drains waits for its WebSockets, or closes them with another code. */
+  #closeSocketsIfDraining(): void {
+    if (this.#context.isShutdownPending) this.gateway.closeSockets();
   }
 
   /** Keeps the partitions that no member took over open for the calls of running handlers. */
@@ -107,13 +114,13 @@ export class Host {
     gateway.isDraining = true;
     const isResponding = () =>
       owner.gateways.values().some(({ activeFetches }) => activeFetches.size > 0);
-    // A stream may never end, whereas a slow call gets nearly all the time that is left.
-    const streamsUntilMs = clock.now() + DRAIN_TIMEOUT_MS;
-    await waitWhile(() =>
-      clock.now() < streamsUntilMs
-        ? gateway.isBusy || isResponding()
-        : gateway.awaitsResponse && clock.now() < shutdown.deadlineMs - DRAIN_TIMEOUT_MS
-    );
+    // A stream may never end, so the timeout counts from the last response, within the shutdown's time.
+    let untilMs = clock.now() + DRAIN_TIMEOUT_MS;
+    const latestMs = Math.max(untilMs, shutdown.deadlineMs - DRAIN_TIMEOUT_MS);
+    await waitWhile(() => {
+      if (gateway.awaitsResponse) untilMs = Math.min(clock.now() + DRAIN_TIMEOUT_MS, latestMs);
+      return clock.now() < untilMs && (gateway.isBusy || isResponding());
+    });
     owner.leave();
     await waitWhile(() => owner.ownedPartitions.size > 0);
   }

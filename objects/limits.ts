@@ -15,8 +15,8 @@ export function maxWaitMs({ failoverMs }: { readonly failoverMs: number }): numb
 }
 /** How long a handoff waits for handlers, `stop` and commits together. */
 export const DRAIN_TIMEOUT_MS = 5_000;
-/** A shutdown keeps this much of its time for that drain, and for handing off its data afterwards. */
-export const SHUTDOWN_RESERVE_MS = 10_000;
+/** A shutdown keeps this much of its time for that drain, and for the handoff. Its data is copied meanwhile. */
+export const SHUTDOWN_RESERVE_MS = 8_000;
 /**
  * How long an owner waits for the gateways, before it serves and before it releases a partition.
  */

@@ -18,7 +18,10 @@ export interface Handlers {
   message?(socket: ObjectSocket, data: string | Uint8Array): unknown;
   /** A socket was closed, by either side; 1006: its gateway was lost. It is not in `sockets` any more. */
   close?(socket: ObjectSocket, code: number, reason: string): unknown;
-  /** An alarm is due. Called until it succeeds: again after 1 s, doubling to 5 minutes. */
+  /**
+   * An alarm is due. Called until it succeeds, is set again or is cancelled: again after 1 s, doubling
+   * to 5 minutes. The calls for one name do not overlap.
+   */
   alarm?(name: string, due: Date): unknown;
   /** The last chance to store something; it has up to 5 s. Not called when the member has lost its lease. */
   stop?(why: "idle" | "moving" | "closing"): unknown;
@@ -33,7 +36,7 @@ export interface Self extends Held {
   readonly key: string;
   /** Its data. @throws {TypeError} With `storage: false`. */
   readonly storage: ObjectStorage;
-  /** Its open WebSockets, on all members. */
+  /** Its open WebSockets, on all members, including those whose `open` handler is still running. */
   readonly sockets: ReadonlySet<ObjectSocket>;
   /**
    * Schedules the `alarm` handler, surviving crashes; `undefined` cancels. Committed atomically with the writes of this turn.
@@ -137,7 +140,7 @@ export interface Objects<T> {
 export interface ObjectsOptions {
   /** Whether objects keep data. Without, `self.storage` and `self.alarm()` throw. @default {true} */
   readonly storage?: boolean;
-  /** Idle time after which an object is stopped; its data and sockets stay. At least 1 ms, or `Infinity`. @default {60000} */
+  /** Idle time after which an object is stopped; its data and sockets stay. At least 1 ms, or `Infinity`, which an object that pushes from a timer or a channel needs. @default {60000} */
   readonly idleMs?: number;
   /** When the member of an object dies, its sockets are closed with 1012; with `resend` they stay, and a message may arrive twice. @default {"close"} */
   readonly sockets?: "close" | "resend";

@@ -22,7 +22,7 @@ const SLOW: readonly RegExp[] = [
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
-  /^objects\/tests\/(alarms|lifecycle|member|sockets|storage)_test/,
+  /^objects\/tests\/(alarms|lifecycle|member|slow_handlers|sockets|storage)_test/,
   /^jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,
   /^coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,

@@ -263,7 +263,6 @@ import "../objects/tests/errors_test.ts";
 import "../objects/tests/full_member_test.ts";
 import "../objects/tests/rollout_test.ts";
 import "../objects/tests/routing_test.ts";
-import "../objects/tests/slow_handlers_test.ts";
 import "../objects/tests/tracing_test.ts";
 import "../objects/tests/two_copies_test.ts";
 import "../objects/tests/user_code_test.ts";
@@ -592,6 +591,7 @@ for (
     "objects/tests/lifecycle_test.ts",
     "objects/tests/member_test.ts",
     "objects/tests/servers_test.ts",
+    "objects/tests/slow_handlers_test.ts",
     "objects/tests/sockets_test.ts",
     "objects/tests/storage_test.ts",
     "raft/core/rules/random_walk_test.ts",

@@ -1,8 +1,9 @@
 // @ts-nocheck: test code
 import { assertAlmostEquals, assertEquals, assertLess } from "@std/assert";
 import { describe, it } from "node:test";
-import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
-import { exclusive } from "../mod.ts";
+import { Machines } from "../../cluster/acceptance/_harness.ts";
+import { pause, untilAborted } from "../../kit/scheduling/clock_waits.ts";
+import { exclusive, objects } from "../mod.ts";
 import { assertFails, never, range, TestCluster } from "./_harness.ts";
 
 /** Objects whose `ask` waits for a slow service, and returns where it ran unless it was aborted. */
@@ -21,6 +22,12 @@ async function chats(count = 3) {
     write: () => storage.append(0),
     stored: () => storage.size,
     hang: never,
+    async fetch() {
+      await sleep(10_000);
+      const pull = (body) =>
+        sleep(1_000).then(() => (body.enqueue(Uint8Array.of(97)), body.close()));
+      return new Response(new ReadableStream({ pull }));
+    },
     plan: () => alarm("a", new Date(0)),
     alarm: () => (fired.push(name), sleep(10_000)),
   })).start(count);
@@ -86,7 +93,7 @@ describe("objects with slow handlers", () => {
     const { env, timed } = await chats(2);
     await env.k.write();
     const call = assertFails(env.k.hang(), "ownerLost", "unknown");
-    assertAlmostEquals(await timed(() => env.owner.cluster.close()), 20_500, 500);
+    assertAlmostEquals(await timed(() => env.owner.cluster.close()), 22_500, 500);
     await call;
     assertEquals(await env.k.stored(), 1);
   });
@@ -112,6 +119,15 @@ describe("objects with slow handlers", () => {
     assertEquals(await call, "m2");
   });
 
+  it("a gateway that closes waits for the body of a late response", async () => {
+    const { env, timed } = await chats();
+    const text = env.third.get("k").fetch(new Request("http://localhost/")).then((one) =>
+      one.text()
+    );
+    await timed(() => env.third.cluster.close());
+    assertEquals(await text, "a");
+  });
+
   for (const count of [1, 3]) {
     it(`a whole cluster of ${count} waits for a call before it closes`, async () => {
       const { env } = await chats(count);
@@ -119,6 +135,27 @@ describe("objects with slow handlers", () => {
       await env.advance(100);
       await Promise.all(env.members.map(({ cluster }) => cluster.close()));
       assertEquals(await call, env.owner.name);
+    });
+  }
+
+  for (const [how, names] of [["move", "ab"], ["shutdown", "ab"], ["shutdown", "a"]]) {
+    it(`with threads, a ${how} among ${names.length} members waits for a call`, async () => {
+      const options = { thread: true, partitions: 1, drainTimeoutMs: 25_000 };
+      const machines = await Machines.with(names, options);
+      const [owner, other = owner] = machines.all.map(({ cluster, application }) => ({
+        cluster,
+        k: objects(cluster, "chat", ({ signal }) => ({
+          ask: () => pause(application.clock, 8_000).then(() => signal.aborted),
+        })).get("k"),
+      })).sort((a, b) => b.cluster.isLeader("k") - a.cluster.isLeader("k"));
+      const call = other.k.ask();
+      await machines.advance(1_500);
+      await machines.time.during(
+        how === "move"
+          ? owner.cluster.transferLeadership("k", other.cluster.self.name)
+          : owner.cluster.close(),
+      );
+      assertEquals(await call, false);
     });
   }
 

@@ -144,6 +144,16 @@ describe("objects: sockets", () => {
     assertEquals([client.closedWith?.[0], await env.third.get("k").stored()], [1012, 0]);
   });
 
+  it("a gateway disconnects its clients before the drain callback stops the server", async () => {
+    const { env } = await room(0);
+    const client = await new Client().connect(env.third.get("k"));
+    let code;
+    await env.third.cluster.close({
+      drain: () => Promise.allSettled([]).then(() => code = client.closedWith?.[0]),
+    });
+    assertEquals(code, 1012);
+  });
+
   it("a client that is 1 MiB behind and reads nothing is closed with 1013; one that reads stays", async () => {
     const { env, clients } = await room(2);
     for (const client of clients) client.onMessage = ({ length }) => client.unreadBytes += length;
