@@ -23,6 +23,10 @@ const PORTS = /\b(3000|3001|7946|7947|8080|8081|12345)\b/g;
 const PEM = { "ca.crt": "ca", "tls.crt": "node", "tls.key": "node-key" };
 const get = (url, init = "{}") => `await (await fetch("http://127.0.0.1:${url}", ${init})).text()`;
 const twice = (request) => `console.log(${request}, ${request});`;
+const WITH_OBJECTS = `import { Cluster, listen } from "@ck/cluster";
+import { objects } from "@ck/cluster/objects";
+const cluster = await Cluster.join();
+`;
 
 function temporaryFolder() {
   const path = mkdtempSync(`${tmpdir()}/manual-`);
@@ -172,6 +176,51 @@ const PROGRAMS = [
     on: "Node",
     blocks: ["visits"],
     test: (code) => run(code + twice(get("3000/home")), /ready on port[^]*visit 1,[^]*visit 2,/),
+  },
+  {
+    page: "docs/guides/objects.md",
+    name: "a line that arrives during a digest is sent, and a ticker skips an opening socket",
+    on: "Deno",
+    blocks: ["digests", "tickers"],
+    test: (digests, tickers) =>
+      run(
+        `${WITH_OBJECTS}${digests}${tickers}
+        const [mails, sent] = [[], Promise.withResolvers()];
+        const sendMail = (lines) => mails.push(lines) === 1 ? digests.get("k").add("c") : sent.resolve();
+        const ticked = Promise.withResolvers();
+        const authenticate = async ({ url }) => {
+          if (url.endsWith("slow")) await (connect("quick", ticked.resolve), ticked.promise);
+          return { locale: "en" };
+        };
+        const { addr } = await listen({ fetch: (request, env) => tickers.get("k").fetch(request, env) });
+        const connect = (path, heard) => new WebSocket("ws://" + addr + "/" + path).onmessage = heard;
+        await Promise.all([
+          ...["a", "b"].map((line) => digests.get("k").add(line)),
+          new Promise((resolve) => connect("slow", resolve)),
+          sent.promise,
+        ]);
+        console.log("mailed", mails.join(" "));`,
+        /mailed a,b c\n/,
+      ),
+  },
+  {
+    page: "docs/guides/objects.md",
+    name: "an object's sockets work beside Elysia's",
+    on: "Bun",
+    blocks: ["elysiaHandlers"],
+    test: (code) =>
+      run(
+        `${WITH_OBJECTS}
+        const echo = () => ({ message: (socket, text) => void socket.send(text) });
+        const rooms = objects(cluster, "room", echo);
+        ${code.replace(".listen({", '.ws("/own", echo()).listen({ hostname: "127.0.0.1",')}
+        for (const path of ["rooms/lobby", "own"]) {
+          const socket = new WebSocket("ws://127.0.0.1:3000/" + path);
+          socket.onopen = () => socket.send(path);
+          console.log("echo", (await new Promise((resolve) => socket.onmessage = resolve)).data);
+        }`,
+        /echo rooms.lobby\necho own/,
+      ),
   },
   {
     page: "docs/guides/channels.md",
