@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
+import { timingOf } from "../coordination/core/timing.ts";
 import { codeBlocks, manualPages, root } from "./_harness_manual.ts";
 import { needs } from "./_needs.ts";
 
@@ -32,6 +33,23 @@ describe("the manual's pages", needs("read"), () => {
     const [table] = /^## Options[^]*?^## /m.exec(text("docs/modules/membership.md"));
     const names = body.match(/(?<=^ {2}readonly )\w+/gm);
     assertEquals(names.filter((name) => !table.includes(`\`${name}\``)), []);
+  });
+
+  it("give each wait the time that its constant or interval has", () => {
+    const rows = [
+      ...text("docs/internals/timing.md").matchAll(
+        /([\d.]+) s \| \[?`(\w+)`(?:\]\(\.\.\/\.\.\/(.+?)\))?/g,
+      ),
+    ];
+    const timing = timingOf(2_500);
+    assert(rows.length > 30);
+    for (const [, seconds, name, file] of rows) {
+      // Options have their defaults in the reference.
+      if (file === undefined && !(name in timing)) continue;
+      const ms = timing[name] ??
+        new RegExp(`const ${name} = ([\\d_]+);`).exec(text(file))?.[1].replaceAll("_", "");
+      assertEquals(ms / 1_000, Number(seconds), name);
+    }
   });
 
   it("cite no issue numbers", () => {

@@ -1,6 +1,6 @@
 /**
  * Every interval that follows from a member's lease. No other file scales a lease, which the lint
- * rule `purity/timing` enforces. `docs/internals/timing.md` has the timeline of a failover.
+ * rule `purity/timing` enforces. `docs/internals/timing.md` has the table of waits.
  *
  * @module
  */

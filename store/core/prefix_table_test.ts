@@ -141,6 +141,13 @@ describe("a member's table of prefixes", () => {
     assertEquals(Math.round((usage.prefixIndexBytes - before) / 1_000), 2);
   });
 
+  it("names a partition whose index was dropped, and still rules out the others", () => {
+    const { replicas, named, surplusFrom } = indexedMember(1_000);
+    named("s\0none:");
+    replicas[3].entries.prefixIndexes.clear();
+    assert(named("s\0none:").includes(3) && surplusFrom(0) < 2.3);
+  });
+
   it("spares a survey the indexes that it rules out", () => {
     const member = indexedMember(1_000), searched = [];
     for (const [partition, { entries: { prefixIndexes } }] of member.replicas.entries()) {

@@ -45,6 +45,8 @@ const SIZES = {
   tinyQueue: 0.01,
   /** The events of all partitions shrink to this size at the threshold `trim`. */
   trimmedEvents: 0.015625,
+  /** Rate limiters' unreplicated hits may take this much. Further hits go through the log. */
+  pendingHits: 0.015625,
   /** One step of a managed consumer writes about this much at most, as the budget is checked between steps. */
   step: 0.03125,
   /** Writes wait while a member's uncommitted changes exceed this size. */

@@ -25,7 +25,6 @@ const MAX_MEMBER_BYTES = 128 * MIB;
 const SMALL_CHANGE_BYTES = 4 * 1024;
 /** Pending hits take at most this much of a member, and this share of its budget. */
 export const MAX_PENDING_HIT_BYTES: number = 8 * MIB;
-const PENDING_HIT_SHARE = 1 / 64;
 
 /** What the memory of a partition's replicas allows its leader to accept. */
 export class PartitionLimits implements Limits {
@@ -63,7 +62,8 @@ export class PartitionLimits implements Limits {
   allowsPendingHit(key: string, request: RequestId): boolean {
     const { usage, maxBytes, hasDiskFailed } = this.#budget.replicas;
     if (hasDiskFailed || (this.#replica.database && usage.persistence?.keeps(key))) return false;
-    return usage.pendingHitBytes < Math.min(MAX_PENDING_HIT_BYTES, maxBytes * PENDING_HIT_SHARE) &&
+    return usage.pendingHitBytes <
+        Math.min(MAX_PENDING_HIT_BYTES, maxBytes * PORTIONS.pendingHits) &&
       usage.pinnedBytes < maxBytes && !this.#mayFillStore(key) &&
       (this.refuseGrowth(key) ?? this.refuseChange(0, request)) === undefined;
   }
