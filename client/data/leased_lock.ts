@@ -67,7 +67,7 @@ export class LeasedLock {
 
   /** With `ifAvailable`, resolves to `undefined` if the lock is taken. Call {@link release} in any case. */
   async acquire(ifAvailable: boolean, signal: AbortSignal): Promise<Held | undefined> {
-    const { clock, pacer } = this.#environment;
+    const { clock, pacer, random } = this.#environment;
     const { name } = this.#ticket, leaseMs = this.#leaseMs;
     const waitMs = Math.min(Math.floor(leaseMs / 4), MAX_TIMEOUT_MS);
     const request = { type: "acquire", ...this.#ticket, leaseMs, waitMs, ifAvailable } as const;
@@ -85,7 +85,7 @@ export class LeasedLock {
         signal.throwIfAborted();
         if (!(untilMs === Infinity ? isTransient(error) : isOutage(error))) throw error;
         cause = error;
-        await pause(clock, backoffMs(failures++), signal);
+        await pause(clock, backoffMs(failures++, random), signal);
       }
       this.#acquiring = undefined;
       if (response === "taken") return undefined;
@@ -124,7 +124,7 @@ export class LeasedLock {
   }
 
   async #sendRelease(stopped: AbortSignal): Promise<void> {
-    const { clock } = this.#environment;
+    const { clock, random } = this.#environment;
     const untilMs = clock.now() + this.#leaseMs;
     for (let failures = 0; !stopped.aborted && clock.now() < untilMs; failures++) {
       try {
@@ -132,7 +132,7 @@ export class LeasedLock {
         return;
       } catch (error) {
         if (!(this.#token === undefined ? isOutage(error) : isTransient(error))) return;
-        await pauseAtMost(clock, backoffMs(failures), stopped);
+        await pauseAtMost(clock, backoffMs(failures, random), stopped);
       }
     }
   }

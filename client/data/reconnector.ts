@@ -22,6 +22,7 @@ const RESTARTING: Failure = { reason: "unreachable", why: "it is starting or clo
 export interface ReconnectorOptions
   extends Pick<LinkOptions, "clock" | "wallMs" | "timeoutMs" | "follow"> {
   readonly dial: Dialer;
+  readonly random: () => number;
   readonly clusterName: string;
   /** Returns the known addresses, best first. */
   readonly addresses: () => readonly string[];
@@ -179,7 +180,8 @@ export class Reconnector {
       }
       if (!this.#isNeeded) break;
       this.#backoff = new AbortController();
-      await pauseAtMost(this.#options.clock, backoffMs(rounds++), this.#backoff.signal);
+      const { clock, random } = this.#options;
+      await pauseAtMost(clock, backoffMs(rounds++, random), this.#backoff.signal);
     } while (this.#isNeeded);
     this.#isRunning = false;
   }

@@ -47,6 +47,7 @@ export interface SessionOptions
 export class Session {
   readonly context: ClientContext;
   readonly #clock: Clock;
+  readonly #random: () => number;
   readonly #options: SessionOptions;
   readonly #reconnector: Reconnector;
   /** The number of unfinished requests that {@link drain} waits for. */
@@ -63,6 +64,7 @@ export class Session {
       .map(({ hostname, port }) => `${hostname}:${port || (tls ? 443 : 80)}`);
     this.context = context;
     this.#clock = clock;
+    this.#random = random;
     this.#options = options;
     // The order is random, so that clients spread over the members, also after a failure.
     const shuffled = (addresses: readonly string[]) =>
@@ -73,6 +75,7 @@ export class Session {
       staysConnected: () => false,
       ...options,
       dial,
+      random,
       clock,
       wallMs: options.detectsFreezes ? wallMs : undefined,
       timeoutMs,
@@ -167,8 +170,10 @@ export class Session {
         if (mayHaveRun && repeat === undefined) throw failure("unreachable");
         // A member may pass every probe and still fail this request. The next step reports the scope's end.
         if (hasFailedHere) {
-          await scope.run(({ signal }) => pauseAtMost(this.#clock, backoffMs(rounds++), signal))
-            .catch(() => {});
+          const pauseMs = backoffMs(rounds++, this.#random);
+          await scope.run(({ signal }) => pauseAtMost(this.#clock, pauseMs, signal)).catch(
+            () => {},
+          );
         }
       }
     } finally {

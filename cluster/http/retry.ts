@@ -57,8 +57,8 @@ export function isSafe(method: string): boolean {
 }
 
 /** Exponential backoff with jitter, from 20 ms to 1 s. */
-export function backoffMs(failures: number): number {
-  return Math.min(1_000, 40 * 2 ** failures) * (0.5 + Math.random() / 2);
+export function backoffMs(failures: number, random: () => number = Math.random): number {
+  return Math.min(1_000, 40 * 2 ** failures) * (0.5 + random() / 2);
 }
 
 /** Resolves after `forMs`, when `signal` aborts, or at the next change. */

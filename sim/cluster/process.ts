@@ -67,7 +67,7 @@ export function keyIn(partition: number, prefix = ""): string {
 }
 
 /** Waits on a process's clock. Never resolves if the process is killed. */
-export function sleep({ sim }: Process, ms: number): Promise<void> {
+export function sleep({ sim }: Pick<Process, "sim">, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.clock.setTimer(ms, resolve));
 }
 

@@ -1,6 +1,7 @@
 import { Channels } from "../../../adapters/bullmq/api/connection.ts";
 import { queue } from "../../../messaging/mod.ts";
-import { BullmqClient, serveClients } from "../bullmq/client.ts";
+import { linkThrough } from "../bullmq/client.ts";
+import type { Clients } from "../clients/clients.ts";
 import { type Process, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -21,10 +22,10 @@ export class Site implements Workload {
   readonly #started = new WeakSet<Process>();
   readonly #channels: Channels;
 
-  constructor(world: ClusterWorld, invariants: Invariants) {
-    this.world = world;
+  constructor(clients: Clients, invariants: Invariants) {
+    this.world = clients.world;
     this.invariants = invariants;
-    const { link } = new BullmqClient(world, 1);
+    const link = linkThrough(clients.start());
     this.#channels = new Channels(() => link);
   }
 
@@ -44,7 +45,6 @@ export class Site implements Workload {
   run(process: Process): void {
     if (process.closing || this.world.living.get(process.addr) !== process) return;
     this.#started.add(process);
-    serveClients(process);
   }
 
   /** The application on a member, by default on a random one. */

@@ -6,12 +6,13 @@ import { JOB_STATES } from "../../../adapters/bullmq/core/records.ts";
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import type { Clients } from "../clients/clients.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import { restart } from "../targeted_faults.ts";
 import type { ClusterWorld } from "../world.ts";
-import { BullmqClient, serveClients } from "./client.ts";
+import { linkThrough } from "./client.ts";
 import { Ledger } from "./ledger.ts";
 import { type Host, User } from "./user.ts";
 
@@ -30,17 +31,17 @@ export class BullmqWorkload implements Workload {
   readonly #losses: Losses;
   readonly #onAcknowledged: (process: Process) => void;
   readonly #hosts: Host[] = [];
-  readonly #clients: BullmqClient[];
   readonly #ledgers: Ledger[] = [];
   #faultsEnded = false;
 
-  constructor(world: ClusterWorld, onAcknowledged: (process: Process) => void) {
+  constructor(clients: Clients, onAcknowledged: (process: Process) => void) {
+    const { world } = clients;
     this.#world = world;
     this.#losses = new Losses(world.living);
     this.#onAcknowledged = onAcknowledged;
     this.#ledgers.push(this.#newLedger());
-    this.#clients = Array.from({ length: CLIENTS }, (_, i) => new BullmqClient(world, i + 1));
-    for (const { name, link } of this.#clients) {
+    for (let left = CLIENTS; left > 0; left--) {
+      const client = clients.startFaulty(), { name } = client, link = linkThrough(client);
       const channels = new Channels(() => link);
       this.#join({ name, channels, isRunning: () => true, acknowledged: () => this.#strike() });
     }
@@ -57,7 +58,6 @@ export class BullmqWorkload implements Workload {
 
   run(process: Process, random: Prng): void {
     if (!this.#isRunning(process)) return;
-    serveClients(process);
     if (random() < 0.7) this.#join(this.#hostOf(process));
   }
 
@@ -159,26 +159,16 @@ export class BullmqWorkload implements Workload {
 
   #injectFault(): void {
     const world = this.#world;
-    const client = this.#clients[world.int(CLIENTS)]!;
     const leader = this.#leaderOf(this.#ledger);
     const [draw, ms] = [world.random(), world.int(5_000)];
     const cutFor = (from: string, to: string) => {
       world.cut(from, to);
       world.after(ms, () => world.reconnect(from, to));
     };
-    if (draw < 0.2) {
-      world.report(`blocks ${client.name} for ${ms}`);
-      client.sim.pause(ms, { suspended: world.chance(0.5) });
-    } else if (draw < 0.5) {
-      world.report(`unplugs ${client.name} from its responses for ${ms}`);
-      for (const { addr } of world.slots) cutFor(addr, client.addr);
-    } else if (draw < 0.75) {
-      world.report(`disconnects ${client.name}`);
-      client.disconnect();
-    } else if (leader !== undefined && draw < 0.9) {
+    if (leader !== undefined && draw < 0.15) {
       world.report(`mutes the leader ${leader.name} for ${ms}, except to clients`);
       for (const { addr } of world.slots) if (addr !== leader.addr) cutFor(leader.addr, addr);
-    } else if (leader !== undefined) {
+    } else if (leader !== undefined && draw < 0.25) {
       world.report(`advances the clock of the leader ${leader.name}, which then closes`);
       leader.sim.setWall(ms);
       world.after(500, () => this.#isRunning(leader) && world.end(leader, "close"));

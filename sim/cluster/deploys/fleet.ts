@@ -9,6 +9,8 @@ const POLL_MS = 100;
 /** The copies of an application that a platform starts, lists and stops, and the writes that they were acknowledged. */
 export class Fleet implements Workload {
   readonly world: ClusterWorld;
+  /** It is called before copies crash or stop. */
+  onEnd: (slots: readonly Slot[]) => void = () => {};
   /** The addresses that discovery returns. A copy that has crashed stays until it is deleted. */
   readonly #listed: Set<string>;
   readonly #acknowledged: string[] = [];
@@ -59,6 +61,7 @@ export class Fleet implements Workload {
   }
 
   crash(slots: readonly Slot[]): void {
+    this.onEnd(slots);
     for (const process of this.#processesOf(slots)) {
       this.world.report(`crashes ${process.name}`);
       this.world.kill(process);
@@ -67,6 +70,7 @@ export class Fleet implements Workload {
 
   /** Stops the copies that still run, which must not wait for a probation, and unlists all. */
   async delete(slots: readonly Slot[]): Promise<void> {
+    this.onEnd(slots);
     for (const process of this.#processesOf(slots)) {
       this.world.report(`stops ${process.name}`);
       this.world.end(process, "leave");

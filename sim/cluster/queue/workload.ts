@@ -1,11 +1,14 @@
 import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
+import type { SimClient } from "../clients/client.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import { DOOMED_ATTEMPTS, type Entry, Ledger, type Run } from "./ledger.ts";
+
+type Producer = Pick<Queue<string>, "add" | "retry" | "remove">;
 
 const KEYS = 3;
 const TIMEOUT_MS = 2_500;
@@ -20,6 +23,7 @@ export class QueueWorkload implements Workload {
   readonly #queues = new Map<Process, Queue<string>>();
   /** The keys of a lost partition are replaced by unused ones. */
   #keys: string[];
+  #clientCalls = 0;
   #faultsEnded = false;
 
   constructor(world: ClusterWorld) {
@@ -51,12 +55,27 @@ export class QueueWorkload implements Workload {
   async run(process: Process, random: Prng): Promise<void> {
     const tasks = this.#queues.get(process);
     while (tasks !== undefined && !process.closing && !this.#faultsEnded) {
-      const call = random() < 0.85
-        ? this.#burst(process, tasks, random)
-        : this.#operate(tasks, random);
+      const call = this.#call(process, tasks, random);
       this.#world.call(process, "a queue's call", () => call);
       await sleep(process, random() * 1_000);
     }
+  }
+
+  /** Adds a client to the producers and operators. */
+  runOn(client: SimClient): void {
+    client.run(async (cluster) => {
+      const tasks = cluster.queue<string>("tasks");
+      for (; !this.#faultsEnded; await sleep(client, client.random() * 1_000)) {
+        this.#clientCalls++;
+        void this.#call(client, tasks, client.random).catch((error) => {
+          if (error.name !== "ClusterError") this.#world.fail(`a client's call failed: ${error}`);
+        }).then(() => this.#clientCalls--);
+      }
+    });
+  }
+
+  unsettled(): string | undefined {
+    return this.#clientCalls > 0 ? "a client waits for a queue's call" : undefined;
   }
 
   endFaults(): void {
@@ -134,8 +153,12 @@ export class QueueWorkload implements Workload {
     if (fails) throw new Error("the task failed");
   }
 
+  #call(process: Process | SimClient, tasks: Producer, random: Prng): Promise<unknown> {
+    return random() < 0.85 ? this.#burst(process, tasks, random) : this.#operate(tasks, random);
+  }
+
   /** Adds tasks of one key, or of none, without awaiting each. */
-  #burst(process: Process, tasks: Queue<string>, random: Prng): Promise<unknown> {
+  #burst(process: Process | SimClient, tasks: Producer, random: Prng): Promise<unknown> {
     const { entries } = this.#ledger;
     const key = random() < 0.6 ? this.#keys[Math.floor(random() * KEYS)] : undefined;
     const line = [...entries.values()].filter((one) =>
@@ -172,7 +195,7 @@ export class QueueWorkload implements Workload {
   }
 
   /** Retries or removes a recent task. */
-  async #operate(tasks: Queue<string>, random: Prng): Promise<void> {
+  async #operate(tasks: Producer, random: Prng): Promise<void> {
     const { entries } = this.#ledger;
     const entry = entries.get(`task${entries.size - 1 - Math.floor(random() * 10)}`);
     if (entry === undefined || entry.removal !== "none") return;

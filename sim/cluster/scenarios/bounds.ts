@@ -14,6 +14,7 @@ import { Invariants, MIB } from "../bounds/invariants.ts";
 import { LARGEST_SIZES, mediumSizes } from "../bounds/limit_drills.ts";
 import { oversizedFlows } from "../bounds/oversized_drill.ts";
 import { Site } from "../bounds/site.ts";
+import { Clients } from "../clients/clients.ts";
 import type { Scenario, Workload } from "../scenario.ts";
 
 /** A story on a healthy cluster. It throws its violation. */
@@ -42,9 +43,11 @@ export const scenario: Scenario = {
   workloads(world) {
     const hasLimits = world.chance(LIMITS_CHANCE);
     const invariants = new Invariants(world, hasLimits ? 512 * MIB : (1 + world.int(2)) * MIB);
-    const site = new Site(world, invariants);
+    const clients = new Clients(world);
+    const site = new Site(clients, invariants);
     return [
       invariants,
+      clients,
       site,
       new Flood(site),
       ...Object.entries(drillsOf(site, hasLimits)).map(([name, drill]) =>

@@ -1,6 +1,7 @@
 import { assertedBullmqBugs } from "../../planted/assertions.ts";
 import { bullmqBugs } from "../bullmq/bugs.ts";
 import { BullmqWorkload } from "../bullmq/workload.ts";
+import { Clients } from "../clients/clients.ts";
 import { DatabaseFaults } from "../database/faults.ts";
 import type { Scenario } from "../scenario.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
@@ -15,10 +16,12 @@ export const scenario: Scenario = {
     const threads = world.chance(0.3) ? [new Threads(world)] : [];
     world.report(`mode-${database ? "postgres" : world.disks ? "disk" : "memory"}`);
     if (threads.length > 0) world.report("mode-threads");
+    const clients = new Clients(world);
     return [
       ...database ? [database, database.invariants] : [disks],
       ...threads,
-      new BullmqWorkload(world, (process) => disks.onResponse(process)),
+      clients,
+      new BullmqWorkload(clients, (process) => disks.onResponse(process)),
     ];
   },
   strategy: (options, process, world) =>

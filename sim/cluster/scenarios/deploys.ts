@@ -2,6 +2,9 @@ import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/et
 import { RaftStrategy } from "../../../coordination/raft/raft_strategy.ts";
 import { MemoryStorage } from "../../../coordination/storage/member_storage.ts";
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
+import { clientDeployBugs } from "../clients/bugs.ts";
+import { Clients, hasClients } from "../clients/clients.ts";
+import { deployWithClient } from "../deploys/client_traffic.ts";
 import { deploy } from "../deploys/drills.ts";
 import { Fleet } from "../deploys/fleet.ts";
 import { EtcdModel } from "../etcd_model.ts";
@@ -51,6 +54,7 @@ const bugs: readonly ClusterBug[] = [
     ]),
     trips: "no service",
   },
+  ...clientDeployBugs,
 ];
 
 const etcds = new WeakMap<ClusterWorld, EtcdModel>();
@@ -62,7 +66,10 @@ export const scenario: Scenario = {
   workloads(world) {
     if (world.chance(0.2)) etcds.set(world, new EtcdModel(world.time, world.random));
     const fleet = new Fleet(world);
-    return [fleet, { finish: () => deploy(fleet), finishMs: 1_200_000 }];
+    const finishMs = 1_200_000;
+    if (!hasClients(world)) return [fleet, { finish: () => deploy(fleet), finishMs }];
+    const clients = new Clients(world);
+    return [fleet, clients, { finish: () => deployWithClient(fleet, clients), finishMs }];
   },
   strategy(given, process, world) {
     const options = { ...given, seeds: [] };

@@ -1,4 +1,6 @@
 import { bug } from "../../planted/cluster.ts";
+import { clientQueueBugs } from "../clients/bugs.ts";
+import { Clients, hasClients } from "../clients/clients.ts";
 import { controlBugs } from "../queue/bugs.ts";
 import { ControlsWorkload } from "../queue/controls.ts";
 import { QueueWorkload } from "../queue/workload.ts";
@@ -10,7 +12,13 @@ const WORKER = "messaging/queue/engine/worker.ts";
 
 /** A queue: no acknowledged task is lost, none is active under two live leases, each key's order is kept, and the controls hold. */
 export const scenario: Scenario = {
-  workloads: (world) => [new QueueWorkload(world), new ControlsWorkload(world)],
+  workloads(world) {
+    const tasks = new QueueWorkload(world), controls = new ControlsWorkload(world);
+    if (!hasClients(world)) return [tasks, controls];
+    const clients = new Clients(world);
+    tasks.runOn(clients.startFaulty());
+    return [tasks, controls, clients];
+  },
   bugs: [
     bug(
       "call-acknowledged-before-commit",
@@ -129,6 +137,7 @@ export const scenario: Scenario = {
       [WORKER, "this.#backlogs.add(partition, remaining);", ""],
     ),
     ...controlBugs,
+    ...clientQueueBugs,
     ...assertedQueueBugs,
   ],
 };

@@ -1,4 +1,7 @@
 import { Application } from "../application.ts";
+import { clientStoreBugs } from "../clients/bugs.ts";
+import { Clients, hasClients } from "../clients/clients.ts";
+import { ClientStoreCalls } from "../clients/store_calls.ts";
 import type { Scenario } from "../scenario.ts";
 import { storeBugs } from "../store/bugs.ts";
 import { bursts } from "../store/bursts.ts";
@@ -9,21 +12,26 @@ import { majorityLoss } from "../store/majority_loss.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
 import { assertedStoreBugs } from "../../planted/assertions.ts";
 
-/** Store clients on every member, usually with persistence and sometimes with application hooks. */
+/** Calls of stores on every member and on a client, usually with persistence and sometimes with application hooks. */
 export const scenario: Scenario = {
   diskChance: 0.6,
   workloads(world) {
     const withHooks = world.chance(0.15);
     const faults = new DiskFaults(world, withHooks);
-    return [
+    const calls = new StoreClients(world, (process) => faults.onResponse(process));
+    const workloads = [
       mixedVersions(world),
       ...withHooks ? [new Application(world)] : [],
       faults,
       bursts(world),
       majorityLoss(world),
-      new StoreClients(world, (process) => faults.onResponse(process)),
+      calls,
       new CommittedChanges(world),
     ];
+    if (!hasClients(world)) return workloads;
+    const clients = new Clients(world), client = clients.startFaulty();
+    calls.runOn(client);
+    return [...workloads, clients, new ClientStoreCalls(clients, client)];
   },
-  bugs: [...storeBugs, ...assertedStoreBugs],
+  bugs: [...storeBugs, ...assertedStoreBugs, ...clientStoreBugs],
 };

@@ -1,4 +1,5 @@
 import { bug } from "../../planted/cluster.ts";
+import { Clients } from "../clients/clients.ts";
 import type { Scenario } from "../scenario.ts";
 import { WorkersWorkload } from "../workers/workload.ts";
 import { assertedWorkerBugs } from "../../planted/assertions.ts";
@@ -9,7 +10,10 @@ const RECOVERY = "messaging/queue/engine/recovery.ts";
 
 /** Queue workers on members and clients: a silent one keeps its tasks, and a running one aborts before it loses them. */
 export const scenario: Scenario = {
-  workloads: (world) => [new WorkersWorkload(world)],
+  workloads(world) {
+    const clients = new Clients(world);
+    return [clients, new WorkersWorkload(clients)];
+  },
   bugs: [
     ...assertedWorkerBugs,
     bug(

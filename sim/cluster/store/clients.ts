@@ -1,7 +1,8 @@
+import type { ClusterClient } from "../../../client/client.ts";
 import { nameOf, type State } from "../../../coordination/core/state.ts";
-import type { Store } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
+import type { SimClient } from "../clients/client.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -16,8 +17,11 @@ interface IdempotentUpdate {
   response?: string | undefined;
 }
 
+/** A member or a client. */
+type Caller = Process | { readonly cluster: ClusterClient };
+
 const STORE = "texts";
-const storeOn = ({ cluster }: Process): Store<string> => cluster.store(STORE);
+const storeOn = ({ cluster }: Caller) => cluster.store<string>(STORE);
 
 /** A store client on each process. Together they use every call and option, and check its guarantee. */
 export class StoreClients implements Workload {
@@ -59,9 +63,26 @@ export class StoreClients implements Workload {
     for (;;) {
       await sleep(process, random() ** 2 * 500);
       if (process.closing || this.#isOver) return;
-      const key = this.#keys[Math.floor(random() ** 2 * this.#keys.length)]!; // some are contended
-      await this.#operate(process, key, random).catch(this.#rejected);
+      await this.#operate(process, this.#drawKey(random), random).catch(this.#rejected);
     }
+  }
+
+  /** Adds a client's calls to the history. All its reads are linearizable. */
+  runOn(client: SimClient): void {
+    const { random } = client;
+    const operate = async (caller: Caller, key: string) => {
+      const [draw, text] = [random(), `<${++this.#texts}>`];
+      if (draw >= 0.4) return await this.#change(caller, key, text, draw, random);
+      if (draw < 0.1 && client.hasCallOrder) return await this.#getBehindWrite(caller, key, text);
+      const invocation = this.#history.invoke("leaseRead", key);
+      invocation.ok(await storeOn(caller).get(key, draw < 0.2 ? { from: "leader" } : {}) ?? null);
+      this.#count(key);
+    };
+    client.run(async (cluster) => {
+      for (; !this.#isOver; await sleep(client, random() ** 2 * 500)) {
+        await operate({ cluster }, this.#drawKey(random)).catch(this.#rejected);
+      }
+    });
   }
 
   endFaults(): void {
@@ -78,6 +99,11 @@ export class StoreClients implements Workload {
     return violation;
   }
 
+  /** Some keys are contended. */
+  #drawKey(random: Prng): string {
+    return this.#keys[Math.floor(random() ** 2 * this.#keys.length)]!;
+  }
+
   #operate(process: Process, key: string, random: Prng): Promise<void> {
     const draw = random();
     const text = `<${++this.#texts}>`;
@@ -91,6 +117,11 @@ export class StoreClients implements Workload {
     if (draw < 0.31) return this.#entries(process);
     if (draw < 0.35) return this.#ledEntries(process, random() < 0.5 ? 0 : 600 * random());
     if (draw < 0.40) return this.#setOnLeader(process, key, text);
+    return this.#change(process, key, text, draw, random);
+  }
+
+  /** @param draw It selects the kind of write, and is from 0.4 to 1. */
+  #change(process: Caller, key: string, text: string, draw: number, random: Prng): Promise<void> {
     if (draw < 0.60) return this.#write(process, "write", key, draw < 0.44 ? null : text);
     if (draw < 0.85) return this.#write(process, "append", key, text);
     const earlier = this.#updates.at(-1 - Math.floor(random() ** 2 * this.#updates.length));
@@ -117,7 +148,7 @@ export class StoreClients implements Workload {
   }
 
   /** Call order lets the checker treat the read as invoked after the unawaited write has returned. */
-  async #getBehindWrite(process: Process, key: string, text: string): Promise<void> {
+  async #getBehindWrite(process: Caller, key: string, text: string): Promise<void> {
     const written = this.#write(process, "write", key, text);
     const [invocation, value] = await Promise.all([
       written.then(() => this.#history.invoke("leaseRead", key)),
@@ -128,7 +159,7 @@ export class StoreClients implements Workload {
   }
 
   async #write(
-    process: Process,
+    process: Caller,
     kind: "write" | "append",
     key: string,
     text: string | null,
@@ -143,7 +174,7 @@ export class StoreClients implements Workload {
       throw error;
     }
     this.#count(key);
-    this.#written(process);
+    if ("sim" in process) this.#written(process);
   }
 
   /**
@@ -159,7 +190,7 @@ export class StoreClients implements Workload {
     if (token !== undefined && token === this.#losses.token(partitionOf(key))) invocation.ok();
   }
 
-  async #updateOnce(process: Process, update: IdempotentUpdate): Promise<void> {
+  async #updateOnce(process: Caller, update: IdempotentUpdate): Promise<void> {
     const { key, text, invocation } = update;
     const response = await storeOn(process).update(key, (old = "") => old + text, { id: text });
     if (update.response === undefined) invocation.ok(update.response = response);
@@ -167,7 +198,7 @@ export class StoreClients implements Workload {
       this.#world.fail(`the update with id ${text} returned ${update.response}, then ${response}`);
     }
     this.#count(key);
-    this.#written(process);
+    if ("sim" in process) this.#written(process);
   }
 
   /** Checks that `entries()` yields exactly the entries of the member's in-sync replicas. */
@@ -177,7 +208,7 @@ export class StoreClients implements Workload {
     const found = new Map<string, string>();
     // An entry is read some microtasks before it arrives, and a state may be applied in between.
     let heldBefore = held;
-    for await (const [key, value] of storeOn(process).entries()) {
+    for await (const [key, value] of process.cluster.store<string>(STORE).entries()) {
       if (found.has(key)) this.#world.fail(`entries() yields ${key} twice on ${process.name}`);
       if (!isInSync(process, key) && !heldBefore.includes(key)) {
         this.#world.fail(`entries() yields ${key} on ${process.name}, which is no in-sync replica`);
@@ -200,7 +231,7 @@ export class StoreClients implements Workload {
     const leads = (key: string) =>
       runtimeOf(process)?.leaderships.epochOf(partitionOf(key)) !== undefined;
     let ledBefore = led; // as above: a state may be applied while an entry is on its way
-    for await (const [key, value] of storeOn(process).entries({ led: true })) {
+    for await (const [key, value] of process.cluster.store<string>(STORE).entries({ led: true })) {
       if (!leads(key) && !ledBefore.includes(key)) {
         this.#world.fail(
           `entries({ led }) yields ${key} on ${process.name}, which is not its leader`,

@@ -6,6 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
+import type { ClusterClient } from "../../../client/client.ts";
 import type { Cluster } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 
@@ -162,8 +163,11 @@ const invalidation: Model = (keyOf) => {
   };
 };
 
+type AnyTurn = Omit<Turn, "cluster" | "crash"> & { readonly cluster: Pick<ClusterClient, "store"> };
+
 /** Each write of an unawaited series adds its own bit, so every result shows which writes preceded it. */
-const callOrder: Model = (keyOf) => async ({ cluster, expect, random, serial, sleep }) => {
+export const callOrder = (keyOf: Parameters<Model>[0]) => async (turn: AnyTurn): Promise<void> => {
+  const { cluster, expect, random, serial, sleep } = turn;
   const [store, key] = [cluster.store<number>("ordered"), keyOf(serial)];
   const calls: { readonly bit: number; readonly seen: Promise<number | undefined> }[] = [];
   const mayRead = random() < 0.5;
@@ -184,8 +188,8 @@ const callOrder: Model = (keyOf) => async ({ cluster, expect, random, serial, sl
     called |= bit;
     if (sum === undefined) continue;
     acknowledged |= bit;
-    expect((sum & ~called) === 0, "a call saw a later write of its member");
-    expect((sum & acknowledged) === acknowledged, "a call missed an earlier write of its member");
+    expect((sum & ~called) === 0, "a call saw a later write of its caller");
+    expect((sum & acknowledged) === acknowledged, "a call missed an earlier write of its caller");
   }
 };
 

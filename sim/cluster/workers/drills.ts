@@ -4,12 +4,21 @@
  *
  * @module
  */
+import { ClusterError } from "../../../coordination/errors.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
-import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
+import {
+  type Queue,
+  queue,
+  type Task,
+  type TaskHandler,
+  type WorkOptions,
+} from "../../../messaging/mod.ts";
+import { decodeCommand } from "../../../messaging/queue/core/commands.ts";
+import type { SimClient } from "../clients/client.ts";
+import type { Clients } from "../clients/clients.ts";
 import { repairClocks } from "../clocks.ts";
-import { keyIn, type Process, TIMES } from "../process.ts";
+import { keyIn, type Process, runtimeOf, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
-import { SimClient } from "./client.ts";
 
 const QUEUE = "drill";
 const STALLED_AFTER_MS = 8_000;
@@ -17,14 +26,15 @@ const OPTIONS = { stalledAfterMs: STALLED_AFTER_MS };
 
 class Drill {
   readonly world: ClusterWorld;
-  readonly client: SimClient;
+  readonly clients: Clients;
   readonly member: Process;
   readonly runs: Task<unknown>[] = [];
   readonly #finished = Promise.withResolvers<void>();
 
-  constructor(world: ClusterWorld, client: SimClient) {
+  constructor(clients: Clients) {
+    const { world } = clients;
     this.world = world;
-    this.client = client;
+    this.clients = clients;
     this.member = [...world.living.values()][world.int(world.living.size)]!;
   }
 
@@ -38,8 +48,26 @@ class Drill {
     return queue(this.world.living.values().find((one) => one !== this.member)!.cluster, QUEUE);
   }
 
+  /** Starts a client with a worker. */
+  work(handler: TaskHandler<unknown>, options: WorkOptions): SimClient {
+    const client = this.clients.start();
+    client.run((cluster) => cluster.queue(QUEUE).work(handler, options));
+    return client;
+  }
+
+  /** Makes the members fail to send the commands that name a task, apart from its add. */
+  loseCommands(id: string): void {
+    for (const member of this.world.living.values()) {
+      const { requests } = runtimeOf(member)!, run = requests.run.bind(requests);
+      requests.run = (partition, operation, ...rest) =>
+        operation.text?.includes(`"${id}"`) && decodeCommand(operation.text)?.type !== "add"
+          ? Promise.reject(new ClusterError("unreachable", "The request was lost"))
+          : run(partition, operation, ...rest);
+    }
+  }
+
   async start(host: "member" | "client"): Promise<void> {
-    if (host === "client") this.client.work(QUEUE, this.handle, OPTIONS);
+    if (host === "client") this.work(this.handle, OPTIONS);
     else queue(this.member.cluster, QUEUE).work(this.handle, OPTIONS);
     await this.tasks.add(0, { backoffMs: 0 });
     while (this.runs.length === 0) await this.wait(100);
@@ -81,7 +109,7 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
     return await drill.succeedsOnce();
   },
   async "only the tasks that kill their process fail"(drill) {
-    const { world, tasks } = drill;
+    const { tasks } = drill;
     const add = (id: string) => tasks.add(0, { id, attempts: 2, backoffMs: 0 });
     for (const id of ["poison", "x", "y"]) await add(id);
     let client: SimClient | undefined, late: Promise<unknown> | undefined;
@@ -89,20 +117,20 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
       const { waiting, delayed, active } = await tasks.stats();
       if (waiting + delayed + active === 0) break;
       if (client?.sim.dead === false) continue;
-      const { addr, sim } = client = new SimClient(world, 100 + round);
-      client.work(QUEUE, async ({ id, attempt }) => {
+      const own: SimClient = drill.work(async ({ id, attempt }) => {
         const kills = id.endsWith("poison");
         if (!kills && attempt === 2) late ??= add("late poison");
-        await pause(sim.clock, kills ? 400 : 1_500);
-        if (kills) world.network.kill(addr);
+        await pause(own.sim.clock, kills ? 400 : 1_500);
+        if (kills) own.kill();
       }, { concurrency: 3, stalledAfterMs: 2_000 });
+      client = own;
     }
     const failed = (await Array.fromAsync(tasks.failed())).map(({ id }) => id);
     return failed.sort().join() === (await late ? "late poison,poison" : "poison");
   },
   async "a crash frees a task with the session"(drill) {
     await drill.start("member");
-    drill.client.work(QUEUE, drill.handle, OPTIONS);
+    drill.work(drill.handle, OPTIONS);
     drill.world.kill(drill.member);
     await drill.wait(STALLED_AFTER_MS);
     return drill.runs.length === 2;
@@ -125,10 +153,10 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
     return await drill.succeedsOnce();
   },
   async "an expired claim leaves the other claims of its worker alone"(drill) {
-    const { client, tasks } = drill;
-    client.work(QUEUE, drill.handle, { ...OPTIONS, concurrency: 2 });
-    client.unreachableTask = keyIn(0, "lost");
-    for (const id of [client.unreachableTask, keyIn(0, "kept")]) {
+    const { tasks } = drill, lost = keyIn(0, "lost");
+    drill.work(drill.handle, { ...OPTIONS, concurrency: 2 });
+    drill.loseCommands(lost);
+    for (const id of [lost, keyIn(0, "kept")]) {
       await tasks.add(0, { id, attempts: 1 });
       await drill.wait(0.8 * STALLED_AFTER_MS);
     }
@@ -136,8 +164,8 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
     return active === 1 && failed === 1;
   },
   async "reconnects cost no attempt"(drill) {
-    const { world, client, runs, tasks } = drill;
-    client.work(QUEUE, (task) => void runs.push(task), { ...OPTIONS, concurrency: 4 });
+    const { world, runs, tasks } = drill;
+    const client = drill.work((task) => void runs.push(task), { ...OPTIONS, concurrency: 4 });
     await drill.wait(TIMES.leaseMs);
     for (let i = 0; i < 20; i++) {
       await tasks.add(0, { attempts: 1 });
@@ -151,12 +179,10 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
 };
 
 /** Runs a random drill. @returns A violation. */
-export async function runDrill(
-  world: ClusterWorld,
-  client: SimClient,
-): Promise<string | undefined> {
+export async function runDrill(clients: Clients): Promise<string | undefined> {
+  const { world } = clients;
   const drills = Object.entries(DRILLS);
   const [guarantee, run] = drills[world.int(drills.length)]!;
   world.report(`drills: ${guarantee}`);
-  return await run(new Drill(world, client)) ? undefined : `expected that ${guarantee}`;
+  return await run(new Drill(clients)) ? undefined : `expected that ${guarantee}`;
 }

@@ -3,11 +3,12 @@ import { announceExit } from "../../../coordination/exits.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { queue, type Task, type WorkOptions } from "../../../messaging/mod.ts";
+import { SimClient } from "../clients/client.ts";
+import type { Clients } from "../clients/clients.ts";
 import { Losses } from "../losses.ts";
 import { partitionOf, type Process, runtimeOf, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
-import { serveClients, SimClient } from "./client.ts";
 import { runDrill } from "./drills.ts";
 
 const QUEUE = "tasks";
@@ -36,14 +37,16 @@ export class WorkersWorkload implements Workload {
   readonly #world: ClusterWorld;
   readonly #losses: Losses;
   readonly #entries = new Map<string, Entry>();
-  readonly #clients: SimClient[];
-  #clientCount = 0;
+  readonly #clients: Clients;
+  readonly #running: SimClient[];
   #faultsEnded = false;
 
-  constructor(world: ClusterWorld) {
+  constructor(clients: Clients) {
+    const { world } = clients;
+    this.#clients = clients;
     this.#world = world;
     this.#losses = new Losses(world.living);
-    this.#clients = Array.from({ length: CLIENTS }, () => this.#startClient());
+    this.#running = Array.from({ length: CLIENTS }, () => this.#startClient());
     world.after(2_000, () => this.#injectFault());
   }
 
@@ -59,7 +62,6 @@ export class WorkersWorkload implements Workload {
   }
 
   async run(process: Process, random: Prng): Promise<void> {
-    serveClients(process);
     while (!process.closing && !this.#faultsEnded) {
       const id = `task${this.#entries.size}`;
       const entry: Entry = { runs: [], isAcknowledged: false, isLost: false };
@@ -90,13 +92,13 @@ export class WorkersWorkload implements Workload {
       if (!isLost || isDone) world.count("checked");
       if (isAcknowledged && !isLost && !isDone) return `${id} was lost`;
     }
-    for (const { addr } of this.#clients) world.network.kill(addr);
-    return await runDrill(world, new SimClient(world, ++this.#clientCount));
+    for (const client of this.#running) client.kill();
+    return await runDrill(this.#clients);
   }
 
   #startClient(): SimClient {
-    const client = new SimClient(this.#world, ++this.#clientCount);
-    client.work(QUEUE, ...this.#workerOn(client));
+    const client = this.#clients.start();
+    client.run((cluster) => cluster.queue(QUEUE).work(...this.#workerOn(client)));
     return client;
   }
 
@@ -134,26 +136,13 @@ export class WorkersWorkload implements Workload {
   #injectFault(): void {
     const world = this.#world;
     const index = world.int(CLIENTS);
-    const client = this.#clients[index]!;
-    const [draw, ms] = [world.random(), world.int(6_000)];
-    if (draw < 0.3) {
-      world.report(`blocks ${client.name} for ${ms}`);
-      client.pause(ms, world.chance(0.5));
-    } else if (draw < 0.55) {
-      world.report(`unplugs ${client.name} for ${ms}`);
-      const isInbound = world.chance(0.5);
-      for (const { addr } of world.slots) {
-        const [from, to] = isInbound ? [addr, client.addr] : [client.addr, addr];
-        world.cut(from, to);
-        world.after(ms, () => world.reconnect(from, to));
-      }
-    } else if (draw < 0.8) {
-      world.report(`disconnects ${client.name}`);
-      client.disconnect();
-    } else if (draw < 0.95) {
+    const client = this.#running[index]!;
+    const draw = world.random();
+    if (draw < 0.8) this.#clients.injectFault(client);
+    else if (draw < 0.95) {
       world.report(`replaces ${client.name}`);
-      world.network.kill(client.addr);
-      this.#clients[index] = this.#startClient();
+      client.kill();
+      this.#running[index] = this.#startClient();
     } else this.#exitMember();
     world.after(world.int(3_000), () => this.#injectFault());
   }

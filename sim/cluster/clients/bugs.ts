@@ -1,0 +1,79 @@
+/**
+ * The planted bugs that only clients have.
+ *
+ * @module
+ */
+import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
+
+const REQUESTS = "store/client/client.ts";
+const CHANNELS = "client/data/channels.ts";
+
+const unordered = bug(
+  "client-calls-unordered",
+  "A client sends the calls of a key independently.",
+  [
+    REQUESTS,
+    "if (settings.isOrdered)",
+    "if (settings.isOrdered && !this.#options.isRelayed)",
+  ],
+);
+
+const renumbered = bug(
+  "client-retry-is-new",
+  "A write that another member relays is a new request.",
+  [
+    "cluster/clients/operation_relay.ts",
+    "this.#calls++;",
+    "this.#calls++; sent.request &&= [this.#context.local.member + sent.request[0], sent.request[1], sent.request[2]];",
+  ],
+);
+
+export const clientStoreBugs: readonly ClusterBug[] = [
+  ...tripping("call order of client", [
+    unordered,
+    bug("client-retries-overtake", "Leaders do not check the order of a client's writes.", [
+      REQUESTS,
+      "if (isOrdered && hasFeature(",
+      "if (isOrdered && !this.#options.isRelayed && hasFeature(",
+    ]),
+    bug("client-clear-overtaken", "A client's clear deletes a later set.", [
+      "store/client/prefix_calls.ts",
+      "requests.order.hold(prefix,",
+      'requests.order.hold("session" in context ? "none" : prefix,',
+    ]),
+  ]),
+  ...tripping("saves left", [
+    bug("client-saves-named", "Each write of a client is kept under an id for five minutes.", [
+      "store/client/operations.ts",
+      "const { type, key } = first;",
+      'const { type, key } = first; if ("session" in this.#context) id ??= requests.uniqueName();',
+    ]),
+  ]),
+  ...tripping("failed in a failover", [
+    bug("client-write-not-repeated", "A client's write fails when its connection ends.", [
+      REQUESTS,
+      "const isFinal = ",
+      'const isFinal = (reason === "interrupted" && this.#options.isRelayed) || ',
+    ]),
+  ]),
+  renumbered,
+];
+
+export const clientQueueBugs: readonly ClusterBug[] = [unordered, renumbered];
+
+export const clientDeployBugs: readonly ClusterBug[] = [
+  ...tripping("a subscriber missed", [
+    bug("clients-not-dismissed", "A member closes without asking its clients to move.", [
+      "cluster/clients/followers.ts",
+      "if (!hasOther ||",
+      "if (clock ||",
+    ]),
+  ]),
+  ...tripping("twice", [
+    bug("overlap-delivered-twice", "A subscriber that moves gets the messages of both streams.", [
+      CHANNELS,
+      "if (this.#isNew(delivery)) ",
+      "",
+    ]),
+  ]),
+];
