@@ -86,9 +86,10 @@ describe("a client's calls", () => {
 
   it("leave small records, which are freed after five minutes", async () => {
     const { world, connect, members: [a] } = await setUp("a", { partitions: 1 });
-    for (const _ of range(20)) {
+    for (const i of range(20)) {
       await using script = await connect();
-      await script.store("s").set("key", "x".repeat(4_000));
+      const store = script.store("s"), value = "x".repeat(4_000 + i);
+      await (i % 2 === 0 ? store.set("key", value) : store.update("key", () => value));
     }
     const records =
       () => [runtimeOf(a).data.replica(0).followers.writeOrder.size, usageOf(a).deduplicationBytes];

@@ -102,8 +102,7 @@ export async function openData(
     },
     channel: (name) => channelOf(internals, name),
     exclusive: (name, work, options) => locks.exclusive(name, work, options),
-    drain: () =>
-      Promise.all([workers.stop(), locks.stop(), session.drain(() => requests.size > 0)]),
+    drain: () => Promise.all([workers.stop(), locks.stop(), session.drain(() => requests.isBusy)]),
     close() {
       for (const part of [engine, leases, channels]) part.close();
     },

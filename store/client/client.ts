@@ -115,6 +115,11 @@ export class StoreClient {
     return this.#calls.size;
   }
 
+  /** Whether a call is unfinished, or replicas still keep a large result for one. */
+  get isBusy(): boolean {
+    return this.size + this.#unacknowledged.size > 0;
+  }
+
   get isClosed(): boolean {
     return this.#isClosed;
   }
