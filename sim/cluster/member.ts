@@ -91,6 +91,8 @@ export function memberIn(
 function strategyOf(world: ClusterWorld, process: Process, baseOptions: StrategyOptions): Strategy {
   const options: StrategyOptions = {
     ...baseOptions,
+    // With etcd or PostgreSQL, a secret is hashed on another thread, in real time.
+    secret: undefined,
     hasSlowHops: world.workloads.some((one) => one.hasSlowHops),
     changed: (state) => {
       world.committed(process, state);
