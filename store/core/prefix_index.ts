@@ -61,8 +61,8 @@ export class PrefixIndex {
   delete(key: string): void {
     const place = this.#placeOf(key);
     if (place === undefined) return;
-    this.#places.delete(place);
-    this.#column?.deleted(place);
+    const gap = this.#places.delete(place);
+    this.#column?.deleted(place, gap);
   }
 
   /** Call once when the index is dropped. */

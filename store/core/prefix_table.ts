@@ -23,21 +23,33 @@ export function firstPlaceOf(prefixHash: number): number {
 }
 
 /** The part of the table that mirrors one index. */
-export interface PrefixColumn {
-  /** Call after a place was added to the index. */
-  added(place: number): void;
-  /** Call after a place was deleted from the index. */
-  deleted(place: number): void;
-  /** Call once when the index is dropped. */
-  close(): void;
-}
+export type PrefixColumn = Pick<Column, "added" | "deleted" | "close">;
 
-interface Column {
+class Column {
   readonly places: SortedNumbers;
+  /** Call once when the index is dropped. */
+  readonly close: () => void;
   /** Each row has the column's bit at this offset. */
-  offset: number;
+  offset: number = 0;
   /** Below this row, a bit is set exactly if the index has a place in its row. The later bits mean nothing. */
-  copiedRows: number;
+  copiedRows: number = 0;
+  readonly #section: Section;
+
+  constructor(section: Section, places: SortedNumbers, close: () => void) {
+    this.#section = section;
+    this.places = places;
+    this.close = close;
+  }
+
+  /** Call after a place was added to the index. */
+  added(place: number): void {
+    this.#section.added(this, place);
+  }
+
+  /** Call after a place was deleted from the index. @param gap No other place is nearer than this. */
+  deleted(place: number, gap: number): void {
+    this.#section.deleted(this, place, gap);
+  }
 }
 
 interface MemoryCounter {
@@ -58,19 +70,15 @@ export class PrefixTable {
     const name = sectionNameOf(prefix);
     const section = this.#sections.get(name) ?? new Section(this.#memory, hash);
     assert(section.columns[partition] === undefined, "a partition has one index in each section");
-    const column = { places, offset: 0, copiedRows: 0 };
+    const column = new Column(section, places, () => {
+      section.reset();
+      section.columns[partition] = undefined;
+      if (!section.columns.some(Boolean)) this.#sections.delete(name);
+    });
     this.#sections.set(name, section);
     section.reset();
     section.columns[partition] = column;
-    return {
-      added: (place) => section.added(column, place),
-      deleted: (place) => section.deleted(column, place),
-      close: () => {
-        section.reset();
-        section.columns[partition] = undefined;
-        if (!section.columns.some(Boolean)) this.#sections.delete(name);
-      },
-    };
+    return column;
   }
 
   /** Returns a test of whether a partition may hold the prefix. It is valid until the next lookup. */
@@ -121,10 +129,11 @@ class Section {
     if (this.#keys > 2 * this.#plannedKeys) this.reset();
   }
 
-  deleted(column: Column, place: number): void {
+  deleted(column: Column, place: number, gap: number): void {
     if (this.#bits === undefined) return;
     const row = this.#rowOf(place);
-    if (this.#nextRowOf(column, row) > row) this.#write(column, row, false);
+    const wasAlone = gap >= this.#hashesPerRow * END_CURSOR || this.#nextRowOf(column, row) > row;
+    if (wasAlone) this.#write(column, row, false);
     this.#keys--;
     if (this.#keys < this.#plannedKeys / 2) this.reset();
   }

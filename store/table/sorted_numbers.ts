@@ -32,15 +32,18 @@ export class SortedNumbers {
     this.#insertBlock(number + 1, upper, BLOCK_SIZE / 2);
   }
 
-  /** Deletes one occurrence. */
-  delete(value: number): void {
+  /** Deletes one occurrence, and returns a lower bound of its distance from the remaining numbers. */
+  delete(value: number): number {
     const number = lowerBound(this.#lasts, this.#lasts.length, value);
     const block = this.#blocks[number], size = this.#sizes[number] ?? 0;
     const at = block === undefined ? 0 : lowerBound(block, size, value);
     assert(block?.[at] === value, "only a number of the set is deleted");
+    const isInner = at > 0 && at < size - 1;
+    const gap = isInner ? Math.min(value - block[at - 1]!, block[at + 1]! - value) : 0;
     block.copyWithin(at, at + 1, size);
-    if (size > 1) return this.#setSize(number, size - 1);
-    for (const column of [this.#blocks, this.#sizes, this.#lasts]) column.splice(number, 1);
+    if (size > 1) this.#setSize(number, size - 1);
+    else for (const column of [this.#blocks, this.#sizes, this.#lasts]) column.splice(number, 1);
+    return gap;
   }
 
   /** The first number from a value on, or `Infinity`. */

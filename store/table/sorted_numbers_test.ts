@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { sfc32 } from "../../kit/pure/prng.ts";
 import { SortedNumbers } from "./sorted_numbers.ts";
@@ -14,7 +14,11 @@ describe("SortedNumbers", () => {
         if (step < 1_500 && (model.length === 0 || int(5) > 0)) {
           set.add(value);
           model.splice(model.findLastIndex((one) => one < value) + 1, 0, value);
-        } else set.delete(model.splice(int(model.length), 1)[0]);
+        } else {
+          const [deleted] = model.splice(int(model.length), 1), gap = set.delete(deleted);
+          assert(model.every((one) => Math.abs(one - deleted) >= gap));
+        }
+        assertEquals(set.size, model.length);
         if (step % 10 > 0) continue;
         const found = [];
         for (let at = set.ceiling(value); at < Infinity; at = set.ceiling(at + 1)) found.push(at);
