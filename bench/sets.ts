@@ -1,5 +1,5 @@
 /**
- * `deno task bench:sets [deno|bun|node]… [--release NAME] [--caller member|thread|client]`: `list` and `clear` of one
+ * `deno task bench:sets [deno|bun|node]… [--release NAME] [--caller member|thread|client] [--only list|clearNone|clearThree]`: `list` and `clear` of one
  * user's three keys among 30,000, beside `SMEMBERS` and `DEL` through ioredis on one `redis-server` without replicas or persistence.
  *
  * Three members run the built package, and one process has 32 callers. All sides stay running and take turns in slices of 400 ms.
@@ -29,12 +29,13 @@ const WORK = {
 };
 
 help(import.meta.url);
-const { values: { release, caller }, positionals } = parseOrExit(ACTION, () =>
+const { values: { release, caller, only }, positionals } = parseOrExit(ACTION, () =>
   parseArgs({
     allowPositionals: true,
     options: {
       release: { type: "string", multiple: true, default: [] },
       caller: { type: "string", default: "member" },
+      only: { type: "string" },
     },
   }));
 if (!positionals.every((name) => RUNTIMES.includes(name))) {
@@ -43,6 +44,11 @@ if (!positionals.every((name) => RUNTIMES.includes(name))) {
 if (!["member", "thread", "client"].includes(caller)) {
   usage(
     `Cannot ${ACTION} as 'caller' must be member, thread or client: current value is ${caller}`,
+  );
+}
+if (only !== undefined && !Object.hasOwn(WORK, only)) {
+  usage(
+    `Cannot ${ACTION} as 'only' must be list, clearNone or clearThree: current value is ${only}`,
   );
 }
 const { current, releases } = await installedProjects(releasesNamed(ACTION, release));
@@ -75,6 +81,7 @@ async function measure(name: RuntimeName): Promise<void> {
   const titles = Object.keys(sides);
   head(`${name}, ${caller}: calls a second`, ...titles, "current / Redis");
   for (const [work, title] of Object.entries(WORK)) {
+    if (only !== undefined && work !== only) continue;
     const round = (turns = TURNS) =>
       alternate(sides, turns, (side) => side.call<{ perSecond: number }>(work, SLICE_MS));
     await round(2 * TURNS);
