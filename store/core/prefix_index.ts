@@ -7,13 +7,15 @@ import { firstPlaceOf, type PrefixColumn } from "./prefix_table.ts";
 /** The keys of a page, and the next cursor. */
 export interface KeyPage {
   readonly keys: readonly string[];
+  /** The keys are in these slots until the next deletion. */
+  readonly slots: readonly number[];
   readonly cursor: number;
   /** The size of the page's entries, with or without the prefix. */
   readonly visitedBytes: number;
 }
 
 /** A last page without keys. */
-export const NO_KEYS: KeyPage = { keys: [], cursor: END_CURSOR, visitedBytes: 0 };
+export const NO_KEYS: KeyPage = { keys: [], slots: [], cursor: END_CURSOR, visitedBytes: 0 };
 
 /**
  * Finds the keys of a table that share a prefix up to their `depth`th separator, in the order of a
@@ -116,11 +118,13 @@ export function matchesOf(
   prefix: Prefix,
   { slots, cursor }: ReturnType<Table["scan"]>,
 ): KeyPage {
-  const keys: string[] = [];
+  const keys: string[] = [], matches: number[] = [];
   let visitedBytes = 0;
   for (const slot of slots) {
     visitedBytes += table.bytesAt(slot);
-    if (table.keyStartsWith(slot, prefix.text)) keys.push(table.keyAt(slot));
+    if (!table.keyStartsWith(slot, prefix.text)) continue;
+    keys.push(table.keyAt(slot));
+    matches.push(slot);
   }
-  return { keys, cursor, visitedBytes };
+  return { keys, slots: matches, cursor, visitedBytes };
 }

@@ -81,7 +81,7 @@ export class PrefixTable {
     return column;
   }
 
-  /** Returns a test of whether a partition may hold the prefix. It is valid until the next lookup. */
+  /** Returns a test of whether a partition may hold the prefix. It is valid until the next write. */
   lookup(prefix: Prefix): (partition: number) => boolean {
     return this.#sections.get(sectionNameOf(prefix))?.lookup(prefix) ?? (() => true);
   }
@@ -106,6 +106,8 @@ class Section {
   #keys = 0;
   /** These columns have rows left to copy. */
   #uncopied: Column[] = [];
+  /** Each partition has its column's offset here once that is copied, and -1 until then. A lookup reads no column. */
+  #copiedOffsets: number[] = [];
 
   constructor(memory: MemoryCounter, hash: KeyHash) {
     this.#memory = memory;
@@ -116,9 +118,10 @@ class Section {
     if (this.#bits === undefined) this.#allocate();
     this.#copy();
     const row = this.#rowOf(firstPlaceOf(prefix.hashBy(this.#hash)));
+    const bits = this.#bits!, offsets = this.#copiedOffsets, firstBit = row * this.#width;
     return (partition) => {
-      const column = this.columns[partition];
-      return column === undefined || row >= column.copiedRows || this.#isSet(column, row);
+      const offset = offsets[partition] ?? -1, bit = firstBit + offset;
+      return offset < 0 || (bits[Math.floor(bit / 8)]! & 1 << (bit & 7)) !== 0;
     };
   }
 
@@ -152,6 +155,7 @@ class Section {
     for (const [offset, column] of columns.entries()) column.offset = offset;
     this.#width = columns.length;
     this.#uncopied = columns;
+    this.#copiedOffsets = Array.from(this.columns, () => -1);
     this.#keys = columns.reduce((sum, { places }) => sum + places.size, 0);
     this.#plannedKeys = this.#keys;
     const rows = Math.min(
@@ -168,8 +172,11 @@ class Section {
       const column = this.#uncopied.at(-1)!;
       const row = this.#nextRowOf(column, column.copiedRows);
       column.copiedRows = row + 1;
-      if (row === Infinity) this.#uncopied.pop();
-      else this.#write(column, row, true);
+      if (row < Infinity) this.#write(column, row, true);
+      else {
+        this.#uncopied.pop();
+        this.#copiedOffsets[this.columns.indexOf(column)] = column.offset;
+      }
     }
   }
 
@@ -181,11 +188,6 @@ class Section {
   /** A single division could round the last places of a row up into the next. */
   #rowOf(place: number): number {
     return Math.floor(Math.floor(place / END_CURSOR) / this.#hashesPerRow);
-  }
-
-  #isSet({ offset }: Column, row: number): boolean {
-    const bit = row * this.#width + offset;
-    return (this.#bits![Math.floor(bit / 8)]! & 1 << (bit & 7)) !== 0;
   }
 
   #write({ offset }: Column, row: number, isSet: boolean): void {

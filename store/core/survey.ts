@@ -60,9 +60,8 @@ export function survey(options: SurveyOptions): Survey {
       visitedBytes += page.visitedBytes;
       if (page.keys.length > 0) {
         if (isForClear || visitedBytes > MAX_BYTES) break;
-        const values = page.keys.map((key) => committed.peek(key));
-        if (values.some(({ expiresAtMs }) => expiresAtMs <= expiryMs)) break;
-        values.forEach(({ text }, at) => entries.push([page.keys[at]!, text!]));
+        if (page.slots.some((slot) => table.expiry.get(slot) <= expiryMs)) break;
+        page.slots.forEach((slot, at) => entries.push([page.keys[at]!, table.textAt(slot)]));
       }
       cursor = page.cursor;
     }

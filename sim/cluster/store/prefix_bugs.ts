@@ -53,7 +53,7 @@ export const prefixBugs: readonly ClusterBug[] = [
   ]),
   bug("survey-ignores-expiry", "A survey returns expired entries.", [
     SURVEY,
-    "expiresAtMs <= expiryMs",
+    "table.expiry.get(slot) <= expiryMs",
     "false",
   ]),
   bug("survey-drops-cursor", "A survey takes a first page for the last.", [
