@@ -207,7 +207,7 @@ export class StoreCalls<V> {
     this.#lastTimeoutMs = nowMs;
     const message = this.#timeoutMessage();
     if (nowMs - this.#firstTimeoutMs > failoverMs(context)) {
-      context.monitor?.raise("adapter timeouts", message);
+      context.monitor.raise("adapter timeouts", message);
     }
     return new ClusterError("timeout", message, { outcome: "unknown" });
   }

@@ -12,6 +12,7 @@ import { keyvStore } from "./keyv.ts";
 import { throttlerStorage } from "./nestjs-throttler.ts";
 import { rateLimitStore } from "./rate-limit.ts";
 import { unstorageDriver } from "./unstorage.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 function limiter(cluster, options?) {
   const store = rateLimitStore(cluster, options);
@@ -64,21 +65,25 @@ async function assertFail(member, calls, reason, minMs, maxMs) {
 }
 
 describe("adapters on a member that is cut off", () => {
-  it("fail fast after a failover's time, also if they were idle, and recover", async () => {
-    const { world, members: [a], warnings } = await clusterOf("abc");
-    const calls = [...callsOf(a), () => keyvStore(a).clear(), () => limiter(a).resetAll()];
-    world.split(["a"], ["b", "c"]);
-    await world.advance(9_000);
-    await assertFail(a, calls, "noMajority", 0, 160);
-    await limiter(a).decrement("ada");
-    assert(warnings.includes("a rate limiter could not take a request back"));
-    world.split();
-    await world.advance(15_000);
-    for (const call of calls) await call();
-    world.split(["a"], ["b", "c"]);
-    await world.advance(3_000);
-    await assertFail(a, calls, "noMajority", 3_000, 6_000);
-  });
+  it(
+    "fail fast after a failover's time, also if they were idle, and recover",
+    memberOnly("majority"),
+    async () => {
+      const { world, members: [a], warnings } = await clusterOf("abc");
+      const calls = [...callsOf(a), () => keyvStore(a).clear(), () => limiter(a).resetAll()];
+      world.split(["a"], ["b", "c"]);
+      await world.advance(9_000);
+      await assertFail(a, calls, "noMajority", 0, 160);
+      await limiter(a).decrement("ada");
+      assert(warnings.includes("a rate limiter could not take a request back"));
+      world.split();
+      await world.advance(15_000);
+      for (const call of calls) await call();
+      world.split(["a"], ["b", "c"]);
+      await world.advance(3_000);
+      await assertFail(a, calls, "noMajority", 3_000, 6_000);
+    },
+  );
 
   it("fail after timeoutMs", async () => {
     const { world, members: [a] } = await clusterOf("abc");

@@ -9,6 +9,7 @@ import { range } from "../store/_harness.ts";
 import { runtimeOf } from "../store/wal/_harness.ts";
 import { fiveMembers, heldBytes, ODD_KEYS } from "./_harness.ts";
 import { keyvStore } from "./keyv.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 const keysOf = async (keyv) => (await Array.fromAsync(keyv.iterator(), ([key]) => key)).sort();
 
@@ -132,23 +133,27 @@ describe("keyvStore", () => {
     assert(heldBytes(members, "keyv") <= 5 * 100_000);
   });
 
-  it("never misses another member's write with nearest, and serves hits without the leader", async () => {
-    const { world, members } = await fiveMembers();
-    const all = members.map((member) => keyvStore(member, { from: "nearest" }));
-    for (const i of range(20)) {
-      await all[0].set(`${i}`, "value");
-      assertEquals(await Promise.all(all.map((one) => one.get(`${i}`))), all.map(() => "value"));
-    }
-    await world.advance(2_000);
-    const { clock } = runtimeOf(members[0]);
-    let local = 0;
-    for (const one of all) {
-      const startMs = clock.now();
-      await one.get("0");
-      if (clock.now() === startMs) local++;
-    }
-    assertEquals(local, 3);
-  });
+  it(
+    "never misses another member's write with nearest, and serves hits without the leader",
+    memberOnly("replicas"),
+    async () => {
+      const { world, members } = await fiveMembers();
+      const all = members.map((member) => keyvStore(member, { from: "nearest" }));
+      for (const i of range(20)) {
+        await all[0].set(`${i}`, "value");
+        assertEquals(await Promise.all(all.map((one) => one.get(`${i}`))), all.map(() => "value"));
+      }
+      await world.advance(2_000);
+      const { clock } = runtimeOf(members[0]);
+      let local = 0;
+      for (const one of all) {
+        const startMs = clock.now();
+        await one.get("0");
+        if (clock.now() === startMs) local++;
+      }
+      assertEquals(local, 3);
+    },
+  );
 
   it("rejects invalid arguments", async () => {
     const [member] = (await fiveMembers()).members;

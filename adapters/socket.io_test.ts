@@ -11,6 +11,7 @@ import { needs } from "../tests/_needs.ts";
 import type { functions } from "./_harness_socket.io.ts";
 import { createAdapter } from "./socket.io.ts";
 import { thisRuntime } from "../tests/support/program.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 const SLOW = { timeout: 120_000 };
 const NAMES = [..."abcde"];
@@ -213,21 +214,25 @@ describe("createAdapter", () => {
   const serverOf = (cluster, options?) => new Server({ adapter: createAdapter(cluster, options) });
   const countOf = (io) => io.sockets.adapter.serverCount();
 
-  it("may precede the member's start, and counts each server of one key", async () => {
-    const coordination = memory();
-    await using a = await Cluster.join({ coordination });
-    await using b = new Cluster({ coordination, advertiseAddr: "b:1" });
-    const [first, early] = [serverOf(a), serverOf(b)];
-    early.emit("before the start");
-    assertEquals(await countOf(early), 1);
-    await b.start();
-    const [second, other] = [serverOf(b), serverOf(b, { key: "other" })];
-    await coordination.advance(100);
-    assertEquals(await Promise.all([first, early, other].map(countOf)), [3, 3, 1]);
-    second.sockets.adapter.close();
-    await coordination.advance(100);
-    assertEquals(await countOf(first), 2);
-  });
+  it(
+    "may precede the member's start, and counts each server of one key",
+    memberOnly("start"),
+    async () => {
+      const coordination = memory();
+      await using a = await Cluster.join({ coordination });
+      await using b = new Cluster({ coordination, advertiseAddr: "b:1" });
+      const [first, early] = [serverOf(a), serverOf(b)];
+      early.emit("before the start");
+      assertEquals(await countOf(early), 1);
+      await b.start();
+      const [second, other] = [serverOf(b), serverOf(b, { key: "other" })];
+      await coordination.advance(100);
+      assertEquals(await Promise.all([first, early, other].map(countOf)), [3, 3, 1]);
+      second.sockets.adapter.close();
+      await coordination.advance(100);
+      assertEquals(await countOf(first), 2);
+    },
+  );
 
   it("logs a response that cannot be encoded", async () => {
     const { world, members: [a, b], warnings } = await clusterOf("ab");

@@ -24,8 +24,8 @@ export interface Caller
     /** How far `wallMs` is ahead of the time by which entries expire; 0 unless the clock is wrong. */
     readonly clockSkewMs: number;
   };
-  /** A client has no health, and no phases of shutdown. */
-  readonly monitor?: Pick<PeerMonitor, "raise">;
+  readonly monitor: Pick<PeerMonitor, "raise">;
+  /** A client has no phases of shutdown. */
   readonly shutdown?: MemberContext["shutdown"];
   /** A name that nothing else in the cluster has. */
   uniqueName(): string;

@@ -7,6 +7,7 @@ import { clusterOf, range } from "./_harness.ts";
 import { AWAIT_PENDING_WRITES } from "./client/arguments.ts";
 import { REFUSED } from "./core/operation.ts";
 import { runtimeOf } from "./wal/_harness.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 /** A store on a follower of its only partition. `intercept` decides what happens to each attempt. */
 async function follower(options = {}) {
@@ -85,7 +86,7 @@ describe("unawaited calls of one member on one key", () => {
     assert(entries.every(({ expiresAt }) => expiresAt.getTime() > 0));
   });
 
-  it("are pipelined, also when reads and writes alternate", async () => {
+  it("are pipelined, also when reads and writes alternate", memberOnly("internals"), async () => {
     const { store, intercept } = await follower();
     let sent = 0;
     intercept((send) => (sent++, send()));

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused } from "./_harness.ts";
 import { runtimeOf, withDisks } from "./wal/_harness.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 /** The results of `get`, `nearest` and `list`, or the reasons why they fail. */
 const reads = (store, key = "x") =>
@@ -70,15 +71,19 @@ describe("reads with full disks", () => {
     await assertRefused(busy.get("x"), "diskFailed");
   });
 
-  it("fail within two leases if they depend on an expiry that cannot commit", async () => {
-    const { a, fill } = await cluster();
-    await a.store("idle").touch("x", { ttlMs: 3_000 });
-    await fill("bc");
-    await fill("a");
-    const { clock, local } = runtimeOf(a);
-    const startMs = clock.now();
-    assertEquals(await reads(a.store("idle")), ["diskFailed", undefined, "diskFailed"]);
-    assertEquals(await a.store("idle").get("y"), 1);
-    assert(clock.now() - startMs < 2 * local.leaseMs);
-  });
+  it(
+    "fail within two leases if they depend on an expiry that cannot commit",
+    memberOnly("replicas"),
+    async () => {
+      const { a, fill } = await cluster();
+      await a.store("idle").touch("x", { ttlMs: 3_000 });
+      await fill("bc");
+      await fill("a");
+      const { clock, local } = runtimeOf(a);
+      const startMs = clock.now();
+      assertEquals(await reads(a.store("idle")), ["diskFailed", undefined, "diskFailed"]);
+      assertEquals(await a.store("idle").get("y"), 1);
+      assert(clock.now() - startMs < 2 * local.leaseMs);
+    },
+  );
 });

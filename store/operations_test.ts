@@ -8,6 +8,7 @@ import { StoreClient } from "./client/client.ts";
 import { operation } from "./core/operation.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 import { WALL_TIME } from "./wire/methods.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 const storesOf = (members, options?) => members.map((member) => member.store("s", options));
 
@@ -83,17 +84,21 @@ describe("expiry", () => {
     });
   }
 
-  it("is protected from a jump soon after a peer's clock could not be read", async () => {
-    const { world, members } = await clusterOf("abc");
-    const leader = members.find((member) => member.isLeader("k"));
-    const peer = runtimeOf(members.find((member) => member !== leader));
-    peer.rpc.respond(WALL_TIME, () => Promise.reject(new Error("not now")));
-    await leader.store("s").set("k", 1, { ttlMs: 60_000 });
-    peer.rpc.respond(WALL_TIME, () => peer.wallMs());
-    await world.advance(2_000);
-    runtimeOf(leader).wallMs = () => peer.wallMs() + 3_600_000;
-    assertEquals(await leader.store("s").get("k"), 1);
-  });
+  it(
+    "is protected from a jump soon after a peer's clock could not be read",
+    memberOnly("internals"),
+    async () => {
+      const { world, members } = await clusterOf("abc");
+      const leader = members.find((member) => member.isLeader("k"));
+      const peer = runtimeOf(members.find((member) => member !== leader));
+      peer.rpc.respond(WALL_TIME, () => Promise.reject(new Error("not now")));
+      await leader.store("s").set("k", 1, { ttlMs: 60_000 });
+      peer.rpc.respond(WALL_TIME, () => peer.wallMs());
+      await world.advance(2_000);
+      runtimeOf(leader).wallMs = () => peer.wallMs() + 3_600_000;
+      assertEquals(await leader.store("s").get("k"), 1);
+    },
+  );
 });
 
 describe("atomic operations", () => {

@@ -5,6 +5,7 @@ import { clusterOf, MIB, range, usageOf } from "./_harness.ts";
 import { operation } from "./core/operation.ts";
 import { encodePartitions } from "./core/survey.ts";
 import { runtimeOf } from "./wal/_harness.ts";
+import { memberOnly } from "../tests/support/callers.ts";
 
 const indexBytesOf = (members) => members.map((member) => usageOf(member).prefixIndexBytes);
 const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
@@ -95,23 +96,27 @@ describe("list() and clear() of a few keys", () => {
     });
   }
 
-  it("list locally while a member has every replica, and index its followers only for that long", async () => {
-    const { world, members: [member, other], join } = await clusterOf("abc");
-    const store = member.store("sessions");
-    await fill(store, 0, 4_000);
-    await world.advance(1_000);
-    // Each call extends the indexes by a page.
-    for (const _ of range(3)) assertEquals(await keysOf(store, "user7:"), ["user7:0", "user7:1"]);
-    const counts = watch(member);
-    assertEquals([await keysOf(store, "user8:"), counts], [["user8:0", "user8:1"], {}]);
-    const key = range(50).map((i) => `ada:${i}`).find((key) => other.isLeader(key));
-    await other.store("sessions").set(key, 1);
-    assertEquals([await keysOf(store, "ada:"), counts], [[key], { scan: 1 }]);
-    const bytes = usageOf(member).prefixIndexBytes;
-    await join("d");
-    await world.advance(60_000);
-    assert(usageOf(member).prefixIndexBytes < 0.45 * bytes);
-  });
+  it(
+    "list locally while a member has every replica, and index its followers only for that long",
+    memberOnly("replicas"),
+    async () => {
+      const { world, members: [member, other], join } = await clusterOf("abc");
+      const store = member.store("sessions");
+      await fill(store, 0, 4_000);
+      await world.advance(1_000);
+      // Each call extends the indexes by a page.
+      for (const _ of range(3)) assertEquals(await keysOf(store, "user7:"), ["user7:0", "user7:1"]);
+      const counts = watch(member);
+      assertEquals([await keysOf(store, "user8:"), counts], [["user8:0", "user8:1"], {}]);
+      const key = range(50).map((i) => `ada:${i}`).find((key) => other.isLeader(key));
+      await other.store("sessions").set(key, 1);
+      assertEquals([await keysOf(store, "ada:"), counts], [[key], { scan: 1 }]);
+      const bytes = usageOf(member).prefixIndexBytes;
+      await join("d");
+      await world.advance(60_000);
+      assert(usageOf(member).prefixIndexBytes < 0.45 * bytes);
+    },
+  );
 
   it("leave a partition to its leader once its replica may be stale, even if no key there has the prefix", async () => {
     const mark = { position: 1e6, epoch: 1e6 };

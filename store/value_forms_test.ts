@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { encodeData } from "../messaging/queue/engine/data.ts";
-import { channel, queue } from "../messaging/mod.ts";
+import { channel, queue } from "../tests/support/callers.ts";
 import { Cluster, memory } from "../mod.ts";
 import { clusterOf, MIB } from "./_harness.ts";
 import { deepStoredFormOf } from "./value_forms.ts";

@@ -10,7 +10,14 @@
  */
 import { packages, rootFolder, runtime, type RuntimeName, RUNTIMES } from "./runtimes.ts";
 import { type Counts, TEST_ENV, TEST_RUNNERS, testTask, together } from "./test_runners.ts";
-import { batchesOf, isQuick, needsQuietMachine, testFiles, THREADED } from "./test_tiers.ts";
+import {
+  batchesOf,
+  isQuick,
+  needsQuietMachine,
+  testFiles,
+  THREADED,
+  THROUGH_CLIENTS,
+} from "./test_tiers.ts";
 import { help } from "./usage.ts";
 
 /** Streams a command's output to the terminal and returns it with its exit code. */
@@ -76,7 +83,10 @@ const FLAGS: readonly string[] = ["--all", "--slow", "--busy", "--together"];
 help(import.meta.url);
 const quick = Deno.args.length === 0;
 for (const arg of Deno.args) {
-  if (arg in TEST_RUNNERS || FLAGS.includes(arg) || arg.endsWith("_test.ts") || arg === THREADED) {
+  if (
+    arg in TEST_RUNNERS || FLAGS.includes(arg) || arg.endsWith("_test.ts") || arg === THREADED ||
+    arg === THROUGH_CLIENTS
+  ) {
     continue;
   }
   // A misspelt name must not run everything instead.

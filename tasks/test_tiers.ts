@@ -180,6 +180,20 @@ function readSource(path: string): string {
 /** Loaded first in a batch, it gives a thread to each member in virtual time. */
 export const THREADED = "tests/support/threaded.ts";
 
+/** Loaded first in a batch, it makes the calls of each member in virtual time through a client. */
+export const THROUGH_CLIENTS = "tests/support/through_clients.ts";
+
+/** The behaviour tests of the services that a client has. */
+export function runsThroughClients(file: string): boolean {
+  return [
+    /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
+    /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
+    /^(jobs\/api\/(exclusive|if_available)|messaging\/channel\/channel)_test/,
+    /^messaging\/queue\/api\/(batches|controls|failures|full_member|keys|lookup|oversized|queue)_test/,
+    /^store\/(?!local_reads|processes|values)\w+_test/,
+  ].some((pattern) => pattern.test(file));
+}
+
 /** The acceptance tests, which run with and without `thread: true`. */
 export function isAcceptance(file: string): boolean {
   return [

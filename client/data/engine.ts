@@ -13,6 +13,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/partitioner.ts";
 import { Services } from "../../coordination/services.ts";
 import { Calls } from "../../kit/calls.ts";
+import { LogThrottle } from "../../kit/logger.ts";
 import { Watchers } from "../../kit/watch.ts";
 import { StoreClient } from "../../store/client/client.ts";
 import type { Cause } from "../../store/client/failures.ts";
@@ -29,6 +30,7 @@ import { Session } from "./session.ts";
 
 /** The member is asked about the partitions whose calls have waited this long. */
 const STALL_MS = 200;
+const REPORT_INTERVAL_MS = 1_000;
 const UNEXPLAINED: Cause = ["timeout", "no response came. Check the members' load and connections"];
 
 /** What the handles of a client run on. */
@@ -52,6 +54,7 @@ export class ClientEngine implements Caller, RequestContext {
   state: State = NO_STATE;
   local!: Caller["local"];
   partition!: (key: string) => number;
+  readonly #reports = new LogThrottle(REPORT_INTERVAL_MS);
   #link: Link | undefined;
   #routing: Routing | undefined;
   #isConnecting = false;
@@ -90,11 +93,19 @@ export class ClientEngine implements Caller, RequestContext {
       timeoutMs: context.settings.timeoutMs,
       isRelayed: true,
       causeOf: (id) => this.session.outage ?? this.#link?.causes.get(id) ?? UNEXPLAINED,
-      onTimeout: (partition) => this.#timedOut(partition),
+      onTimeout: (partition, message) => this.#timedOut(partition, message),
     });
   }
 
   readonly fail = (error: unknown): void => this.logger.error("a client's step failed", { error });
+
+  /** A client has no health of its own, so its member shows the problem. */
+  readonly monitor: Caller["monitor"] = {
+    raise: (key, message) => {
+      if (this.#reports.pass(key, this.clock.now()) === undefined) return;
+      this.session.link?.request({ type: "timedOut", message }).catch(() => {});
+    },
+  };
 
   uniqueName(): string {
     return this.requests.uniqueName();
@@ -168,13 +179,13 @@ export class ClientEngine implements Caller, RequestContext {
   }
 
   /** Another member may reach the leader that this one cannot. */
-  #timedOut(partition: number): void {
+  #timedOut(partition: number, message: string): void {
     const { link, context: { settings: { timeoutMs } } } = this.session;
     if (link === undefined || this.clock.now() < this.#staysUntilMs) return;
     this.#staysUntilMs = this.clock.now() + timeoutMs;
     // A shorter timeout, or one during a freeze of this process, is no sign of a fault in the cluster.
     if (link.causes.has(partition) && timeoutMs > this.local.failoverMs) {
-      link.request({ type: "timedOut", partition }).catch(() => {});
+      this.monitor.raise("timeouts", message);
     }
     this.session.suspect(link);
   }

@@ -28,6 +28,8 @@ export const ACTION = "take a lock";
 const RENEWALS_PER_LEASE = 10;
 /** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
 const CHECK_INTERVAL_MS = 100;
+/** The first request returns soon, as later calls for the same lock wait for it. */
+const FIRST_POLL_MS = 50;
 const MIN_TIMEOUT_MS = 1_000;
 const MAX_TIMEOUT_MS = 10_000;
 
@@ -39,6 +41,8 @@ export interface LockEnvironment extends Omit<ClientEnvironment, "defer"> {
 
 /** A client's ticket for one lock, renewed while it waits for the lock or holds it. */
 export class LeasedLock {
+  /** It resolves once the ticket has its place in the lock's queue, or needs none. */
+  readonly placed: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #environment: LockEnvironment;
   readonly #ticket: LeasedTicket;
   readonly #leaseMs: number;
@@ -65,22 +69,38 @@ export class LeasedLock {
     );
   }
 
-  /** With `ifAvailable`, resolves to `undefined` if the lock is taken. Call {@link release} in any case. */
-  async acquire(ifAvailable: boolean, signal: AbortSignal): Promise<Held | undefined> {
+  /**
+   * With `ifAvailable`, resolves to `undefined` if the lock is taken. Call {@link release} in any case.
+   *
+   * @param earlier Resolves once this client's earlier calls for the lock have their places.
+   */
+  async acquire(
+    ifAvailable: boolean,
+    signal: AbortSignal,
+    earlier: Promise<unknown> | undefined,
+  ): Promise<Held | undefined> {
     const { clock, pacer, random } = this.#environment;
     const { name } = this.#ticket, leaseMs = this.#leaseMs;
     const waitMs = Math.min(Math.floor(leaseMs / 4), MAX_TIMEOUT_MS);
-    const request = { type: "acquire", ...this.#ticket, leaseMs, waitMs, ifAvailable } as const;
+    const request = { type: "acquire", ...this.#ticket, leaseMs, ifAvailable } as const;
     let untilMs = clock.now() + CALL_TIMEOUT_MS, failures = 0;
+    let pollMs = earlier ? 0 : FIRST_POLL_MS;
+    if (earlier) await abortable(earlier, signal);
+    if (clock.now() >= untilMs) throw notAcknowledged(name, undefined);
     for (;;) {
       signal.throwIfAborted();
       const sentMs = this.#now();
-      const sent = this.#environment.request(request, waitMs + this.#timeoutMs);
+      const sent = this.#environment.request(
+        { ...request, waitMs: pollMs },
+        waitMs + this.#timeoutMs,
+      );
       this.#acquiring = sent.catch(() => {});
       let response: LeaseResponse | undefined, cause: unknown;
       try {
         response = await abortable(sent, signal);
         failures = 0;
+        pollMs = waitMs;
+        this.placed.resolve();
       } catch (error) {
         signal.throwIfAborted();
         if (!(untilMs === Infinity ? isTransient(error) : isOutage(error))) throw error;
@@ -113,6 +133,7 @@ export class LeasedLock {
 
   /** Deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
   async release(stopped: AbortSignal): Promise<void> {
+    this.placed.resolve();
     // Work that blocked the thread ends before any timer fires.
     if (this.#remainingMs() <= 0) this.lose(leaseExpired());
     this.#cancelCheck?.();

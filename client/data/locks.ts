@@ -32,6 +32,7 @@ export class ClientLocks {
   readonly #environment: LockEnvironment;
   readonly #session: number;
   readonly #calls = new Set<Call>();
+  readonly #lastPlaced = new Map<string, Promise<unknown>>();
   readonly #stopped = new AbortController();
   #lastId = 0;
   #isStopping = false;
@@ -70,7 +71,7 @@ export class ClientLocks {
     this.#calls.add(call);
     let isDecided = false;
     try {
-      const held = await lock.acquire(ifAvailable, waiting.signal);
+      const held = await lock.acquire(ifAvailable, waiting.signal, this.#enqueue(name, lock));
       waiting.signal.throwIfAborted();
       isDecided = true;
       return held && await work(held);
@@ -93,6 +94,16 @@ export class ClientLocks {
     });
     return within(this.#environment.clock, RELEASE_TIMEOUT_MS, Promise.all(released))
       .then(() => this.#stopped.abort());
+  }
+
+  /** Retries could reorder concurrent requests, so the calls for one lock ask for their places in turn. */
+  #enqueue(name: string, lock: LeasedLock): Promise<unknown> | undefined {
+    const earlier = this.#lastPlaced.get(name);
+    const placed: Promise<unknown> = Promise.all([earlier, lock.placed.promise]).then(() => {
+      if (this.#lastPlaced.get(name) === placed) this.#lastPlaced.delete(name);
+    });
+    this.#lastPlaced.set(name, placed);
+    return earlier;
   }
 
   #assertOpen(): void {

@@ -1,6 +1,6 @@
 import { abortable } from "@std/async";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
-import type { ClusterError } from "../../coordination/errors.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { CallSettings } from "../../store/client/call.ts";
 import type { DeclaredPolicy } from "../../store/client/policy.ts";
@@ -21,6 +21,13 @@ interface Declared {
 
 interface DeclaredStore extends Pick<Declared, "clusterId"> {
   readonly policy: DeclaredPolicy;
+}
+
+/** Whatever became of the policy, the call that waited for it was not sent. */
+function throwNotSent(cause: unknown): never {
+  if (!(cause instanceof ClusterError) || cause.outcome === "not-done") throw cause;
+  const message = `Cannot use a queue as the commit of its policy has failed. ${cause.message}`;
+  throw new ClusterError(cause.reason, message, { cause });
 }
 
 /** The policies that a client has declared. It commits each once, and after a failure with the next call. */
@@ -80,7 +87,7 @@ export class DeclaredPolicies {
     { signal }: CallSettings,
     send: () => T | Promise<T>,
   ): T | Promise<T> {
-    const sent = this.#commit(queue)?.then(send);
+    const sent = this.#commit(queue)?.then(send, throwNotSent);
     if (sent === undefined) return send();
     sent.catch(() => {}); // after an abort
     return signal ? abortable(sent, signal) : sent;

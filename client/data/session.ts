@@ -151,6 +151,9 @@ export class Session {
           if (["upgradePending", "overloaded"].includes(Object(error).reason)) throw error;
           if (scope.ended === undefined || !hasFailedHere) failures.set(addr, failureOf(error));
           if (scope.ended === "timeout") {
+            // The member may have lost its majority while the request waited there.
+            const latest = link.isRetired ? reconnector.failures.get(addr) : undefined;
+            if (latest !== undefined) failures.set(addr, latest);
             reconnector.suspect(link);
             throw failure(failures.get(addr)!.reason);
           }

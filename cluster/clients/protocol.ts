@@ -96,7 +96,7 @@ export type ClientRequest =
     readonly ifAbsent: boolean;
   }
   /** Reports a call's timeout to the member's health. */
-  | { readonly type: "timedOut"; readonly partition: number }
+  | { readonly type: "timedOut"; readonly message: string }
   | OlderRequest
   /** The result is JSON, or empty. */
   | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }

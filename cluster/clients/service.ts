@@ -8,7 +8,6 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { ChannelRelay } from "../../messaging/channel/engine/relay.ts";
 import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
 import { checkName, checkPolicy, type StorePolicyOptions } from "../../store/client/arguments.ts";
-import { causeOfStall } from "../../store/client/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/client/member.ts";
 import { declarePolicy, forgetPolicy } from "../../store/client/policy.ts";
 import type { Connection } from "../../transport/rpc/connection.ts";
@@ -37,6 +36,7 @@ export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
   readonly isClosing: () => boolean;
 }
 
+const MAX_REPORT_LENGTH = 500;
 const DONE: ClientResponse = { type: "result", value: "" };
 
 /** Serves the stores, objects, queues, channels and locks of a member to clients that have proven the secret. */
@@ -114,12 +114,8 @@ export class ClientService {
         await this.#declarePolicy(request);
         return DONE;
       case "timedOut": {
-        const partition = Number(request.partition);
-        const [, cause] = causeOfStall(this.#context, partition);
-        this.#context.monitor.raise(
-          "client timeouts",
-          `A client's call to partition ${partition} timed out: ${cause}.`,
-        );
+        const text = `A client reports: ${String(request.message).slice(0, MAX_REPORT_LENGTH)}`;
+        this.#context.monitor.raise("client timeouts", text);
         return DONE;
       }
       case "store":

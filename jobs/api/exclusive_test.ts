@@ -5,7 +5,8 @@ import { engineInternalsOf } from "../../cluster/internals.ts";
 import { ClusterError, type Held } from "../../cluster/mod.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
-import { elect, exclusive } from "../mod.ts";
+import { elect } from "../mod.ts";
+import { exclusive, memberOnly } from "../../tests/support/callers.ts";
 
 const never = () => new Promise<never>(() => {});
 
@@ -29,7 +30,10 @@ describe("exclusive()", () => {
 
   for (const at of [0, 1] as const) {
     const who = at === 0 ? "that leads the name" : "that is not the leader";
-    it(`a holder ${who} is paused: the next has the lock within 5 s`, SLOW, async () => {
+    it(`a holder ${who} is paused: the next has the lock within 5 s`, {
+      ...SLOW,
+      ...memberOnly("leases"),
+    }, async () => {
       const members = await Members.of("abc");
       const around = members.around("x");
       const locks: Held[] = [];
@@ -123,7 +127,7 @@ describe("exclusive()", () => {
     );
   });
 
-  it("a steady stream of locks costs no write", SLOW, async () => {
+  it("a steady stream of locks costs no write", { ...SLOW, ...memberOnly("leases") }, async () => {
     const members = await Members.of("a", 1);
     const [cluster] = members.around("x");
     const first = await members.finish(exclusive(cluster, "x", (lock) => lock));
@@ -153,7 +157,10 @@ describe("exclusive()", () => {
     assert(await members.finish(loop()));
   });
 
-  it("refuses the 10,001st waiter; close() ends waiters and waits for work", SLOW, async () => {
+  it("refuses the 10,001st waiter; close() ends waiters and waits for work", {
+    ...SLOW,
+    ...memberOnly("leases"),
+  }, async () => {
     const members = await Members.of("a");
     const [cluster] = members.around("x");
     const work = exclusive(cluster, "x", async ({ signal }) => {

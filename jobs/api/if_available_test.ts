@@ -6,7 +6,7 @@ import { type Cluster, ClusterError } from "../../cluster/mod.ts";
 import { jobServiceOf } from "../engine/job_service.ts";
 import type { JobsRequest } from "../engine/messages.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
-import { exclusive } from "../mod.ts";
+import { exclusive, memberOnly } from "../../tests/support/callers.ts";
 
 const tryLock = (cluster: Cluster) =>
   exclusive(cluster, "x", () => elapse(cluster, 200).then(() => "ran"), { ifAvailable: true });
@@ -61,7 +61,10 @@ describe("exclusive() with ifAvailable", () => {
     },
   );
 
-  it("skips the lock of an unreachable holder until its lease expires", SLOW, async () => {
+  it("skips the lock of an unreachable holder until its lease expires", {
+    ...SLOW,
+    ...memberOnly("leases"),
+  }, async () => {
     const members = await Members.of("abc", 1);
     const [, holder, caller] = members.around("x");
     await members.finish(new Promise((held) => exclusive(holder, "x", () => new Promise(held))));

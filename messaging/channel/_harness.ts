@@ -2,7 +2,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import { engineInternalsOf } from "../../cluster/internals.ts";
 import { type Broker, CHANNELS } from "./engine/broker.ts";
-import { channel } from "./channel.ts";
+import { channel } from "../../tests/support/callers.ts";
 import type { Subscription } from "./types.ts";
 
 export const GAP = "gap";

@@ -8,7 +8,7 @@ import { Cluster, memory } from "../../cluster/mod.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { assertRefused, clusterOf, MIB, range } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
-import { channel } from "../mod.ts";
+import { channel, memberOnly } from "../../tests/support/callers.ts";
 import { arrivalsAt, GAP, listen } from "./_harness.ts";
 import { MAX_SUBSCRIPTIONS } from "./engine/limits.ts";
 
@@ -102,7 +102,7 @@ describe("a channel", () => {
     assertEquals(seen, range(4).map(() => undefined));
   });
 
-  it("counts messages and gaps in the member's metrics", async () => {
+  it("counts messages and gaps in the member's metrics", memberOnly("internals"), async () => {
     const { world, members: [a, b] } = await clusterOf("abc");
     await Promise.all([listen(a), listen(a), listen(b)]);
     await news(a).publish(1);
@@ -139,25 +139,29 @@ describe("a channel under failures", () => {
     assertEquals(heard, [GAP]);
   });
 
-  it("reports a network partition while it lasts and when it ends, and then no more", async () => {
-    const { world, members: [a, b] } = await clusterOf("abc");
-    const [majority, minority] = [await listen(a), await listen(b)];
-    world.split(["a", "c"], ["b"]);
-    await world.advance(5_100);
-    assert(majority.heard.includes(GAP) && minority.heard.includes(GAP));
-    minority.heard.length = 0;
-    await world.advance(10_000);
-    assert(minority.heard.includes(GAP));
-    await news(b).publish("lost");
-    await world.advance(10_000);
-    majority.heard.length = 0;
-    world.split();
-    await world.advance(20_000);
-    assertEquals(new Set(majority.heard.splice(0)), new Set([GAP]));
-    await news(b).publish("healed");
-    await world.advance(100_000);
-    assertEquals(majority.heard, ["healed"]);
-  });
+  it(
+    "reports a network partition while it lasts and when it ends, and then no more",
+    memberOnly("majority"),
+    async () => {
+      const { world, members: [a, b] } = await clusterOf("abc");
+      const [majority, minority] = [await listen(a), await listen(b)];
+      world.split(["a", "c"], ["b"]);
+      await world.advance(5_100);
+      assert(majority.heard.includes(GAP) && minority.heard.includes(GAP));
+      minority.heard.length = 0;
+      await world.advance(10_000);
+      assert(minority.heard.includes(GAP));
+      await news(b).publish("lost");
+      await world.advance(10_000);
+      majority.heard.length = 0;
+      world.split();
+      await world.advance(20_000);
+      assertEquals(new Set(majority.heard.splice(0)), new Set([GAP]));
+      await news(b).publish("healed");
+      await world.advance(100_000);
+      assertEquals(majority.heard, ["healed"]);
+    },
+  );
 
   it("loses nothing in a short network partition or pause", async () => {
     const { world, members: [a, b] } = await clusterOf("abc");
@@ -238,6 +242,7 @@ describe("a listener", () => {
     world.crash("b");
     await world.advance(10_000);
     await news(a).publish(3);
+    await world.advance(100);
     assertEquals(heard, [0]);
     gate.resolve();
     await world.advance(0);
@@ -251,6 +256,7 @@ describe("a listener", () => {
     await news(a).subscribe(([i]) => heard.push(i) && gate.promise, { onGap });
     const fast = await listen(a);
     for (const i of range(35)) await news(a).publish([i, large]);
+    await world.advance(100);
     assertEquals(heard, [0, GAP]);
     gate.resolve();
     await world.advance(0);
@@ -294,7 +300,7 @@ describe("a listener", () => {
     assertEquals(warnings.filter((line) => line.includes("listener failed")).length, 1);
   });
 
-  it("may close its subscription and subscribe again", async () => {
+  it("may close its subscription and subscribe again", memberOnly("delivery"), async () => {
     const { members: [a] } = await clusterOf("a");
     const heard = [];
     const subscription = await news(a).subscribe((i) => {
@@ -308,25 +314,33 @@ describe("a listener", () => {
 });
 
 describe("a channel's calls", () => {
-  it("fail before the start and after close(), which also ends subscriptions", async () => {
-    const { world, members: [a] } = await clusterOf("ac");
-    const b = new Cluster({ name: "b", coordination: world, advertiseAddr: "b:1" });
-    const early = news(b);
-    const calls = [() => early.publish(1), () => early.subscribe(() => {}), early.subscriberCount];
-    for (const call of calls) await assertRejects(call, Error, "must be started first");
-    await b.start();
-    const { heard, subscription } = await listen(b);
-    await listen(a);
-    world.split(["a"], ["b", "c"]);
-    const pending = assertRejects(() => early.subscribe(() => {}), StoppedError);
-    await b.close({ signal: AbortSignal.abort() });
-    await pending;
-    for (const call of calls) await assertRejects(call, StoppedError);
-    await assertRejects(() => channel(b, "new").publish(1), StoppedError);
-    subscription.close();
-    await world.advance(20_000);
-    assertEquals(heard, []);
-  });
+  it(
+    "fail before the start and after close(), which also ends subscriptions",
+    memberOnly("start"),
+    async () => {
+      const { world, members: [a] } = await clusterOf("ac");
+      const b = new Cluster({ name: "b", coordination: world, advertiseAddr: "b:1" });
+      const early = news(b);
+      const calls = [
+        () => early.publish(1),
+        () => early.subscribe(() => {}),
+        early.subscriberCount,
+      ];
+      for (const call of calls) await assertRejects(call, Error, "must be started first");
+      await b.start();
+      const { heard, subscription } = await listen(b);
+      await listen(a);
+      world.split(["a"], ["b", "c"]);
+      const pending = assertRejects(() => early.subscribe(() => {}), StoppedError);
+      await b.close({ signal: AbortSignal.abort() });
+      await pending;
+      for (const call of calls) await assertRejects(call, StoppedError);
+      await assertRejects(() => channel(b, "new").publish(1), StoppedError);
+      subscription.close();
+      await world.advance(20_000);
+      assertEquals(heard, []);
+    },
+  );
 
   it("fail at protocol level 1, and work once the old member has left", async () => {
     const { world, members: [old], join } = await clusterOf("o", { maxProtocol: 1 });
@@ -347,7 +361,8 @@ describe("a channel's calls", () => {
   });
 
   it("refuse bad arguments and too much data, and send nothing then", async () => {
-    await using a = await Cluster.join({ coordination: memory() });
+    const world = memory();
+    await using a = await Cluster.join({ coordination: world });
     for (const name of ["", "x".repeat(201), 1]) assertThrows(() => channel(a, name), TypeError);
     assertThrows(() => channel({}, "news"), TypeError, "must be a Cluster");
     const { heard } = await listen(a);
@@ -366,19 +381,24 @@ describe("a channel's calls", () => {
     const accepted = range(15).map(() => publish(large));
     await assertRefused(publish(large), "overloaded", "await earlier calls");
     await Promise.all(accepted);
+    await world.advance(100);
     assertEquals(heard.length, 15);
   });
 
-  it("refuse subscriptions beyond the bound, up to which a new publisher learns them all", async () => {
-    const { world, members: [a, b] } = await clusterOf("ab");
-    const heard = [];
-    const subscribe = (i) => channel(a, `c${i}`).subscribe(() => heard.push(i));
-    const [first] = await Promise.all(range(MAX_SUBSCRIPTIONS).map(subscribe));
-    await assertRefused(subscribe(-1), "overloaded", "at most 100000 subscriptions");
-    first.close();
-    await subscribe(-1);
-    for (const i of [0, -1, 99_999]) await channel(b, `c${i}`).publish(1);
-    await world.advance(100);
-    assertEquals(heard, [-1, 99_999]);
-  });
+  it(
+    "refuse subscriptions beyond the bound, up to which a new publisher learns them all",
+    memberOnly("bounds"),
+    async () => {
+      const { world, members: [a, b] } = await clusterOf("ab");
+      const heard = [];
+      const subscribe = (i) => channel(a, `c${i}`).subscribe(() => heard.push(i));
+      const [first] = await Promise.all(range(MAX_SUBSCRIPTIONS).map(subscribe));
+      await assertRefused(subscribe(-1), "overloaded", "at most 100000 subscriptions");
+      first.close();
+      await subscribe(-1);
+      for (const i of [0, -1, 99_999]) await channel(b, `c${i}`).publish(1);
+      await world.advance(100);
+      assertEquals(heard, [-1, 99_999]);
+    },
+  );
 });

@@ -56,7 +56,7 @@ export interface StoreClientOptions {
   /** Whether a member relays the operations, and so decides whether a restore is in progress. */
   readonly isRelayed?: boolean;
   /** Is told of each timeout for which the cluster's state shows no cause. */
-  readonly onTimeout?: (partition: number) => void;
+  readonly onTimeout?: (partition: number, message: string) => void;
 }
 
 /** Sends operations to their partitions' leaders, and retries them. One timer serves all calls. */
@@ -420,7 +420,7 @@ export class StoreClient {
           message: error.message,
           untilMs: nowMs + CALL_TIMEOUT_MS,
         };
-        onTimeout?.(call.partition);
+        onTimeout?.(call.partition, error.message);
       }
       this.#fail(
         call,

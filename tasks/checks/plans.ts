@@ -18,8 +18,10 @@ import {
   isQuick,
   kindOf,
   needsQuietMachine,
+  runsThroughClients,
   testFiles,
   THREADED,
+  THROUGH_CLIENTS,
 } from "../test_tiers.ts";
 import { RECIPES } from "../tools/recipes.ts";
 import type { Job, Lane } from "./job.ts";
@@ -63,12 +65,12 @@ function allTests(runtime: RuntimeName): Job[] {
   return [...groups.values()].flatMap((files) => tests(runtime, files, { each: false }));
 }
 
-/** The same tests with `thread: true`, in virtual time. */
+/** The same tests with `thread: true` and through clients, in virtual time. */
 function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
-  return batchesOf(files.filter(isAcceptance)).map((batch) => {
-    const files = [THREADED, ...batch];
-    return task("compute", testTask(runtime, files), { test: { runtime, files } });
-  });
+  return [
+    ...batchesOf(files.filter(isAcceptance)).map((batch) => [THREADED, ...batch]),
+    ...batchesOf(files.filter(runsThroughClients)).map((batch) => [THROUGH_CLIENTS, ...batch]),
+  ].map((files) => task("compute", testTask(runtime, files), { test: { runtime, files } }));
 }
 
 /**

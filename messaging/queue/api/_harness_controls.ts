@@ -3,7 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import type { Cluster } from "../../../cluster/mod.ts";
 import { assertRefused } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { queue } from "../../../tests/support/callers.ts";
 
 const HOUR_MS = 3_600_000;
 const perKey = { concurrency: 2, rate: { limit: 2, windowMs: HOUR_MS } };

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { queueCountersOf } from "../engine/counters.ts";
 import { clusterOf, range } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { memberOnly, queue } from "../../../tests/support/callers.ts";
 import { EMPTY } from "./_harness.ts";
 
 async function drained(world, tasks) {
@@ -71,13 +71,17 @@ describe("adds that are started together", () => {
     assertEquals(queueCountersOf(runtimeOf(a)).of("q").adds.failures.get("full"), 5);
   });
 
-  it("each count as a failure if the queue's policy cannot be committed", async () => {
-    const { world, members: [a] } = await clusterOf("abc", { partitions: 1 });
-    world.split(["a"], ["b", "c"]);
-    const tasks = queue(a, "q", { maxBytes: 2_000 });
-    const [{ reason }] = await Promise.allSettled(range(5).map((i) => tasks.add(i)));
-    assertEquals([...queueCountersOf(runtimeOf(a)).of("q").adds.failures], [[reason.reason, 5]]);
-  });
+  it(
+    "each count as a failure if the queue's policy cannot be committed",
+    memberOnly("internals"),
+    async () => {
+      const { world, members: [a] } = await clusterOf("abc", { partitions: 1 });
+      world.split(["a"], ["b", "c"]);
+      const tasks = queue(a, "q", { maxBytes: 2_000 });
+      const [{ reason }] = await Promise.allSettled(range(5).map((i) => tasks.add(i)));
+      assertEquals([...queueCountersOf(runtimeOf(a)).of("q").adds.failures], [[reason.reason, 5]]);
+    },
+  );
 
   it("each count in the latency histogram", async () => {
     const { members: [a] } = await clusterOf("a", { partitions: 1 });

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { Cluster, memory } from "../../../cluster/mod.ts";
 import { assertRefused, clusterOf, range, usageOf } from "../../../store/_harness.ts";
 import { runtimeOf, withDisks } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { memberOnly, queue } from "../../../tests/support/callers.ts";
 import { elapse, EMPTY, gated, keyLedBy } from "./_harness.ts";
 import { assertControls, useControls } from "./_harness_controls.ts";
 
@@ -29,22 +29,26 @@ describe("the policy of a queue", () => {
     assertEquals(started.map(({ attempt }) => attempt), range(7).fill(1));
   });
 
-  it("holds for a backlog from the start of the member that declares it", async () => {
-    const { world, members: [a] } = await clusterOf("a");
-    for (const i of range(5)) await queue(a, "q").add(i, { key: "k" });
-    const b = new Cluster({
-      coordination: world,
-      name: "b",
-      advertiseAddr: "127.0.0.1:1",
-      partitions: 6,
-      logger: false,
-    });
-    let runs = 0;
-    queue(b, "q", { perKey: { rate: { limit: 1, windowMs: 60_000 } } }).work(() => runs++);
-    await b.start();
-    await world.advance(3_000);
-    assertEquals(runs, 1);
-  });
+  it(
+    "holds for a backlog from the start of the member that declares it",
+    memberOnly("start"),
+    async () => {
+      const { world, members: [a] } = await clusterOf("a");
+      for (const i of range(5)) await queue(a, "q").add(i, { key: "k" });
+      const b = new Cluster({
+        coordination: world,
+        name: "b",
+        advertiseAddr: "127.0.0.1:1",
+        partitions: 6,
+        logger: false,
+      });
+      let runs = 0;
+      queue(b, "q", { perKey: { rate: { limit: 1, windowMs: 60_000 } } }).work(() => runs++);
+      await b.start();
+      await world.advance(3_000);
+      assertEquals(runs, 1);
+    },
+  );
 
   it("stays if it is omitted, is replaced as a whole, and is proposed once by a process", async () => {
     const { members: [a, b] } = await clusterOf("ab");

@@ -2,28 +2,33 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused, clusterOf, range, usageOf } from "../../../store/_harness.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { memberOnly, queue } from "../../../tests/support/callers.ts";
 import { elapse, EMPTY, gated, keyLedBy } from "./_harness.ts";
 
 describe("a queue under failures", () => {
-  it("counts a crash as an attempt, and keeps a task whose last one crashed", async () => {
-    const { world, members: [a, b, c] } = await clusterOf("abc");
-    const [first, second] = [gated(), gated()];
-    queue(b, "q").work(first.handler, { concurrency: 2 });
-    await queue(a, "q").add("again", { key: keyLedBy(b) });
-    await queue(a, "q").add("last", { key: keyLedBy(a), attempts: 1 });
-    await world.advance(100);
-    queue(c, "q").work(second.handler, { concurrency: 2 });
-    world.crash("b");
-    await world.advance(15_000);
-    assertEquals(second.started.map(({ data, attempt }) => [data, attempt]), [["again", 2]]);
-    assert(second.started[0].token > first.started[0].token);
-    const failed = await Array.fromAsync(queue(a, "q").failed());
-    assertEquals(failed.map(({ data, error }) => [data, error]), [
-      ["last", "The worker's member stopped or lost its lease"],
-    ]);
-  });
+  it(
+    "counts a crash as an attempt, and keeps a task whose last one crashed",
+    memberOnly("leases"),
+    async () => {
+      const { world, members: [a, b, c] } = await clusterOf("abc");
+      const [first, second] = [gated(), gated()];
+      queue(b, "q").work(first.handler, { concurrency: 2 });
+      await queue(a, "q").add("again", { key: keyLedBy(b) });
+      await queue(a, "q").add("last", { key: keyLedBy(a), attempts: 1 });
+      await world.advance(100);
+      queue(c, "q").work(second.handler, { concurrency: 2 });
+      world.crash("b");
+      await world.advance(15_000);
+      assertEquals(second.started.map(({ data, attempt }) => [data, attempt]), [["again", 2]]);
+      assert(second.started[0].token > first.started[0].token);
+      const failed = await Array.fromAsync(queue(a, "q").failed());
+      assertEquals(failed.map(({ data, error }) => [data, error]), [
+        ["last", "The worker's member stopped or lost its lease"],
+      ]);
+    },
+  );
 
   it("keeps claims, order, delays and failures when the leader crashes", async () => {
     const { world, members: [a, b, c] } = await clusterOf("abc");
@@ -45,33 +50,37 @@ describe("a queue under failures", () => {
     assertEquals(started.at(-1).data, "delayed");
   });
 
-  it("repeats a task whose report was lost with its partition, and leaves a running one alone", async () => {
-    const { world, members: [a], join } = await clusterOf("abc", { evictAfterMs: 20_000 });
-    await join("voter", { weight: 0 });
-    const worker = await join("worker", { weight: 0 });
-    await world.advance(5_000);
-    const [mail, key] = [queue(worker, "q"), keyLedBy(a)];
-    const otherKey = range(1_000).map((i) => `other${i}`)
-      .find((other) => a.partition(other) === a.partition(key));
-    const { started, handler } = gated();
-    await mail.add("reported", { key });
-    await mail.add("running", { key: otherKey });
-    await mail.add("next", { key });
-    mail.work(handler, { concurrency: 2 });
-    await world.advance(100);
-    world.split(["b"], ["a", "c", "voter", "worker"]);
-    await world.advance(10_000);
-    await world.advance(100, started[0].finish());
-    await world.advance(100, started[2].finish());
-    world.crash("a");
-    world.crash("c");
-    world.split();
-    for (const name of "ac") await join(name);
-    await world.advance(20_000);
-    assertEquals(started.map(({ data }) => data), ["reported", "running", "next", "reported"]);
-    await world.advance(100, started[3].finish());
-    assertEquals([started.at(-1).data, started[1].signal.aborted], ["next", false]);
-  });
+  it(
+    "repeats a task whose report was lost with its partition, and leaves a running one alone",
+    memberOnly("leases"),
+    async () => {
+      const { world, members: [a], join } = await clusterOf("abc", { evictAfterMs: 20_000 });
+      await join("voter", { weight: 0 });
+      const worker = await join("worker", { weight: 0 });
+      await world.advance(5_000);
+      const [mail, key] = [queue(worker, "q"), keyLedBy(a)];
+      const otherKey = range(1_000).map((i) => `other${i}`)
+        .find((other) => a.partition(other) === a.partition(key));
+      const { started, handler } = gated();
+      await mail.add("reported", { key });
+      await mail.add("running", { key: otherKey });
+      await mail.add("next", { key });
+      mail.work(handler, { concurrency: 2 });
+      await world.advance(100);
+      world.split(["b"], ["a", "c", "voter", "worker"]);
+      await world.advance(10_000);
+      await world.advance(100, started[0].finish());
+      await world.advance(100, started[2].finish());
+      world.crash("a");
+      world.crash("c");
+      world.split();
+      for (const name of "ac") await join(name);
+      await world.advance(20_000);
+      assertEquals(started.map(({ data }) => data), ["reported", "running", "next", "reported"]);
+      await world.advance(100, started[3].finish());
+      assertEquals([started.at(-1).data, started[1].signal.aborted], ["next", false]);
+    },
+  );
 
   it("aborts the task of an isolated member before another member starts it", async () => {
     const { world, members: [a, b, c] } = await clusterOf("abc");
@@ -119,7 +128,7 @@ describe("a queue under failures", () => {
     requests.run = (partition, operation, ...rest) =>
       run(partition, operation, ...rest).then((result) => {
         if (!operation.text?.includes('"claim"') || losses-- <= 0) return result;
-        throw Object.assign(new Error("timed out"), { outcome: "unknown" });
+        throw new ClusterError("timeout", "timed out", { outcome: "unknown" });
       });
     const attempts = [];
     queue(b, "q").work(({ attempt }) => void attempts.push(attempt));
@@ -196,22 +205,28 @@ describe("closing", () => {
     assertEquals(await queue(a, "q").stats(), { ...EMPTY, active: 1 });
   });
 
-  it("a member finishes short tasks, and returns the others without counting their attempts", async () => {
-    const { members: [a, b, c], world } = await clusterOf("abc", { drainTimeoutMs: 10_000 });
-    queue(b, "q").work(async ({ data }) => {
-      await elapse(b, data === "long" ? 60_000 : 2_000);
-      if (data === "refused") throw new Error("The database pool has ended");
-    }, { concurrency: 3 });
-    for (const data of ["short", "long", "refused"]) await queue(a, "q").add(data, { attempts: 1 });
-    await world.advance(100);
-    const seen = [];
-    queue(c, "q").work(({ data, attempt }) => void seen.push([data, attempt]));
-    await b.close();
-    await world.advance(100);
-    assertEquals([seen, await queue(a, "q").stats()], [[["refused", 1], ["long", 1]], EMPTY]);
-  });
+  it(
+    "a member finishes short tasks, and returns the others without counting their attempts",
+    memberOnly("leases"),
+    async () => {
+      const { members: [a, b, c], world } = await clusterOf("abc", { drainTimeoutMs: 10_000 });
+      queue(b, "q").work(async ({ data }) => {
+        await elapse(b, data === "long" ? 60_000 : 2_000);
+        if (data === "refused") throw new Error("The database pool has ended");
+      }, { concurrency: 3 });
+      for (const data of ["short", "long", "refused"]) {
+        await queue(a, "q").add(data, { attempts: 1 });
+      }
+      await world.advance(100);
+      const seen = [];
+      queue(c, "q").work(({ data, attempt }) => void seen.push([data, attempt]));
+      await b.close();
+      await world.advance(100);
+      assertEquals([seen, await queue(a, "q").stats()], [[["refused", 1], ["long", 1]], EMPTY]);
+    },
+  );
 
-  it("the last member commits the reports of its tasks", async () => {
+  it("the last member commits the reports of its tasks", memberOnly("leases"), async () => {
     const { members: [a], world } = await clusterOf("a");
     const { data } = runtimeOf(a);
     queue(a, "q").work(() => elapse(a, 8_000));

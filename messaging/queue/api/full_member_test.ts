@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../../store/_harness.ts";
-import { queue } from "../../mod.ts";
+import { queue } from "../../../tests/support/callers.ts";
 import { EMPTY } from "./_harness.ts";
 
 const maxDataBytes = MIB / 2;

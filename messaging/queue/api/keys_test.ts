@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { policiesOf } from "../engine/policies.ts";
 import { assertRefused, clusterOf } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { queue } from "../../../tests/support/callers.ts";
 import { gated, keyLedBy } from "./_harness.ts";
 
 const range = (length) => Array.from({ length }, (_, i) => i);

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused, clusterOf, range } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { memberOnly, queue } from "../../../tests/support/callers.ts";
 import { PartitionQueues } from "../core/partition_queues.ts";
 import { UnrecoverableError } from "../engine/unrecoverable_error.ts";
 import { Watches } from "../engine/watches.ts";
@@ -48,24 +48,28 @@ describe("a queue's command that is too large to replicate", () => {
   });
 
   for (const step of ["claim", "recover", "expire"]) {
-    it(`continues "${step}" task by task`, async () => {
-      const { world, members: [a], join } = await clusterOf("abc", { partitions: 1 });
-      const worker = await join("worker", { weight: 0 });
-      const mail = queue(a, "q", { keepFailedMs: 60_000 });
-      const { started, handler } = gated();
-      for (const i of range(20)) await mail.add(i, { id: `${i}`.padEnd(200, "语"), attempts: 1 });
-      if (step === "claim") limitChanges(a);
-      queue(worker, "q").work(handler, { concurrency: 20 });
-      await world.advance(5_000);
-      assertEquals(started.map(({ attempt }) => attempt), range(20).map(() => 1));
-      if (step === "recover") limitChanges(a);
-      world.crash("worker");
-      await world.advance(40_000);
-      assertEquals(await mail.stats(), { ...EMPTY, failed: 20 });
-      limitChanges(a);
-      await world.advance(65_000);
-      assertEquals(await mail.stats(), EMPTY);
-    });
+    it(
+      `continues "${step}" task by task`,
+      step === "recover" ? memberOnly("leases") : {},
+      async () => {
+        const { world, members: [a], join } = await clusterOf("abc", { partitions: 1 });
+        const worker = await join("worker", { weight: 0 });
+        const mail = queue(a, "q", { keepFailedMs: 60_000 });
+        const { started, handler } = gated();
+        for (const i of range(20)) await mail.add(i, { id: `${i}`.padEnd(200, "语"), attempts: 1 });
+        if (step === "claim") limitChanges(a);
+        queue(worker, "q").work(handler, { concurrency: 20 });
+        await world.advance(5_000);
+        assertEquals(started.map(({ attempt }) => attempt), range(20).map(() => 1));
+        if (step === "recover") limitChanges(a);
+        world.crash("worker");
+        await world.advance(40_000);
+        assertEquals(await mail.stats(), { ...EMPTY, failed: 20 });
+        limitChanges(a);
+        await world.advance(65_000);
+        assertEquals(await mail.stats(), EMPTY);
+      },
+    );
   }
 });
 
@@ -114,7 +118,7 @@ describe("a queue's command that throws in its leader", () => {
     });
   }
 
-  it("ends a task whose report it was, and names the cause", async () => {
+  it("ends a task whose report it was, and names the cause", memberOnly("internals"), async () => {
     const { world, members: [a] } = await clusterOf("a", { partitions: 1 });
     const mail = queue(a, "q", { keepResultMs: 60_000 });
     const { started, handler } = gated();

@@ -6,7 +6,7 @@ import { isThreaded } from "../../../tests/support/mode.ts";
 import { Cluster, gossip, memory } from "../../../cluster/mod.ts";
 import { assertRefused, clusterOf, range, usageOf } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
-import { queue } from "../../mod.ts";
+import { queue } from "../../../tests/support/callers.ts";
 import { elapse, EMPTY, gated, keyLedBy } from "./_harness.ts";
 
 const sorted = (numbers) => numbers.toSorted((a, b) => a - b);

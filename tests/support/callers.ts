@@ -1,0 +1,51 @@
+/**
+ * The services of a member or, if `through_clients.ts` is loaded, of the client beside it.
+ *
+ * @module
+ */
+import type { ClusterClient } from "../../client/mod.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { engineInternalsOf } from "../../cluster/internals.ts";
+import * as jobs from "../../jobs/mod.ts";
+import * as messaging from "../../messaging/mod.ts";
+
+/** All that a client does differently. */
+const DIFFERENCES = {
+  replicas: "it has no replicas, so it has no entries() and no local reads",
+  leases: "its tasks and locks have leases of their own, and no member's session or shutdown",
+  majority: "it looks for a member with a majority until its timeout",
+  delivery: "its own subscribers get a message after publish() has resolved",
+  bounds: "a member keeps half of its subscriptions for itself",
+  start: "it does not exist before it has connected",
+  internals: "the test inspects or patches the calling member itself",
+};
+
+export const clients: { of?: WeakMap<Cluster, ClusterClient> } = {};
+
+/** The options of a test that cannot pass through a client. */
+export function memberOnly(difference: keyof typeof DIFFERENCES): { skip?: string } {
+  return clients.of ? { skip: `not on a client: ${DIFFERENCES[difference]}` } : {};
+}
+
+const during = (member, promise) => engineInternalsOf(member, "test").waiting(promise);
+
+export const channel = (member: Cluster, ...rest: unknown[]): messaging.Channel<unknown> =>
+  clients.of?.get(member)?.channel(...rest) ?? messaging.channel(member, ...rest);
+
+export const queue = (member: Cluster, ...rest: unknown[]): messaging.Queue<unknown> => {
+  const handle = clients.of?.get(member)?.queue(...rest);
+  if (handle === undefined) return messaging.queue(member, ...rest);
+  return Object.freeze({
+    ...handle,
+    work(...args) {
+      const worker = handle.work(...args);
+      const close = (options) => during(member, worker.close(options));
+      return { close, [Symbol.asyncDispose]: close };
+    },
+  });
+};
+
+export const exclusive = (member: Cluster, ...rest: unknown[]): Promise<unknown> => {
+  const client = clients.of?.get(member);
+  return client ? during(member, client.exclusive(...rest)) : jobs.exclusive(member, ...rest);
+};
