@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { createClient } from "../client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { clusterOf, MIB, range, usageOf } from "../store/_harness.ts";
+import { withDisks } from "../store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { throttlerStorage } from "./nestjs-throttler.ts";
 import { rateLimitStore } from "./rate-limit.ts";
@@ -87,6 +88,22 @@ describe('limiters with confirm: "leader"', () => {
     world.pause("a", 10_000);
     await world.advance(15_000);
     assertEquals((await store.increment("ada")).totalHits, 3);
+  });
+
+  it("keep their counts on disks when all members close", async () => {
+    for (const names of [["a"], ["a", "b", "c"]]) {
+      const { world, join } = withDisks();
+      const members = [];
+      for (const name of names) members.push(await join(name));
+      await world.advance(5_000);
+      const hitAll = (store) =>
+        Promise.all(range(12).map(async (i) => (await store.increment(`${i}`)).totalHits));
+      for (const _ of range(2)) await hitAll(storeOn(members[0]));
+      assert(members.some(isCounting));
+      await Promise.all(members.map((member) => member.close()));
+      const [again] = await Promise.all(names.map((name) => join(name)));
+      assertEquals(await hitAll(storeOn(again)), Array(12).fill(3));
+    }
   });
 
   it("count exactly beyond the bound of their table, and free it within a second", async () => {

@@ -15,6 +15,8 @@ import { seeded } from "../../kit/pure/_harness_seeded.ts";
 import { assertControls, useControls } from "../../messaging/queue/api/_harness_controls.ts";
 import { Cluster, ClusterError, postgres, raft } from "../../mod.ts";
 import { Tables } from "../../sim/cluster/database/tables.ts";
+import { usageOf } from "../_harness.ts";
+import { HIT_LIMIT } from "../client/arguments.ts";
 
 const ODD = [
   "",
@@ -186,6 +188,13 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     const touched = await a.store("s").entry("");
     await a.store("s").increment("n", 1, { id: "once" });
     await a.store("brief").set("k", 1, { ttlMs: 1 });
+    const hit = { confirm: "leader", [HIT_LIMIT]: 1e9 };
+    await a.store("s").increment("hits", 1, hit);
+    assertEquals(usageOf(a).pendingHitBytes, 0);
+    await eventually(async () => {
+      await a.store("volatile", { persist: false }).increment("hits", 1, hit);
+      assert(usageOf(a).pendingHitBytes > 0);
+    });
     await a.store("s").set("last", 1, { confirm: "leader" });
     await a.close();
     const b = await join("b", { partitions: 1 });
