@@ -66,6 +66,20 @@ describe("a client's calls", () => {
     });
   }
 
+  it("do not apply again when a member wakes after leaders have forgotten them", async () => {
+    const { world, client, members: [, b] } = await setUp("abc", {
+      partitions: 3,
+      encryption: "off",
+    });
+    const key = range(99).map(String).find((key) => b.isLeader(key));
+    await b.store("s").set(key, 0);
+    world.pause("a", 340_000);
+    await client.store("s").increment(key);
+    await client.close();
+    await world.advance(345_000);
+    assertEquals(await b.store("s").get(key), 1);
+  });
+
   it("name the cause of a timeout", async () => {
     const { world, client, members: [a, b] } = await setUp("abc", { replicas: 1 });
     const key = range(99).map(String).find((key) => b.isLeader(key));

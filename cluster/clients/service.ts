@@ -28,6 +28,8 @@ import { callQueue } from "./queue_calls.ts";
 
 /** A stream on which no ping arrives for this long is closed. */
 const IDLE_TIMEOUT_MS = 60_000;
+/** It is well within the five minutes for which leaders remember a write. */
+const MAX_SILENCE_MS = 2 * IDLE_TIMEOUT_MS;
 
 /** Options of {@link ClientService}. */
 export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
@@ -50,6 +52,7 @@ export class ClientService {
   readonly #rpc: MemberRpc;
   readonly #olderStores: OlderStoreCalls;
   readonly #operations = new WeakMap<Connection, OperationRelay>();
+  readonly #lastHeardMs = new WeakMap<Connection, number>();
   #channels: ChannelRelay | undefined;
   #relay: WorkerRelay | undefined;
 
@@ -73,10 +76,13 @@ export class ClientService {
       faults: context,
       onError: (error, peer) => logger.warn("a client's message was malformed", { peer, error }),
     });
-    this.#rpc.respond(PING, () => options.clusterName);
+    this.#rpc.serve(PING, (_, reply) => {
+      if (this.#admit(reply.connection)) reply.resolve(options.clusterName);
+      else reply.connection.close();
+    });
     this.#rpc.serve(EXECUTE, (request, reply) => {
       const { connection } = reply;
-      if (!options.hasSecret) return connection.close();
+      if (!options.hasSecret || !this.#admit(connection)) return connection.close();
       if (!this.#operations.has(connection)) {
         this.#operations.set(
           connection,
@@ -95,12 +101,26 @@ export class ClientService {
     this.#rpc.close();
   }
 
+  /**
+   * Notes a request. It returns false from the time that a stream's requests may have waited out a freeze
+   * of this member: their client has repeated them elsewhere, and leaders may have forgotten that.
+   */
+  #admit(stream: Connection): boolean {
+    // The monotonic clock stands still while a machine sleeps.
+    const nowMs = this.#context.wallMs();
+    if (nowMs - (this.#lastHeardMs.get(stream) ?? nowMs) > MAX_SILENCE_MS) return false;
+    this.#lastHeardMs.set(stream, nowMs);
+    return true;
+  }
+
   async #handle(request: ClientRequest, stream: Connection): Promise<ClientResponse> {
     const { hasSecret, isClosing } = this.#options;
     // Without a secret the handshake admits everyone.
     if (!hasSecret) return { type: "refused", why: "noSecret" };
     assertConsensus(this.#context.coordination, "use stores, objects or queues");
-    if (isClosing() && !this.followers.areMoving) return { type: "refused", why: "closing" };
+    if (!this.#admit(stream) || (isClosing() && !this.followers.areMoving)) {
+      return { type: "refused", why: "closing" };
+    }
     const { local, state } = this.#context;
     if (!local.hasQuorum || state.partitions.length === 0) {
       return { type: "refused", why: "noMajority" };
