@@ -102,7 +102,7 @@ export function createRuntime(
     application,
     clients: {
       clusterName: rest.clusterName,
-      hasSecret: secret !== undefined,
+      hasSecret: secret !== undefined || simulatedHost?.trustsClients === true,
       partition: (key) => cluster.partition(key),
       isClosing,
     },

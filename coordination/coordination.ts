@@ -51,6 +51,8 @@ export interface SimulatedHost extends Environment {
     readonly application: Environment;
     readonly deliver: (to: "engine" | "application", act: () => void) => void;
   } | undefined;
+  /** Whether it serves clients without a secret. Handshakes would take a third of a simulation's time. */
+  readonly trustsClients?: boolean;
   /** Its disk, if it has one. */
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
   /** Its member has begun to start. Other members may discover it, unless `start` rejects. */

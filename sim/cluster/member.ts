@@ -41,6 +41,7 @@ export function memberIn(
     wallMs: () => sim.wallMs(),
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
+    trustsClients: true,
     openDisk: diskOf(world, addr)?.data.opener(random),
     thread: world.workloads.find((one) => one.thread)?.thread?.(sim, random),
     onFault: (error) => {
@@ -91,8 +92,6 @@ export function memberIn(
 function strategyOf(world: ClusterWorld, process: Process, baseOptions: StrategyOptions): Strategy {
   const options: StrategyOptions = {
     ...baseOptions,
-    // With etcd or PostgreSQL, a secret is hashed on another thread, in real time.
-    secret: undefined,
     hasSlowHops: world.workloads.some((one) => one.hasSlowHops),
     changed: (state) => {
       world.committed(process, state);

@@ -10,12 +10,6 @@ import { type Process, runtimeOf, sleep } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 import { virtualClient } from "./virtual_client.ts";
 
-/** Members serve clients only with a secret. Encryption would cost time and check nothing. */
-export const CREDENTIALS = {
-  secret: "the secret of a simulated cluster",
-  encryption: "off",
-} as const;
-
 /** Each dial of this address reaches a random member, however healthy that is. */
 const BALANCER = "10.0.3.1:1";
 const VIEW_INTERVAL_MS = 500;
@@ -92,7 +86,6 @@ export class SimClient {
     const host = { clock: sim.clock, wallMs: () => sim.wallMs(), random, defer, transport, during };
     const discover = random() < 0.7;
     const options = {
-      ...CREDENTIALS,
       endpoints: discover ? world.seeds : [BALANCER],
       discover,
       timeoutMs,

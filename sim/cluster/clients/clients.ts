@@ -1,7 +1,6 @@
-import type { ClusterOptions } from "../../../cluster/options.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
-import { CREDENTIALS, SimClient } from "./client.ts";
+import { SimClient } from "./client.ts";
 
 const MAX_FAULT_MS = 6_000;
 
@@ -10,7 +9,7 @@ export function hasClients({ streams }: ClusterWorld): boolean {
   return streams.seed % 2 === 1;
 }
 
-/** Lets the members serve clients, starts those, and injects their faults. */
+/** Starts clients, and injects their faults. */
 export class Clients implements Workload {
   readonly world: ClusterWorld;
   readonly #cuts = new Set<readonly [from: string, to: string]>();
@@ -32,10 +31,6 @@ export class Clients implements Workload {
       this.#armed.delete(from);
       time.at(time.nowMs + 4 * world.random() * network.latencyMs(), fault);
     };
-  }
-
-  options(): Partial<ClusterOptions> {
-    return CREDENTIALS;
   }
 
   endFaults(): void {
