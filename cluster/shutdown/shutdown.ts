@@ -221,14 +221,18 @@ export class Shutdown {
 
   async #drainRequests(wait: Wait, deadlineMs: number): Promise<void> {
     const runtime = this.#runtime;
+    if (this.#requests.isPending) {
+      runtime.isShutdownPending = true;
+      runtime.watchers.changedSoon();
+      // Objects close their sockets now. A Deno server that stops in the same turn replaces the code.
+      const beginMs = runtime.clock.now() + POLL_MS / 2;
+      await wait(() => runtime.clock.now() < beginMs);
+    }
     this.#requests.begin({
       get needsServer() {
         return isNeededByPeers(runtime);
       },
     });
-    if (!this.#requests.isPending) return;
-    runtime.isShutdownPending = true;
-    runtime.watchers.changedSoon();
     await wait(() => this.#requests.isPending && runtime.clock.now() < deadlineMs);
     if (!this.#requests.isPending || runtime.clock.now() < deadlineMs) return;
     runtime.logger.warn(

@@ -149,7 +149,7 @@ describe("objects: sockets", () => {
     const client = await new Client().connect(env.third.get("k"));
     let code;
     await env.third.cluster.close({
-      drain: () => Promise.allSettled([]).then(() => code = client.closedWith?.[0]),
+      drain: () => code = client.closedWith?.[0],
     });
     assertEquals(code, 1012);
   });
