@@ -17,6 +17,7 @@ const PROGRAMS = [
   "bench/data/load.ts",
   "bench/data/restart_member.ts",
   "bench/data/writer.ts",
+  "bench/objects/load.ts",
   "bench/requests/copy.ts",
   "bench/sets/copy.ts",
   "tests/support/app/copy.ts",

@@ -1,7 +1,7 @@
 /**
- * `deno task bench:requests [deno|bun|node] [--seconds N] [--warmup SECONDS] [--release NAME]…`: a Hono route that reads a session,
+ * `deno task bench:requests [deno|bun|node] [--seconds N] [--tolerance FRACTION]… [--warmup SECONDS] [--release NAME]…`: a Hono route that reads a session,
  * counts a rate limit of 100 and reads a cached value, on three copies of the built package that share a secret. It compares the
- * default limiter, `confirm: "leader"` and `tolerance: 0.1`, also of each `--release`, with the same route on one `redis-server`
+ * default limiter, `confirm: "leader"` and each tolerance (0.1 by default), also of each `--release`, with the same route on one `redis-server`
  * without replicas or persistence.
  *
  * Visitors make a few requests and go. It prints the requests a second of 60 connections with 300 and with 30,000 visitors at a time,
@@ -28,11 +28,6 @@ import { head, row, timed } from "./objects/table.ts";
 import { alternate, startedTogether } from "./slices.ts";
 
 const ACTION = "measure requests";
-const LIMITERS = {
-  "default": {},
-  'confirm: "leader"': { confirm: "leader" },
-  "tolerance: 0.1": { tolerance: 0.1 },
-};
 const COPIES = 3;
 const CALLERS = 60;
 const SLOW_CALLERS = 12;
@@ -49,6 +44,7 @@ const { values, positionals } = parseOrExit(ACTION, () =>
     allowPositionals: true,
     options: {
       seconds: { type: "string", default: "2" },
+      tolerance: { type: "string", multiple: true, default: ["0.1"] },
       release: { type: "string", multiple: true, default: [] },
       warmup: { type: "string", default: "6" },
     },
@@ -58,6 +54,19 @@ if (!["deno", "bun", "node"].includes(name) || rest.length > 0) {
   usage(
     `Cannot ${ACTION} as the runtime must be deno, bun or node: current value is ${positionals}`,
   );
+}
+const limiters: Record<string, object> = {
+  "default": {},
+  'confirm: "leader"': { confirm: "leader" },
+};
+for (const text of values.tolerance) {
+  const tolerance = Number(text);
+  if (!(tolerance > 0 && tolerance <= 1)) {
+    usage(
+      `Cannot ${ACTION} as 'tolerance' must be above 0 and at most 1: current value is ${text}`,
+    );
+  }
+  limiters[`tolerance: ${tolerance}`] = { tolerance };
 }
 const turnMs = integerFlag(ACTION, "seconds", values.seconds, 1) * 1_000;
 const warmupMs = integerFlag(ACTION, "warmup", values.warmup, 1) * 1_000;
@@ -125,7 +134,7 @@ async function latency({ request, render, few }: Side): Promise<number> {
 const redis = cleanup.use(await startRedis(false));
 const starts: Record<string, Promise<Side>> = {};
 for (const [release, project] of [["", current] as const, ...releases]) {
-  for (const [title, options] of Object.entries(LIMITERS)) {
+  for (const [title, options] of Object.entries(limiters)) {
     starts[`${release} ${title}`.trim()] = start({ LIMITER: JSON.stringify(options) }, project);
   }
 }

@@ -1,12 +1,13 @@
 /**
- * One copy of the route that `bench:requests` loads. `REDIS_URL` selects Redis; otherwise it joins a
- * cluster, and its limiter has the options `LIMITER`, in JSON.
+ * One copy of the route that `bench:requests` and `bench:dedicated` load. `REDIS_URL` selects Redis, and
+ * `CLUSTER_ENDPOINTS` a client; otherwise it joins a cluster. Its limiter has the options `LIMITER`, in JSON.
  *
  * @module
  */
 import process from "node:process";
 import { Hono } from "hono";
 import { serveCalls } from "../../tests/support/remote.ts";
+import { closedLoop } from "../objects/load.ts";
 
 const LIMIT = 100;
 /** Visitors share this many stored sessions and pages. */
@@ -14,7 +15,12 @@ const ENTRIES = 1_000;
 const WINDOW_MS = 600_000;
 const RENDER_MS = 20;
 const SESSION = { user: "ada", roles: ["reader"], cookie: { maxAge: 1_800_000 } };
-const { PORT, REDIS_URL, LIMITER } = process.env;
+/** It has 100 kB as JSON. */
+const LARGE = Array.from(
+  { length: 1_000 },
+  (_, id) => ({ id, title: "t".repeat(60), tags: ["a", "b"] }),
+);
+const { PORT, REDIS_URL, LIMITER, CLUSTER_ENDPOINTS, CK_SECRET, CK_LISTEN } = process.env;
 
 interface Backend {
   get(key: string): Promise<unknown>;
@@ -42,7 +48,10 @@ async function onRedis(): Promise<Backend> {
 async function onCluster(): Promise<Backend> {
   const { Cluster } = await import("@ck/cluster");
   const { rateLimitStore } = await import("@ck/cluster/adapters/rate-limit");
-  const cluster = await Cluster.join();
+  const { createClient } = await import("@ck/cluster/client");
+  const cluster = CLUSTER_ENDPOINTS === undefined
+    ? await Cluster.join()
+    : await createClient({ endpoints: [CLUSTER_ENDPOINTS], secret: CK_SECRET! });
   const data = cluster.store("data");
   const limits = rateLimitStore(cluster, { name: "api", ...JSON.parse(LIMITER!) });
   limits.init({ windowMs: WINDOW_MS, limit: LIMIT });
@@ -78,11 +87,21 @@ function renderSoon(): void {
   }, Math.random() * 2 * RENDER_MS);
 }
 
+const anySession = () => `session:${Math.floor(Math.random() * ENTRIES)}`;
+const WORK = {
+  get: () => get(anySession()),
+  set: () => set(anySession(), SESSION),
+  large: () => get("large"),
+};
+
 serveCalls({
+  address: () => CK_LISTEN,
+  load: (work: keyof typeof WORK, callers: number, forMs: number) =>
+    closedLoop(callers, forMs, WORK[work]),
   fill: () =>
     Promise.all(Array.from({ length: ENTRIES }, async (_, i) => {
       await set(`session:${i}`, SESSION);
       await set(`page:${i}`, { title: "t".repeat(200) });
-    })),
+    })).then(() => set("large", LARGE)),
   render: (isOn: boolean) => isOn ? renderSoon() : clearTimeout(timer),
 });
