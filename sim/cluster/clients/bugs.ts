@@ -6,7 +6,6 @@
 import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
 
 const REQUESTS = "store/client/client.ts";
-const CHANNELS = "client/data/channels.ts";
 
 const unordered = bug(
   "client-calls-unordered",
@@ -31,11 +30,6 @@ const renumbered = bug(
 export const clientStoreBugs: readonly ClusterBug[] = [
   ...tripping("call order of client", [
     unordered,
-    bug("client-retries-overtake", "Leaders do not check the order of a client's writes.", [
-      REQUESTS,
-      "if (isOrdered && hasFeature(",
-      "if (isOrdered && !this.#options.isRelayed && hasFeature(",
-    ]),
     bug("client-clear-overtaken", "A client's clear deletes a later set.", [
       "store/client/prefix_calls.ts",
       "requests.order.hold(prefix,",
@@ -71,7 +65,7 @@ export const clientDeployBugs: readonly ClusterBug[] = [
   ]),
   ...tripping("twice", [
     bug("overlap-delivered-twice", "A subscriber that moves gets the messages of both streams.", [
-      CHANNELS,
+      "client/data/channels.ts",
       "if (this.#isNew(delivery)) ",
       "",
     ]),

@@ -4,9 +4,9 @@ import { SimClient } from "./client.ts";
 
 const MAX_FAULT_MS = 6_000;
 
-/** Clients take part in every other seed of the scenarios that are not about them. */
+/** Clients take part in the even seeds of the scenarios that are not about them. */
 export function hasClients({ streams }: ClusterWorld): boolean {
-  return streams.seed % 2 === 1;
+  return streams.seed % 2 === 0;
 }
 
 /** Starts clients, and injects their faults. */

@@ -9,11 +9,16 @@ import { scenario } from "../scenarios/store.ts";
 import { scenario as threads } from "../scenarios/threads.ts";
 
 describe("simulated stores", () => {
-  it("keep acknowledged writes", { timeout: 300_000 }, async () => {
-    const { violation, counts } = await runCluster(2, { scenario });
-    assertEquals(violation, undefined, "deno task sim:cluster --scenario store --seed 2");
-    assert(counts["checked"]! > 0);
-  });
+  it(
+    "keep acknowledged writes, also of a client, and replay exactly",
+    { timeout: 300_000 },
+    async () => {
+      const result = await runCluster(2, { scenario }), { violation, counts } = result;
+      assertEquals(violation, undefined, "deno task sim:cluster --scenario store --seed 2");
+      assertEquals(await runCluster(2, { scenario }), result);
+      assert(counts["checked"]! > 0);
+    },
+  );
 
   it("expire, evict and count as their models do", { timeout: 300_000 }, async () => {
     const { violation, counts } = await runCluster(2, { scenario: operations });
