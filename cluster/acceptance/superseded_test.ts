@@ -160,6 +160,33 @@ describe("members that recover() gave up", () => {
     assertEquals(cluster.health.reasons, []);
   });
 
+  it("overwrite nothing if they join during a second recovery", async () => {
+    const machines = await withOrders("abc", { replicas: 2 });
+    const { cluster } = machines.of("a");
+    machines.kill("bc");
+    await recover(machines);
+    for (const name of "bc") await machines.time.during(cluster.remove(name));
+    for (const name of "de") machines.start(name);
+    await machines.advance(10_000);
+    await write(machines, "a", "paid");
+    const surviving = KEYS.filter((key) =>
+      cluster.partitions[cluster.partition(key)].replicas.some(({ name }) => name === "a")
+    );
+    assert(surviving.length > 0);
+    await resume(machines, "bc");
+    // The replicas that replace those of `a` get higher ids than any of the successor.
+    await machines.time.during(machines.of("b").cluster.remove("a"));
+    await machines.advance(4_000);
+    await write(machines, "b", "cancelled");
+    machines.kill("bcde");
+    await machines.advance(4_000);
+    machines.split();
+    cluster.recover();
+    for (const name of "bc") rejoin(machines, name);
+    await machines.advance(15_000);
+    await assertReads(machines, "b", "paid", surviving);
+  });
+
   it("stop after a premature recovery without persistence", async () => {
     const machines = await withOrders("abc", { disk: false });
     machines.split("a");

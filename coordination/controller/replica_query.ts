@@ -19,6 +19,8 @@ export interface ReplicaQuery {
 export interface ReplicaReport extends LogReport {
   /** Whether the member also has the application-managed data. */
   readonly hasAppData: boolean;
+  /** The partition's latest recovery when the replica got its id, or 0. Releases up to 0.6.0 send none. */
+  readonly recoveryVersion?: number | undefined;
 }
 
 /** It fences no leader, and only a process that has never had a session refuses it. */

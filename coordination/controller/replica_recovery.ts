@@ -6,7 +6,7 @@
 import type { PartitionChange } from "../core/commands.ts";
 import { generationTag } from "../core/generation.ts";
 import { absentDisks, awaitedMembers, partitionsInRecovery } from "../core/replicas/recovery.ts";
-import type { MemberId, State } from "../core/state.ts";
+import type { MemberId, PartitionRecord, Replica, State } from "../core/state.ts";
 import type { ReplicaQuery, ReplicaReport } from "./replica_query.ts";
 
 /** Queries any member, including this one. */
@@ -37,13 +37,15 @@ export async function recoverReplicas(
     members.map(async ({ id, addr }) => ({ id, held: await ask(addr, request) })),
   ) as readonly { readonly id: MemberId; readonly held: readonly ReplicaReport[] }[];
   return partitions.flatMap((partition): PartitionChange | [] => {
-    const { version: expectedVersion, inSync, lagging, persistedGeneration } = state
-      .partitions[partition]!;
-    const isKnown = ({ replicaId }: ReplicaReport) =>
-      inSync.some(({ member, addedVersion }) => replicaId === `${member}#${addedVersion}`);
-    const copies = responses.flatMap(({ id, held }) =>
+    const record = state.partitions[partition]!;
+    const { version: expectedVersion, inSync, lagging, persistedGeneration } = record;
+    const isKnown = (report: ReplicaReport) => isAmong(inSync, report);
+    const reports = responses.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
+    const copies = reports.some(isKnown)
+      ? reports.filter((one) => !mayHaveForked(record, one))
+      : reports;
     const [newest, ...others] = copies;
     // An outdated replica never continues a partition that can be loaded.
     if (persistedGeneration !== undefined && !copies.some(isKnown)) {
@@ -78,4 +80,22 @@ export async function recoverReplicas(
       ...(!isKnown(newest) && { lost: true }),
     };
   });
+}
+
+function isAmong(replicas: readonly Replica[], { replicaId }: ReplicaReport): boolean {
+  return replicas.some(({ member, addedVersion }) => replicaId === `${member}#${addedVersion}`);
+}
+
+/**
+ * Whether a replica's epoch may be from a generation that `recover()` gave up, and so proves nothing.
+ * An unlisted replica can be ahead of the in-sync ones only if it was assigned after this record,
+ * and then it knows of the record's latest recovery.
+ */
+function mayHaveForked(
+  { inSync, lagging, recoveryVersion = 0 }: PartitionRecord,
+  report: ReplicaReport,
+): boolean {
+  const addedVersion = Number(report.replicaId.split("#").at(-1));
+  return (report.recoveryVersion ?? addedVersion) < recoveryVersion &&
+    report.last[0] > recoveryVersion && !isAmong([...inSync, ...lagging], report);
 }

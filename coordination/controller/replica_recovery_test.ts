@@ -54,6 +54,28 @@ describe("a recovery", () => {
     assertEquals(describeRecovery(state), undefined);
   });
 
+  for (
+    const [winner, which, report] of [
+      ["a", "missed the last recovery", { replicaId: "b~1#7", recoveryVersion: 0 }],
+      ["a", "is of 0.6.0, and older than the last recovery", { replicaId: "b~1#3" }],
+      ["b", "is of 0.6.0, and newer than the last recovery", { replicaId: "b~1#7" }],
+      ["b", "was assigned after the surviving state", { replicaId: "b~1#7", recoveryVersion: 5 }],
+      ["b", "is listed as lagging", { replicaId: "b~1#2", recoveryVersion: 0 }],
+      ["b", "is unchanged since the last recovery", { replicaId: "b~1#3", last: [5, 1] }],
+    ]
+  ) {
+    it(`${winner === "a" ? "ignores" : "takes"} a replica with a higher epoch that ${which}`, async () => {
+      const state = stateOf({ a: LIVE, b: LIVE }, "a");
+      Object.assign(state.partitions[0], {
+        recoveryVersion: 5,
+        lagging: [{ member: "b~1", addedVersion: 2 }],
+      });
+      const reports = { a: { replicaId: "a~1#1", last: [4, 1] }, b: { last: [7, 1], ...report } };
+      const ask = (name) => Promise.resolve([{ partition: 0, hasAppData: true, ...reports[name] }]);
+      assertEquals((await recoverReplicas(state, ask))[0].inSync, [`${winner}~1`]);
+    });
+  }
+
   it("waits for a member that is only silent, even outside the in-sync set", async () => {
     const state = stateOf({ a: LIVE, b: {}, c: GONE }, "ac");
     assertEquals(await recover(state, { a: [3] }), []);

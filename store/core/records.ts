@@ -42,8 +42,9 @@ export type WalRecord =
     id: ReplicaId,
     storedSince: number,
     isComplete: boolean,
+    recoveryVersion?: number,
   ]
-  | readonly [type: "rename", partition: number, id: ReplicaId]
+  | readonly [type: "rename", partition: number, id: ReplicaId, recoveryVersion?: number]
   | readonly [type: "drop", partition: number];
 
 export function packChange(

@@ -80,6 +80,7 @@ export class Follower {
         replicaId: local.id,
         last: [last.epoch, last.position],
         hasAppData: this.#isHandedOff(partition),
+        recoveryVersion: local.recoveryVersion,
       };
     });
   }
@@ -92,10 +93,10 @@ export class Follower {
     if (local?.id === id && local.replica.isComplete) return;
     if (record.loading) return;
     if (local?.replica.isComplete === true && own.addedVersion <= recoveryVersion) {
-      replicas.apply(["rename", partition, id]);
+      replicas.apply(["rename", partition, id, recoveryVersion]);
     } // A replica that was assigned before the first write is complete while it is empty.
     else if (local === undefined && own.addedVersion < storeGeneration) {
-      replicas.apply(["make", partition, id, storeGeneration, true]);
+      replicas.apply(["make", partition, id, storeGeneration, true, recoveryVersion]);
     } else {
       this.#options.abandonLeadership(partition);
       const assignment = { inSync: inSync.map(replicaId), lagging: [] };
@@ -106,7 +107,7 @@ export class Follower {
   /** Once a partition has data, only a leader's snapshot creates a replica, never an assignment. */
   #startSnapshot(partition: number, start: SnapshotStart): ReplicaResponse | undefined {
     const { replicas, budget } = this.#options;
-    const { storeGeneration, lagging, leader } = this.#record(partition);
+    const { storeGeneration, recoveryVersion = 0, lagging, leader } = this.#record(partition);
     const local = replicas.get(partition);
     const own = this.#own(lagging);
     const isAssigned = storeGeneration !== undefined && own !== undefined &&
@@ -119,7 +120,7 @@ export class Follower {
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
     if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {
-      replicas.apply(["make", partition, start.to, storeGeneration!, false]);
+      replicas.apply(["make", partition, start.to, storeGeneration!, false, recoveryVersion]);
     }
     const target = replicas.get(partition)!;
     const response = target.replica.step(start);

@@ -17,6 +17,8 @@ export interface LocalReplica {
   readonly id: ReplicaId;
   /** The command since which the partition has data. It changes when a lost partition starts empty. */
   readonly storedSince: number;
+  /** The partition's latest recovery when the replica got its id, or 0. Releases up to 0.6.0 stored none. */
+  readonly recoveryVersion: number | undefined;
   readonly replica: Replica;
   isInSync: boolean;
   /** Whether a lagging replica may ask for the changes that it missed. */
@@ -78,12 +80,13 @@ export class Replicas implements JournalContent {
         for (const partition of this.all.keys()) this.#drop(partition);
         break;
       case "make": {
-        const [, partition, id, storedSince, isComplete] = record;
+        const [, partition, id, storedSince, isComplete, recoveryVersion] = record;
         const replica = new Replica(isComplete, this.usage, this.#hash, partition);
         this.#drop(partition);
         this.all.set(partition, {
           id,
           storedSince,
+          recoveryVersion,
           replica,
           isInSync: false,
           hasLaggingPeer: false,
@@ -92,8 +95,8 @@ export class Replicas implements JournalContent {
         break;
       }
       case "rename": {
-        const [, partition, id] = record;
-        this.all.set(partition, { ...this.all.get(partition)!, id });
+        const [, partition, id, recoveryVersion] = record;
+        this.all.set(partition, { ...this.all.get(partition)!, id, recoveryVersion });
         break;
       }
       case "drop":
@@ -132,8 +135,9 @@ export class Replicas implements JournalContent {
     }));
     return (function* (): Generator<WalRecord> {
       yield ["cluster", lineage];
-      for (const { partition, id, storedSince, records } of replicas) {
-        yield ["make", partition, id, storedSince, false];
+      for (const { partition, id, storedSince, recoveryVersion, records } of replicas) {
+        const make = ["make", partition, id, storedSince, false] as const;
+        yield recoveryVersion === undefined ? make : [...make, recoveryVersion];
         for (const record of records) yield [partition, record];
       }
     })();
