@@ -114,7 +114,7 @@ function checkedSpeed(what: string): Speed {
 }
 
 async function spread(nodes: number): Promise<Spread> {
-  const folder = await patchedSources("sharing", sharing);
+  const folder = patchedSources("sharing", sharing);
   const patched = await import(new URL("gossip/swim/swim.ts", folder).href) as {
     readonly swim: typeof swim;
   };

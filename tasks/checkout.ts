@@ -8,19 +8,23 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { rootFolder } from "./runtimes.ts";
 
-/** The names in `.gitignore`, and hidden folders. */
-const GENERATED = /^(\.(?!ci$).*|node_modules|dist|coverage|peer|llms\.txt|.*\.log)$/;
+/** The names in `.gitignore`, hidden folders, and the seeds that the release check records. */
+const GENERATED =
+  /^(\.(?!ci$).*|node_modules|dist|coverage|peer|llms\.txt|bug_seeds\.json|.*\.log)$/;
 
-/** A hash of all source files, including uncommitted changes. */
-export function sourceDigest(root: string = rootFolder): string {
+/** A hash of the source files, including uncommitted changes. `code` is everything but Markdown. */
+export function sourceDigest(only?: "code" | "markdown", root: string = rootFolder): string {
   const hash = createHash("sha256");
   const add = (folder: string): void => {
     const entries = readdirSync(root + folder, { withFileTypes: true })
       .filter(({ name }) => !GENERATED.test(name)).sort((a, b) => a.name < b.name ? -1 : 1);
     for (const entry of entries) {
       const path = folder + entry.name;
+      const kind = path.endsWith(".md") ? "markdown" : "code";
       if (entry.isDirectory()) add(`${path}/`);
-      else if (entry.isFile()) hash.update(`\0${path}\0`).update(readFileSync(root + path));
+      else if (entry.isFile() && kind === (only ?? kind)) {
+        hash.update(`\0${path}\0`).update(readFileSync(root + path));
+      }
     }
   };
   add("");

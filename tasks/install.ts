@@ -8,12 +8,13 @@
  *
  * @module
  */
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { startCommand } from "../cli/_harness.ts";
 import { withOtherHosts } from "./install_hosts.ts";
 import { withLinkedCopy } from "./install_linked.ts";
 import { withRuntimePackages } from "./install_runtimes.ts";
 import { manifest } from "./package_copy.ts";
+import { packed } from "./packed.ts";
 import { packAsJsr } from "./publish.ts";
 import { packages, rootFolder, run, runtime } from "./runtimes.ts";
 import { help } from "./usage.ts";
@@ -331,8 +332,8 @@ async function check(): Promise<void> {
   await Deno.mkdir(tools);
   await run("npm", ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7"], tools);
   if (Deno.args.includes("--jsr")) return await withJsr();
-  await run("npm", ["pack", "--silent", `--pack-destination=${tempDir}`], rootFolder);
-  const file = [...Deno.readDirSync(tempDir)].find(({ name }) => name.endsWith(".tgz"))!.name;
+  const tarball = await packed(), file = basename(tarball);
+  await Deno.copyFile(tarball, `${tempDir}/${file}`);
   const packages = { file: `../${file}`, ...await repository() };
   const installers = Deno.args.includes("--hosts")
     ? []

@@ -127,6 +127,13 @@ export function kindOf(file: string, read: (path: string) => string = readSource
     : "pure";
 }
 
+const MARKDOWN = /\.md\b|\bdocs\/|_harness_manual|\btasks\/(doc|jsr|pack|tools)/;
+
+/** Whether a test names a page, or a module that reads pages. The tasks' own tests all count. */
+export function mayReadMarkdown(file: string): boolean {
+  return file.startsWith("tasks/") || MARKDOWN.test(readSource(file));
+}
+
 /** Whether CI runs a test file on Bun and Node too. */
 export function canDifferByRuntime(file: string): boolean {
   return !TOOLING.test(file) && kindOf(file) !== "pure";

@@ -10,9 +10,8 @@
  *
  * @module
  */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
-import { sourceDigest } from "./checkout.ts";
-import { packages, rootFolder, run, runtime } from "./runtimes.ts";
+import { packed } from "./packed.ts";
+import { packages, runtime } from "./runtimes.ts";
 import { Project } from "./tools/project.ts";
 import { RECIPES } from "./tools/recipes.ts";
 import { help, usage } from "./usage.ts";
@@ -47,15 +46,3 @@ try {
 }
 console.log(`tools: ${names.length - failed} passed, ${failed} failed`);
 Deno.exit(failed > 0 ? 1 : 0);
-
-/** The tarball of these sources. It is kept, since packing takes longer than most recipes. */
-async function packed(): Promise<string> {
-  const cache = `${rootFolder}.runtimes/packed/`, folder = cache + sourceDigest();
-  if (!existsSync(folder)) {
-    rmSync(cache, { recursive: true, force: true });
-    mkdirSync(`${cache}new`, { recursive: true });
-    await run("npm", ["pack", "--silent", `--pack-destination=${cache}new`], rootFolder);
-    renameSync(`${cache}new`, folder);
-  }
-  return `${folder}/${readdirSync(folder)[0]}`;
-}

@@ -9,7 +9,7 @@ import { isSandbox } from "./sandbox.ts";
 const SANDBOXES = [
   "/app/node_modules/bullmq/dist/cjs/classes/main.js",
   "C:\\app\\node_modules\\bullmq\\dist\\esm\\classes\\main-worker.js",
-  "/cache/deno/npm/registry.npmjs.org/bullmq/6.9.0/dist/cjs/classes/main.js",
+  "/cache/deno/npm/registry.example.com/bullmq/6.9.0/dist/cjs/classes/main.js",
   "/cache/bun/bullmq@6.9.0@@@1/dist/cjs/classes/main.js",
 ];
 

@@ -4,13 +4,18 @@
  *
  * @module
  */
-import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { Buffer } from "node:buffer";
+import { readFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import type { GossipStrategy } from "../../gossip/strategy.ts";
 import { runCluster } from "../cluster/run.ts";
 import { DEFAULT_SCENARIO, scenarioNamed } from "../cluster/scenario.ts";
 import type { AnyProtocol, Settings } from "../protocol.ts";
 import { ASSERTION } from "./assertions.ts";
 import type { ClusterBug } from "./cluster.ts";
+import { filesIn, reserveFolder, restoreFolder } from "./copies.ts";
 import { type Patch, patched, type PlantedBug } from "./patch.ts";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -31,20 +36,19 @@ const NO_ASSERTIONS: Patch = {
  */
 export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<AnyProtocol> {
   const { name } = protocol;
-  const label = `${name}-${bug.name}`;
   if ("run" in protocol) {
     // Copy the simulator too, because it imports the core.
     const modules = ["kit", "raft", "sim", "gossip", "shard", "membership"];
     const patches = bug.caughtBy.includes("assertion")
       ? bug.patches
       : [...bug.patches, { ...NO_ASSERTIONS, file: `../${NO_ASSERTIONS.file}` }];
-    const folder = await patchedSources(label, patches, { modules, patchedModule: name });
+    const folder = patchedSources(name, patches, { modules, patchedModule: name });
     const module = await import(new URL(`sim/protocols/${name}.ts`, folder).href) as {
       readonly [name: string]: AnyProtocol;
     };
     return module[name]!;
   }
-  const folder = await patchedSources(label, bug.patches);
+  const folder = patchedSources(name, bug.patches);
   const module = await import(new URL(`gossip/${name}/${name}.ts`, folder).href) as {
     readonly [name: string]: (settings: Settings) => GossipStrategy;
   };
@@ -60,12 +64,12 @@ export async function plant(protocol: AnyProtocol, bug: PlantedBug): Promise<Any
  * @throws {RangeError} When a patch no longer applies.
  */
 export async function plantInCluster(
-  { name, patches, trips = "" }: ClusterBug,
+  { patches, trips = "" }: ClusterBug,
   scenarioName: string = DEFAULT_SCENARIO,
   runShipped: typeof runCluster = runCluster,
 ): Promise<typeof runCluster> {
   const all = trips.startsWith(ASSERTION) ? patches : [...patches, NO_ASSERTIONS];
-  const folder = await patchedSources(`${scenarioName}-${name}`, all, {
+  const folder = patchedSources("cluster", all, {
     modules: await sourceFolders(),
     patchedModule: ".",
   });
@@ -102,29 +106,29 @@ export interface PatchedModules {
 /**
  * Writes a patched copy of the sources of the protocols.
  *
+ * @param pool Names the copies of the same modules, one of which is reused.
  * @returns The folder of the copy.
  * @throws {RangeError} When a patch does not apply.
  */
-export async function patchedSources(
-  name: string,
+export function patchedSources(
+  pool: string,
   patches: readonly Patch[],
   { modules, patchedModule }: PatchedModules = {
     modules: ["kit", "gossip", "shard"],
     patchedModule: "gossip",
   },
-): Promise<URL> {
-  const folder = new URL(`.runtimes/planted/${name}/`, ROOT);
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder, { recursive: true });
-  for (const module of modules) {
-    await cp(new URL(`${module}/`, ROOT), new URL(`${module}/`, folder), {
-      recursive: true,
-      filter: (path) => !/_test\.ts$|_harness(?!_files)|testdata/.test(path),
-    });
-  }
+): URL {
+  const root = fileURLToPath(ROOT);
+  const paths = modules.flatMap((module) =>
+    filesIn(root + module).map((path) => join(module, path))
+  )
+    .filter((path) => !/_test\.ts$|_harness(?!_files)|testdata/.test(path));
+  const files = new Map(paths.map((path) => [path, readFileSync(root + path)]));
   for (const patch of patches) {
-    const file = new URL(`${patchedModule}/${patch.file}`, folder);
-    await writeFile(file, patched(await readFile(file, "utf8"), patch));
+    const path = join(patchedModule, patch.file);
+    files.set(path, Buffer.from(patched(files.get(path)?.toString() ?? "", patch)));
   }
-  return folder;
+  const folder = reserveFolder(`${root}.runtimes/planted/${pool}`);
+  restoreFolder(folder, files);
+  return pathToFileURL(`${folder}/`);
 }

@@ -14,10 +14,20 @@
 import { seedOf, sourceDigest } from "../checkout.ts";
 import { help } from "../usage.ts";
 import { Journal } from "./journal.ts";
-import { ciPlan } from "./plans.ts";
+import { ciPlan, type Plan } from "./plans.ts";
 import { runPlan } from "./run.ts";
 
-help(import.meta.url);
-const digest = sourceDigest();
-const plan = ciPlan(seedOf(digest), { each: Deno.args.includes("--each") });
-Deno.exit(await runPlan("ci", plan, { journal: Journal.of("ci", digest), resumes: false }));
+/** CI's jobs for these sources, and the results that still count. */
+export function currentCi({ each = false } = {}): { plan: Plan; journal: Journal } {
+  const digest = sourceDigest("code");
+  return {
+    plan: ciPlan(seedOf(digest), { each }),
+    journal: Journal.of("ci", digest, sourceDigest("markdown")),
+  };
+}
+
+if (import.meta.main) {
+  help(import.meta.url);
+  const { plan, journal } = currentCi({ each: Deno.args.includes("--each") });
+  Deno.exit(await runPlan("ci", plan, { journal, resumes: false }));
+}

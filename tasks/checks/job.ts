@@ -23,6 +23,8 @@ export interface Job {
   readonly online?: boolean;
   /** The name of a job that must end first, if it is part of the run. */
   readonly after?: string;
+  /** Its pass in CI outlasts an edit of Markdown files. */
+  readonly ignoresMarkdown?: boolean;
 }
 
 /** The outcome of a job. */
@@ -35,4 +37,6 @@ export interface JobResult extends Counts {
   readonly notices: readonly string[];
   /** The sources on which it ran. */
   readonly revision?: string;
+  /** A hash of the Markdown files, if the result depends on them. */
+  readonly markdownDigest?: string | undefined;
 }

@@ -7,21 +7,27 @@ import type { Plan } from "./plans.ts";
 /** The results and logs of the runs of one plan on one version of the sources, or for one release. */
 export class Journal {
   readonly folder: string;
+  /** If set, results that depend on other Markdown do not count. */
+  readonly markdownDigest: string | undefined;
   readonly #file: string;
   readonly #results: Map<string, JobResult> = new Map();
 
   /** Opens the journal in `.runtimes/checks/`. */
-  static of(plan: string, version: string): Journal {
-    return new Journal(`${rootFolder}.runtimes/checks/${plan}-${version}`);
+  static of(plan: string, version: string, markdownDigest?: string): Journal {
+    return new Journal(`${rootFolder}.runtimes/checks/${plan}-${version}`, markdownDigest);
   }
 
-  constructor(folder: string) {
+  constructor(folder: string, markdownDigest?: string) {
+    this.markdownDigest = markdownDigest;
     this.folder = folder;
     this.#file = `${folder}/results.jsonl`;
     mkdirSync(folder, { recursive: true });
     for (const line of existsSync(this.#file) ? readFileSync(this.#file, "utf8").split("\n") : []) {
       try {
         const result: JobResult = JSON.parse(line);
+        if (markdownDigest && result.markdownDigest && result.markdownDigest !== markdownDigest) {
+          continue;
+        }
         this.#results.set(result.name, result);
       } catch {
         // An interrupted write left a partial line, so that job runs again.

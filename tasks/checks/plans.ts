@@ -8,7 +8,6 @@ import { scenarioNamed, scenarioNames } from "../../sim/cluster/scenario.ts";
 import { RELEASES, upgradesOf } from "../../tests/released/releases.ts";
 import { NAMED } from "../network/schedules.ts";
 import { type RuntimeName, RUNTIMES } from "../runtimes.ts";
-import { RARE_BUG_SEEDS } from "../sim/cluster_seeds.ts";
 import { testTask } from "../test_runners.ts";
 import {
   alternatesRuntimes,
@@ -17,6 +16,7 @@ import {
   isAcceptance,
   isQuick,
   kindOf,
+  mayReadMarkdown,
   needsQuietMachine,
   runsThroughClients,
   testFiles,
@@ -39,6 +39,9 @@ const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
 /** The main acceptance test of each feature. */
 const THREADED_IN_CI =
   /\/(api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|full_member|hooks|local_reads|queue|storage|store|user_code)_test/;
+const IGNORES_MARKDOWN = /^(etcd:failures|network|released|sim:ci)\b/;
+/** These recipes run a framework's compiler on all cores, or link the repository with its `dist/`. */
+const EXCLUSIVE_RECIPES = /next|nitro|nuxt|sveltekit|saves|thread-sources/;
 const ONLINE = { online: true };
 const RELEASE_TIMEOUT_FACTOR = 4;
 const RELEASE_CLUSTER_SEEDS = 100;
@@ -46,7 +49,16 @@ const RELEASE_BUG_SEEDS = 1_000;
 const RELEASE_NETWORK_SEEDS = 10;
 
 function task(lane: Lane, args: string, options: Partial<Job> = {}): Job {
-  return { name: `deno task ${args}`, lane, timeoutMs: TIMEOUTS_MS[lane], ...options };
+  const ignoresMarkdown = options.test
+    ? !options.test.files.some(mayReadMarkdown)
+    : IGNORES_MARKDOWN.test(args);
+  return {
+    name: `deno task ${args}`,
+    lane,
+    ignoresMarkdown,
+    timeoutMs: TIMEOUTS_MS[lane],
+    ...options,
+  };
 }
 
 /** With `each`, every file has its own process and its own recorded time. */
@@ -120,18 +132,19 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
 export async function releasePlan(seed: number): Promise<Plan> {
   const plan: Plan = {
     released: releasedJobs(),
-    // The jobs of `install` rewrite `dist/`, so the build must not overlap them.
+    // The first install packs for all, which rewrites `dist/`, so the build must not overlap it.
     static: [
       task("realtime", "ok --only examples", ONLINE),
       ...staticJobs("exclusive"),
       task("exclusive", "ok --only go", ONLINE),
     ],
     install: [
-      "install:check",
-      "jsr:check",
-      ...Object.keys(RECIPES).map((name) => `tools:check ${name}`),
-    ]
-      .map((args) => task("exclusive", args, ONLINE)),
+      task("exclusive", "install:check", ONLINE),
+      task("exclusive", "jsr:check", ONLINE),
+      ...Object.keys(RECIPES).map((name) =>
+        task(EXCLUSIVE_RECIPES.test(name) ? "exclusive" : "realtime", `tools:check ${name}`, ONLINE)
+      ),
+    ],
     plain: [task("exclusive", "plain:check", ONLINE)],
     docs: [task("background", "docs", ONLINE)],
     demos: [
@@ -210,8 +223,7 @@ async function simulationParts(seed: number): Promise<Plan> {
       simulate(`--from ${seed + i * RELEASE_CLUSTER_SEEDS} --seeds ${RELEASE_CLUSTER_SEEDS}`),
     );
     for (const { name } of (await scenarioNamed(scenario)).bugs ?? []) {
-      const from = RARE_BUG_SEEDS[scenario]?.[name] ?? 1;
-      planted.push(simulate(`--planted --bug ${name} --from ${from} --seeds ${RELEASE_BUG_SEEDS}`));
+      planted.push(simulate(`--planted --bug ${name} --seeds ${RELEASE_BUG_SEEDS}`));
     }
   }
   return { simulation, planted };

@@ -8,7 +8,9 @@ import { rotatingSample, sourceDigest } from "../checkout.ts";
 import { rootFolder, RUNTIMES } from "../runtimes.ts";
 import { alternatesRuntimes, canDifferByRuntime, kindOf, testFiles } from "../test_tiers.ts";
 import { RECIPES } from "../tools/recipes.ts";
+import { Journal } from "./journal.ts";
 import { ciPlan, type Plan, releasePlan } from "./plans.ts";
+import { nextJob } from "./schedule.ts";
 
 const filesOn = ({ threaded: _, ...plan }: Plan, runtime: string) =>
   Object.values(plan).flat().flatMap(({ test }) => test?.runtime === runtime ? test.files : [])
@@ -42,15 +44,46 @@ describe("the plans", needs("read", "env"), () => {
     assertEquals(filesOn(plans[0], "node").filter((file) => onBun.includes(file)), []);
   });
 
-  it("run the jobs that write dist/ one at a time", async () => {
+  it("run the jobs that may write dist/ one at a time", async () => {
     const writers = Object.values(await releasePlan(1)).flat()
       .filter(({ name }) => /^deno task (build|install:check|tools:check \S+)$/.test(name));
-    assertEquals(
-      writers.map(({ lane }) => lane),
-      Array(2 + Object.keys(RECIPES).length).fill("exclusive"),
-    );
+    assertEquals(writers.length, 2 + Object.keys(RECIPES).length);
+    for (const running of writers) {
+      for (const waiting of writers) {
+        assertEquals(
+          nextJob({ running: [running], waiting: [waiting], cores: 8, slots: 8 }),
+          undefined,
+        );
+      }
+    }
     const { packed: [{ after }], static: jobs } = ciPlan(1);
     assertEquals(after, jobs.find(({ name }) => name.endsWith(" build")).name);
+  });
+});
+
+describe("an edit of Markdown", needs("read", "write", "env"), () => {
+  it("concerns only the jobs that read it", () => {
+    const jobs = Object.values(ciPlan(1, { each: true })).flat();
+    const ignores = (part) => jobs.find(({ name }) => name.includes(part)).ignoresMarkdown;
+    const readers = [
+      "--only static",
+      "--only examples",
+      "task build",
+      "tests/docs_test",
+      "cli/help_test",
+    ];
+    assertEquals(readers.filter(ignores), []);
+    assert(["sim:ci", "superseded_test"].every(ignores));
+  });
+
+  it("voids their passes in CI, but not in a release check", () => {
+    using dir = temporaryDirectory();
+    const journal = new Journal(dir.path, "old");
+    journal.append({ name: "docs", failed: 0, markdownDigest: "old" });
+    journal.append({ name: "code", failed: 0 });
+    const passed = (digest) =>
+      ["docs", "code"].filter((name) => new Journal(dir.path, digest).hasPassed(name)).join();
+    assertEquals(["old", "new", undefined].map(passed), ["docs,code", "code", "docs,code"]);
   });
 });
 
@@ -75,12 +108,17 @@ describe("kindOf()", () => {
 describe("sourceDigest()", needs("read", "write", "env"), () => {
   it("changes with the sources, but not with generated files", () => {
     using dir = temporaryDirectory();
-    const after = (file: string, text: string) => {
+    const after = (file: string, text: string, only?: string) => {
       writeFileSync(`${dir.path}/${file}`, text);
-      return sourceDigest(`${dir.path}/`);
+      return sourceDigest(only, `${dir.path}/`);
     };
     assertNotEquals(after("a.ts", "1"), after("a.ts", "2"));
     assertEquals(after("a.ts", "1"), after(".npmignore", "2"));
+    assertEquals(after("a.md", "1", "code"), after("a.md", "2", "code"));
+    assertNotEquals(after("a.ts", "1", "code"), after("a.ts", "2", "code"));
+    for (const only of ["markdown", undefined]) {
+      assertNotEquals(after("a.md", "1", only), after("a.md", "2", only));
+    }
   });
 });
 

@@ -15,11 +15,14 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
 import { RELEASE } from "../../kit/release.ts";
-import { seedOf, sourceDigest } from "../checkout.ts";
+import { seedOf } from "../checkout.ts";
+import { recordBugSeeds } from "../sim/bug_seeds.ts";
 import { help } from "../usage.ts";
+import { currentCi } from "./ci.ts";
 import { Journal } from "./journal.ts";
-import { ciPlan, type Plan, releasePlan } from "./plans.ts";
+import { type Plan, releasePlan } from "./plans.ts";
 import { runPlan } from "./run.ts";
 
 const NAME = "release";
@@ -32,16 +35,20 @@ function plan(): Promise<Plan> {
 /** The next command that must pass before these sources are published, if any. */
 export async function outstandingCheck(): Promise<string | undefined> {
   if (!Journal.of(NAME, RELEASE).hasPassedAll(await plan())) return "deno task release:check";
-  const digest = sourceDigest();
-  if (!Journal.of("ci", digest).hasPassedAll(ciPlan(seedOf(digest)))) {
-    return "deno task ci --resume";
-  }
+  const ci = currentCi();
+  if (!ci.journal.hasPassedAll(ci.plan)) return "deno task ci --resume";
 }
 
 if (import.meta.main) {
   help(import.meta.url);
   Deno.env.set("CI", "true"); // tests then fail, and are not skipped, if a program is missing
   const journal = Journal.of(NAME, RELEASE);
-  journal.adopt(Journal.of("ci", sourceDigest()));
-  Deno.exit(await runPlan(NAME, await plan(), { journal, resumes: true }));
+  journal.adopt(currentCi().journal);
+  const parts = await plan();
+  const code = await runPlan(NAME, parts, { journal, resumes: true });
+  const logs = parts["planted"]!.map(({ name }) => journal.logFileOf(name)).filter(existsSync);
+  if (recordBugSeeds(logs.map((file) => readFileSync(file, "utf8")).join("\n"))) {
+    console.log("Commit tasks/sim/bug_seeds.json, which has new seeds for planted bugs.");
+  }
+  Deno.exit(code);
 }

@@ -20,6 +20,7 @@ import { excerptOf, lineOf, revisionsOf, seconds, sumOf } from "./report.ts";
 
 const ACTION = "run the checks";
 const SLOTS_PER_CORE = 3;
+const SLOWEST_JOBS = 15;
 
 /** Runs the jobs that the arguments select, and returns the exit code. */
 export async function runPlan(
@@ -66,7 +67,8 @@ export async function runPlan(
   if (!await runJobs(pending, slots, journal)) return 130;
 
   const resultsOf = (some: readonly Job[]) => some.map((job) => journal.resultOf(job.name)!);
-  console.log();
+  const slowest = resultsOf(jobs).sort((a, b) => b.wallMs - a.wallMs).slice(0, SLOWEST_JOBS);
+  console.log(`\nThe slowest jobs:\n${slowest.map(lineOf).join("\n")}\n`);
   for (const [part, all] of Object.entries(plan)) {
     const results = resultsOf(all.filter((job) => jobs.includes(job)));
     if (results.length === 0) continue;
@@ -110,7 +112,8 @@ async function runJobs(jobs: readonly Job[], slots: number, journal: Journal): P
     const sources = revision();
     const result = await execute(job, { machine, logFile, signal });
     if (signal.aborted) return console.log(`interrupted: ${job.name}`);
-    journal.append({ ...result, revision: sources });
+    const markdownDigest = job.ignoresMarkdown ? undefined : journal.markdownDigest;
+    journal.append({ ...result, revision: sources, markdownDigest });
     console.log(`[${seconds(performance.now())}] ${lineOf(result)}`);
     if (result.failed > 0) console.log(excerptOf(logFile));
   });

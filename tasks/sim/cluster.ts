@@ -3,7 +3,8 @@
  *
  * - A campaign: `--seeds N [--from S] [--workers N] [--resume FILE]`
  * - One seed with its full trace: `--seed S [--bug NAME]`
- * - A search for each planted bug: `--planted [--bug NAMES] [--seeds N] [--from S]`
+ * - A search for each planted bug: `--planted [--bug NAMES] [--seeds N] [--from S]`. By default it
+ *   starts at the seed that the release check has recorded.
  *
  * `--scenario NAME` selects the workload, a file in `sim/cluster/scenarios/`.
  *
@@ -12,7 +13,8 @@
 import { parseArgs } from "node:util";
 import process from "node:process";
 import { describeCoverage, mergeClusterCampaigns } from "../../sim/cluster/campaign.ts";
-import { scenarioNamed } from "../../sim/cluster/scenario.ts";
+import { DEFAULT_SCENARIO, scenarioNamed } from "../../sim/cluster/scenario.ts";
+import { firstSeedOf } from "./bug_seeds.ts";
 import { clusterBugOf, clusterJobs, clusterRunner, type Job } from "./jobs.ts";
 import { resumeJobs } from "./resume.ts";
 import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
@@ -104,7 +106,7 @@ async function searchForBugs(): Promise<number> {
   const jobs = bugs.map(({ name }): Job => ({
     kind: "clusters",
     scenario: values.scenario,
-    from,
+    from: values.from === undefined ? firstSeedOf(values.scenario ?? DEFAULT_SCENARIO, name) : from,
     count,
     bug: name,
   }));

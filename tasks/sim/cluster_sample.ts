@@ -5,7 +5,8 @@
  */
 import { scenarioNamed, scenarioNames } from "../../sim/cluster/scenario.ts";
 import { rotatingSample } from "../checkout.ts";
-import { RARE_BUG_SEEDS, REGRESSION_SEEDS } from "./cluster_seeds.ts";
+import { firstSeedOf } from "./bug_seeds.ts";
+import { REGRESSION_SEEDS } from "./cluster_seeds.ts";
 import { clusterJobs, type Job } from "./jobs.ts";
 import { runJobs } from "./pool.ts";
 
@@ -31,7 +32,7 @@ export async function searchClusterBugs(base: number): Promise<number> {
   const bugs = [];
   for (const scenario of await scenarioNames()) {
     for (const { name } of (await scenarioNamed(scenario)).bugs ?? []) {
-      bugs.push({ scenario, bug: name, from: RARE_BUG_SEEDS[scenario]?.[name] ?? 1 });
+      bugs.push({ scenario, bug: name, from: firstSeedOf(scenario, name) });
     }
   }
   let found = 0;

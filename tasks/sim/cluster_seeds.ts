@@ -22,27 +22,3 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   store: [9906097],
   threads: [41, 9112098, 382448681],
 };
-
-/** The first seed of the search for a planted bug that few seeds expose, by scenario and bug. */
-export const RARE_BUG_SEEDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  bounds: {
-    "errors-kept-in-full": 6,
-    "events-unbounded": 5,
-    "large-frame-refused": 76,
-    "retention-needs-finish": 6,
-  },
-  members: { "session-outlives-its-cluster": 133, "unreachable-seed-ignored": 148 },
-  network: {
-    "backoff-too-long": 9203239,
-    "stuck-controller-trusts-small-probes": 880643122,
-    "wrong-end-stays-quarantined": 427,
-  },
-  rollback: {
-    "restored-leader-truncates": 149,
-    "rewound-leader-wins": 153,
-    "stale-raft-log-kept": 222,
-  },
-  store: { "successor-ignored": 368 },
-  workers: { "worker-ignores-suspend": 113 },
-  zones: { "zone-limit-flaps": 9 },
-};

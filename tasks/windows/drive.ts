@@ -5,6 +5,7 @@
  */
 import { cpSync, mkdirSync, readdirSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { win32 } from "node:path";
+import { packed } from "../packed.ts";
 import { runtimePackages } from "../runtime_packages.ts";
 import { packages, rootFolder, run, RUNTIMES } from "../runtimes.ts";
 import { codeBlock } from "../tools/project.ts";
@@ -78,7 +79,7 @@ export async function createProject(drive: string): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   await packages();
-  await run("npm", ["pack", "--silent", `--pack-destination=${folder}`]);
-  await npm(["install", "--prefer-offline", `./${readdirSync(folder)[0]}`, "hono@4"], folder);
+  cpSync(await packed(), `${folder}/package.tgz`);
+  await npm(["install", "--prefer-offline", "./package.tgz", "hono@4"], folder);
   writeFileSync(`${folder}/app.mts`, codeBlock("getting-started.md", "Cluster.join"));
 }
