@@ -622,6 +622,7 @@ for (
     "sim/linearizability/check_test.ts",
     "sim/objects/objects_test.ts",
     "sim/planted/cluster_test.ts",
+    "sim/planted/copies_test.ts",
     "sim/protocols/raft/network_test.ts",
     "sim/protocols/raft/process/processor_test.ts",
     "sim/protocols/raft_test.ts",

@@ -28,6 +28,10 @@ export function manualFiles() {
   return [
     "README.md",
     ...PROJECT_PAGES,
+    "adapters/bullmq/README.md",
+    "adapters/rate-limit/README.md",
+    "coordination/README.md",
+    "messaging/queue/README.md",
     "sim/README.md",
     "transport/README.md",
     ...filesIn("docs/"),
