@@ -3,7 +3,7 @@ import type { State } from "../../../coordination/core/state.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, PARTITIONS, REPLICAS, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
-import { callOrder } from "../store/models.ts";
+import { checkCallOrder } from "../store/models.ts";
 import type { SimClient } from "./client.ts";
 import type { Clients } from "./clients.ts";
 
@@ -65,8 +65,7 @@ export class ClientStoreCalls implements Workload {
     this.#series = series;
     if (random() < 0.3) this.#clients.injectFault(client);
     if (random() < 0.7) {
-      const turn = { cluster, random, serial, expect, sleep: (ms: number) => sleep(client, ms) };
-      await callOrder(() => key)(turn);
+      await checkCallOrder(key, { cluster, random, expect, sleep: (ms) => sleep(client, ms) });
     } else {
       const store = cluster.store<number>("sessions");
       const [, deleted, , kept] = await Promise.allSettled([

@@ -163,12 +163,14 @@ const invalidation: Model = (keyOf) => {
   };
 };
 
-type AnyTurn = Omit<Turn, "cluster" | "crash"> & { readonly cluster: Pick<ClusterClient, "store"> };
+type AnyTurn = Pick<Turn, "expect" | "random" | "sleep"> & {
+  readonly cluster: Pick<ClusterClient, "store">;
+};
 
 /** Each write of an unawaited series adds its own bit, so every result shows which writes preceded it. */
-export const callOrder = (keyOf: Parameters<Model>[0]) => async (turn: AnyTurn): Promise<void> => {
-  const { cluster, expect, random, serial, sleep } = turn;
-  const [store, key] = [cluster.store<number>("ordered"), keyOf(serial)];
+export async function checkCallOrder(key: string, turn: AnyTurn): Promise<void> {
+  const { cluster, expect, random, sleep } = turn;
+  const store = cluster.store<number>("ordered");
   const calls: { readonly bit: number; readonly seen: Promise<number | undefined> }[] = [];
   const mayRead = random() < 0.5;
   for (let at = 0; at < 24; at++) {
@@ -191,7 +193,9 @@ export const callOrder = (keyOf: Parameters<Model>[0]) => async (turn: AnyTurn):
     expect((sum & ~called) === 0, "a call saw a later write of its caller");
     expect((sum & acknowledged) === acknowledged, "a call missed an earlier write of its caller");
   }
-};
+}
+
+const callOrder: Model = (keyOf) => (turn) => checkCallOrder(keyOf(turn.serial), turn);
 
 /** A cache may lose an entry. A full store refuses it, and keeps the others. */
 const limits: Model = (keyOf) => {
