@@ -79,7 +79,7 @@ export class LeasedLock {
     signal: AbortSignal,
     earlier: Promise<unknown> | undefined,
   ): Promise<Held | undefined> {
-    const { clock, pacer, random } = this.#environment;
+    const { clock, pacer } = this.#environment;
     const { name } = this.#ticket, leaseMs = this.#leaseMs;
     const waitMs = Math.min(Math.floor(leaseMs / 4), MAX_TIMEOUT_MS);
     const request = { type: "acquire", ...this.#ticket, leaseMs, ifAvailable } as const;
@@ -105,7 +105,7 @@ export class LeasedLock {
         signal.throwIfAborted();
         if (!(untilMs === Infinity ? isTransient(error) : isOutage(error))) throw error;
         cause = error;
-        await pause(clock, backoffMs(failures++, random), signal);
+        await pause(clock, backoffMs(failures++), signal);
       }
       this.#acquiring = undefined;
       if (response === "taken") return undefined;
@@ -145,7 +145,7 @@ export class LeasedLock {
   }
 
   async #sendRelease(stopped: AbortSignal): Promise<void> {
-    const { clock, random } = this.#environment;
+    const { clock } = this.#environment;
     const untilMs = clock.now() + this.#leaseMs;
     for (let failures = 0; !stopped.aborted && clock.now() < untilMs; failures++) {
       try {
@@ -153,7 +153,7 @@ export class LeasedLock {
         return;
       } catch (error) {
         if (!(this.#token === undefined ? isOutage(error) : isTransient(error))) return;
-        await pauseAtMost(clock, backoffMs(failures, random), stopped);
+        await pauseAtMost(clock, backoffMs(failures), stopped);
       }
     }
   }
