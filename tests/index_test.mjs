@@ -256,6 +256,7 @@ import "../metrics/node_metrics_test.ts";
 import "../metrics/routes_test.ts";
 import "../migrate/migrate_test.ts";
 import "../objects/owner/activation_limit_test.ts";
+import "../objects/owner/gateway_connection_test.ts";
 import "../objects/owner/owned_data_test.ts";
 import "../objects/owner/socket_query_test.ts";
 import "../objects/tests/context_test.ts";

@@ -115,7 +115,12 @@ export class Gateway implements ConnectionHost, RouteHost {
     if (known?.link.isOver === false) return known;
     const owner = new OwnerConnection(this, this.#connect(addr));
     this.#owners.set(addr, owner);
-    owner.link.send({ type: "hello", member: nameOf(local.member), process: this.#processId });
+    owner.link.send({
+      type: "hello",
+      member: nameOf(local.member),
+      process: this.#processId,
+      link: `${this.nextId()}`,
+    });
     return owner;
   }
 

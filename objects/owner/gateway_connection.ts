@@ -55,6 +55,10 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
         return this.activeFetches.get(message.id)?.();
       case "hello":
         this.hello = message;
+        // The hello of an abandoned link can arrive after that of its successor.
+        if (this.#predecessors().some(({ hello }) => Number(hello!.link) > Number(message.link))) {
+          return this.link.end();
+        }
         for (const former of this.#predecessors()) former.link.end();
         return;
       case "socket":

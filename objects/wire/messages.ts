@@ -35,8 +35,8 @@ const ROUTE = { partition: "number", attempt: "number" } as const;
 export const MESSAGES = {
   ping: {},
   pong: {},
-  /** A gateway's first message. `process` is a random id of its incarnation. */
-  hello: { member: "text", process: "number" },
+  /** A gateway's first message. `process` is a random id of its incarnation, and `link` a number that grows with each link. */
+  hello: { member: "text", process: "number", link: "trailingText" },
 
   // Attaching a gateway to a partition.
   /** One for each open socket of the partition, before `attach`. */

@@ -122,12 +122,10 @@ export class Feeds implements Workload {
     const { cluster } = process;
     await cluster.rebalance();
     await this.#listen(process);
-    // The owner makes the call, since a dial that a healed fault has delayed can still break a link.
-    const owner = world.living.values().find(({ name }) => name === cluster.leader(KEY)?.name)!;
-    const to = cluster.replicas(KEY).find(({ name }) => name !== owner.name);
+    const to = cluster.replicas(KEY).find(({ name }) => name !== cluster.leader(KEY)?.name);
     if (to === undefined) return undefined;
     const began = new Promise<void>((resolve) => this.#onAsk = resolve);
-    const call = this.#applications.get(owner)!.agents.get(KEY)
+    const call = this.#applications.get(process)!.agents.get(KEY)
       .ask(world.random() * TIMES.drainTimeoutMs).catch(String);
     await Promise.race([began, call]);
     world.report(`slow-moves ${KEY} to ${to.name}`);
