@@ -11,6 +11,8 @@ import { clusterJobs, type Job } from "./jobs.ts";
 import { runJobs } from "./pool.ts";
 
 const FRESH_SEEDS_PER_SCENARIO = 4;
+/** These get fewer, which pays for the simulated clients. */
+const FRESH_SEEDS: Readonly<Record<string, number>> = { deploys: 3, queue: 3 };
 /** The search for planted bugs ends when it has found this many. */
 export const REQUIRED_BUGS = 3;
 const MAX_BUGS = 24;
@@ -20,7 +22,11 @@ const SEEDS_PER_BUG = 4;
 export async function clusterSeedJobs(base: number): Promise<readonly Job[]> {
   return (await scenarioNames()).flatMap((scenario, i) => [
     ...(REGRESSION_SEEDS[scenario] ?? []).flatMap((seed) => clusterJobs(seed, 1, scenario)),
-    ...clusterJobs(base + i * FRESH_SEEDS_PER_SCENARIO, FRESH_SEEDS_PER_SCENARIO, scenario),
+    ...clusterJobs(
+      base + i * FRESH_SEEDS_PER_SCENARIO,
+      FRESH_SEEDS[scenario] ?? FRESH_SEEDS_PER_SCENARIO,
+      scenario,
+    ),
   ]);
 }
 
