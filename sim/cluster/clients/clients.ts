@@ -1,5 +1,5 @@
 import type { Workload } from "../scenario.ts";
-import type { ClusterWorld } from "../world.ts";
+import type { ClusterWorld, Slot } from "../world.ts";
 import { SimClient } from "./client.ts";
 
 const MAX_FAULT_MS = 6_000;
@@ -65,11 +65,12 @@ export class Clients implements Workload {
         world.report(`blocks ${name} for ${ms}`);
         client.pause(ms, world.chance(0.5));
       } else if (draw < 0.5) {
-        const isInbound = world.chance(0.5);
-        world.report(`unplugs the ${isInbound ? "responses" : "requests"} of ${name} for ${ms}`);
-        for (const member of world.chance(0.5) ? world.slots : client.members) {
-          this.#cut(isInbound ? [member.addr, addr] : [addr, member.addr], ms);
-        }
+        this.unplug(
+          client,
+          ms,
+          world.chance(0.5),
+          world.chance(0.5) ? world.slots : client.members,
+        );
       } else if (draw < 0.75) {
         world.report(`delays the requests of ${name} for ${ms}, while it moves to another member`);
         for (const member of client.members) this.#cut([addr, member.addr], ms);
@@ -79,6 +80,17 @@ export class Clients implements Workload {
         client.disconnect();
       }
     });
+  }
+
+  /** Blocks one direction between a client and some members. */
+  unplug(
+    { name, addr }: SimClient,
+    ms: number,
+    isInbound: boolean,
+    members: readonly Slot[],
+  ): void {
+    this.world.report(`unplugs the ${isInbound ? "responses" : "requests"} of ${name} for ${ms}`);
+    for (const one of members) this.#cut(isInbound ? [one.addr, addr] : [addr, one.addr], ms);
   }
 
   #cut(cut: readonly [from: string, to: string], ms: number): void {

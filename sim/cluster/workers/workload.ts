@@ -137,8 +137,13 @@ export class WorkersWorkload implements Workload {
     const world = this.#world;
     const index = world.int(CLIENTS);
     const client = this.#running[index]!;
-    const draw = world.random();
-    if (draw < 0.8) this.#clients.injectFault(client);
+    // These two faults often outlast a lease.
+    const [draw, ms] = [world.random(), world.int(6_000)];
+    if (draw < 0.25) {
+      world.report(`blocks ${client.name} for ${ms}`);
+      client.pause(ms, world.chance(0.5));
+    } else if (draw < 0.5) this.#clients.unplug(client, ms, world.chance(0.5), world.slots);
+    else if (draw < 0.8) this.#clients.injectFault(client);
     else if (draw < 0.95) {
       world.report(`replaces ${client.name}`);
       client.kill();
