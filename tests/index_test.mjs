@@ -23,7 +23,6 @@ import "../bench/slices_test.ts";
 import "../cli/help_test.ts";
 import "../cli/reading_test.ts";
 import "../client/connect_retry_test.ts";
-import "../client/data/failover_test.ts";
 import "../client/data/link_test.ts";
 import "../client/data/session_test.ts";
 import "../client/data/worker_test.ts";
@@ -487,6 +486,7 @@ for (
     "client/client_test.ts",
     "client/data/channel_test.ts",
     "client/data/data_test.ts",
+    "client/data/failover_test.ts",
     "client/data/locks_test.ts",
     "client/data/processes_test.ts",
     "client/etcd_test.ts",

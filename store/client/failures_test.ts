@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { DATABASE_PROBLEM } from "../../coordination/peer_monitor.ts";
 import { clusterOf } from "../_harness.ts";
 import { runtimeOf } from "../wal/_harness.ts";
-import { failureOf } from "./failures.ts";
+import { causeOfStall, failureOf } from "./failures.ts";
 
 describe("a call that times out", () => {
   it("blames the database only while its leader reports that, whatever the words", async () => {
@@ -13,7 +13,10 @@ describe("a call that times out", () => {
     const call = { partition: 0, operation: { type: "set" }, attempts: 1, startedMs: 0 };
     const expect = async (reason) => {
       await world.advance(3_000);
-      assertEquals(members.map((one) => failureOf(call, runtimeOf(one)).reason), [reason, reason]);
+      assertEquals(
+        members.map((one) => failureOf(call, 0, (id) => causeOfStall(runtimeOf(one), id)).reason),
+        [reason, reason],
+      );
     };
     monitor.raise("hung job", 'runs of "vacuum PostgreSQL" are skipped');
     await expect("timeout");
