@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { encodeCommand } from "../../messaging/queue/core/commands.ts";
+import { MAX_TTL_MS } from "../../store/client/arguments.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import { operation } from "../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
@@ -32,7 +33,7 @@ describe("a member's check of a client's operation", () => {
         [operation("get", "s\0"), "reads s 1"],
         [operation("read", "s\0k\0"), "reads s 1"],
         [operation("set", LONGEST_KEY, LARGEST), `writes ${"s".repeat(200)} 1`],
-        [operation("increment", "s\0k", null, -0.5, 1), "writes s 1"],
+        [operation("increment", "s\0k", null, -0.5, MAX_TTL_MS), "writes s 1"],
         [call({ data: LARGEST }), "adds q 1"],
         [batch("a", "b"), "adds q 2"],
       ]
@@ -40,6 +41,7 @@ describe("a member's check of a client's operation", () => {
     for (
       const sent of [
         operation("acknowledge", ""),
+        operation("reserve", "s\0k", null, 60_000),
         ...["scan", "clear", "survey"].map((type) => operation(type, "s\0elsewhere")),
         ...["claim", "unclaim", "reserve", "unreserve", "fill"].map((type) =>
           operation(type, "s\0k", '"a_b 1"')
@@ -55,7 +57,7 @@ describe("a member's check of a client's operation", () => {
     [
       ...["k", `${TASKS}k`, "s\0elsewhere", `${LONGEST_KEY}k`].map((key) => ({ ...set, key })),
       ...["", `${LARGEST}1`].map((text) => ({ ...set, text })),
-      ...[-1, NaN, Infinity].map((ttlMs) => ({ ...set, ttlMs })),
+      ...[-1, NaN, MAX_TTL_MS + 1].map((ttlMs) => ({ ...set, ttlMs })),
       ...["count", "claim", "call"].map((type) => ({ ...set, type })),
       ...[-1, 0.5, END_CURSOR].map((cursor) => operation("scan", "s\0", null, cursor)),
       { ...set, argument: NaN },
