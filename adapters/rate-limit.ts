@@ -19,6 +19,8 @@ export type { AdapterOptions } from "./_options.ts";
 
 /** Options of {@link rateLimitStore}. */
 export interface RateLimitStoreOptions extends LimiterOptions {
+  /** See {@link LimiterOptions.confirm}. With a `tolerance` or a function as `limit`, the leader logs every count. @default {"all"} */
+  readonly confirm?: "all" | "leader";
   /**
    * The fraction of the limit by which a client may exceed it, from 0 to 1. Each member then counts
    * its share of that excess locally and sends it in batches, so that requests do not wait for the

@@ -80,7 +80,7 @@ async function connect(settings: Settings): Promise<ClusterClient> {
   let following: Promise<void> | undefined;
   let data: ClientData | undefined;
   const close = async () => {
-    if (data !== undefined) await data.drain();
+    if (data) await data.drain();
     cache.watchers.end();
     closed.abort();
     data?.close();
@@ -120,10 +120,6 @@ async function loadData(): Promise<DataModule> {
   );
 }
 
-function needsSecret(action: string): never {
-  throw new TypeError(`Cannot ${action} as the client needs the cluster's secret: set 'secret'`);
-}
-
 /** Waits for a view. */
 async function viewWithin(
   context: ClientContext,
@@ -154,6 +150,10 @@ export function clientOf(
   const read = () => {
     source.touch?.();
     return cache;
+  };
+  const dataFor = (action: string): ClientData => {
+    if (data !== undefined) return data;
+    throw new TypeError(`Cannot ${action} as the client needs the cluster's secret: set 'secret'`);
   };
   const client: ClusterClient = {
     get members() {
@@ -186,18 +186,18 @@ export function clientOf(
       assertKnown("call a quorum", options, ["needed", "timeoutMs", "signal"]);
       return await quorum(context, of, send, options);
     },
-    store: (name, options) => (data ?? needsSecret("use a store")).store(name, options),
-    objects: (kind) => (data ?? needsSecret("use objects")).objects(kind),
-    queue: (name, options) => (data ?? needsSecret("use a queue")).queue(name, options),
-    channel: (name) => (data ?? needsSecret("use a channel")).channel(name),
+    store: (name, options) => dataFor("use a store").store(name, options),
+    objects: (kind) => dataFor("use objects").objects(kind),
+    queue: (name, options) => dataFor("use a queue").queue(name, options),
+    channel: (name) => dataFor("use a channel").channel(name),
     async exclusive<R>(name: string, work: (lock: Held) => R, options?: ClientExclusiveOptions) {
-      return await (data ?? needsSecret("take a lock")).exclusive(name, work, options) as Awaited<
+      return await dataFor("take a lock").exclusive(name, work, options) as Awaited<
         R
       >;
     },
     close,
     [Symbol.asyncDispose]: close,
   };
-  defineClientInternals(client, (action) => (data ?? needsSecret(action)).internals);
+  defineClientInternals(client, (action) => dataFor(action).internals);
   return Object.freeze(client);
 }

@@ -16,7 +16,10 @@ import type { Store, StoreOptions } from "../../store/types.ts";
 export type ClientStore<V> = Omit<Store<V>, "entries">;
 
 /** Options of `client.store()`, which are those of a member's store. */
-export type ClientStoreOptions = StoreOptions;
+export interface ClientStoreOptions extends StoreOptions {
+  /** The time to live of this handle's writes, in ms. @default {Infinity} */
+  readonly ttlMs?: number;
+}
 
 /** A queue, for a program that is not a member. */
 export type ClientQueue<T, R = unknown> = QueueClient<T> & QueueControls<R> & {
