@@ -27,25 +27,34 @@ export function memberOnly(difference: keyof typeof DIFFERENCES): { skip?: strin
   return clients.of ? { skip: `not on a client: ${DIFFERENCES[difference]}` } : {};
 }
 
-const during = (member, promise) => engineInternalsOf(member, "test").waiting(promise);
+function during<T>(member: Cluster, promise: Promise<T>): Promise<T> {
+  return engineInternalsOf(member, "test").waiting(promise);
+}
 
-export const channel = (member: Cluster, ...rest: unknown[]): messaging.Channel<unknown> =>
-  clients.of?.get(member)?.channel(...rest) ?? messaging.channel(member, ...rest);
+export function channel(member: Cluster, name: string): messaging.Channel<unknown> {
+  return clients.of?.get(member)?.channel(name) ?? messaging.channel(member, name);
+}
 
-export const queue = (member: Cluster, ...rest: unknown[]): messaging.Queue<unknown> => {
-  const handle = clients.of?.get(member)?.queue(...rest);
-  if (handle === undefined) return messaging.queue(member, ...rest);
-  return Object.freeze({
+export function queue(
+  member: Cluster,
+  name: string,
+  policy?: messaging.QueueOptions,
+): messaging.Queue<unknown> {
+  const handle = clients.of?.get(member)?.queue(name, policy);
+  if (handle === undefined) return messaging.queue(member, name, policy);
+  return Object.freeze<messaging.Queue<unknown>>({
     ...handle,
     work(...args) {
       const worker = handle.work(...args);
-      const close = (options) => during(member, worker.close(options));
+      const close: typeof worker.close = (options) => during(member, worker.close(options));
       return { close, [Symbol.asyncDispose]: close };
     },
   });
-};
+}
 
-export const exclusive = (member: Cluster, ...rest: unknown[]): Promise<unknown> => {
+export function exclusive(
+  ...[member, ...rest]: Parameters<typeof jobs.exclusive>
+): Promise<unknown> {
   const client = clients.of?.get(member);
   return client ? during(member, client.exclusive(...rest)) : jobs.exclusive(member, ...rest);
-};
+}

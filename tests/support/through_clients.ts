@@ -6,23 +6,30 @@
  * @module
  */
 import { clientInternalsOf, defineClientInternals } from "../../client/internals.ts";
+import type { ClusterClient } from "../../client/mod.ts";
+import type { StoreOptions } from "../../store/types.ts";
+import type { Transport } from "../../transport/transport.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { engineInternalsOf } from "../../cluster/internals.ts";
-import { backendOf, coordination } from "../../coordination/coordination.ts";
+import { backendOf, coordination, type SimulatedHost } from "../../coordination/coordination.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { clients } from "./callers.ts";
 import { virtualClient } from "../../sim/cluster/clients/virtual_client.ts";
 
 const { join, prototype } = Cluster, { store, close, leave } = prototype;
-clients.of = new WeakMap();
+const beside = new WeakMap<Cluster, ClusterClient>();
+clients.of = beside;
 
-Cluster.join = async (options) => {
-  const backend = backendOf(options?.coordination);
+Cluster.join = async (options = {}) => {
+  const backend = backendOf(options.coordination!);
   if (!backend?.simulatedHost || backend.hasConsensus === false) return join.call(Cluster, options);
-  const { secret = "the secret of all members and clients", logger } = options;
-  let host;
-  const simulatedHost = (name) => host = backend.simulatedHost(name);
+  const { secret = "the secret of all members and clients", logger = false } = options;
+  let host!: SimulatedHost;
+  const simulatedHost = (name: string | undefined) => {
+    host = backend.simulatedHost!(name);
+    return host;
+  };
   const member = await join.call(Cluster, {
     ...options,
     secret,
@@ -32,10 +39,14 @@ Cluster.join = async (options) => {
     "test",
   );
   if (!hasFeature(state, "clientOperations")) return member;
-  const transport = { dial: (...args) => host.transport.dial(...args), serve() {}, close() {} };
+  // The member's own handlers must stay on the host's transport.
+  const dial: Transport["dial"] = (...args) => host.transport.dial(...args);
+  const transport = { dial, serve() {}, close() {} } as unknown as SimulatedHost["transport"];
   const client = await virtualClient({ ...host, transport }, {
     cluster: clusterName,
     hash: state.hash,
+    agreed: true,
+    current: true,
     view,
   }, {
     endpoints: [host.addr],
@@ -44,21 +55,21 @@ Cluster.join = async (options) => {
     secret,
     logger,
   });
-  clients.of.set(member, client);
-  defineClientInternals(member, (action) => clientInternalsOf(client, action));
+  beside.set(member, client);
+  defineClientInternals(member, (action) => clientInternalsOf(client, action)!);
   return member;
 };
 
 /** Tests inspect replicas with `entries()`, which stays the member's. */
-prototype.store = function (name, options) {
-  const handle = clients.of.get(this)?.store(name, options);
-  if (handle === undefined) return store.call(this, name, options);
-  return Object.freeze({ ...handle, entries: store.call(this, name).entries });
+prototype.store = function <V>(this: Cluster, name: string, options?: StoreOptions) {
+  const handle = beside.get(this)?.store<V>(name, options);
+  if (handle === undefined) return (store<V>).call(this, name, options);
+  return Object.freeze({ ...handle, entries: (store<V>).call(this, name).entries });
 };
 
 for (const end of [close, leave]) {
-  prototype[end.name] = async function (options) {
-    await clients.of.get(this)?.close();
+  prototype[end.name as "close" | "leave"] = async function (options) {
+    await beside.get(this)?.close();
     await end.call(this, options);
   };
 }
