@@ -128,6 +128,30 @@ describe("a client's calls", () => {
   });
 });
 
+describe("a client's result()", () => {
+  for (const maxProtocol of [6, 7]) {
+    it(`outlasts an outage that is longer than its timeout, at level ${maxProtocol}`, async () => {
+      const { world, client, members: [a] } = await setUp("a", { maxProtocol });
+      const tasks = queue(a, "q", { keepResultMs: 600_000 });
+      const result = client.queue("q").result(await tasks.add(1)).catch((error) => error);
+      world.split(["a"], ["client"]);
+      await world.advance(70_000);
+      world.split();
+      tasks.work(() => 7);
+      await world.advance(15_000);
+      assertEquals(await result, 7);
+    });
+  }
+
+  it("rejects at a protocol level that has adds but no results", async () => {
+    const { world, client } = await setUp("a", { maxProtocol: 2 });
+    await Promise.all([
+      assertRefused(client.queue("q").result("id"), "upgradePending"),
+      world.advance(100),
+    ]);
+  });
+});
+
 describe("clients", () => {
   it("spread over their endpoints", async () => {
     const { connect, members } = await setUp();
