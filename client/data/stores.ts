@@ -1,10 +1,16 @@
 import { ANY_REPLICA } from "../../cluster/clients/protocol.ts";
 import type { Stores } from "../../store/client/endpoint.ts";
 import { NO_SETTINGS, type ReadSettings, StoreOperations } from "../../store/client/operations.ts";
+import type { DeclaredPolicy } from "../../store/client/policy.ts";
 import { AWAIT_COMMIT, operation, type Value } from "../../store/core/operation.ts";
 import type { ClientEngine } from "./engine.ts";
 
 const asValue = (served: unknown): Value => served as Value;
+
+/** JSON has no `Infinity`, so the largest number stands for it. */
+export function sendablePolicy({ evict, maxBytes, persist }: DeclaredPolicy): DeclaredPolicy {
+  return { evict, maxBytes: maxBytes === Infinity ? Number.MAX_VALUE : maxBytes, persist };
+}
 
 /** The remote endpoint of stores. */
 export class ClientStores extends StoreOperations implements Omit<Stores, "entries"> {
@@ -30,8 +36,6 @@ export class ClientStores extends StoreOperations implements Omit<Stores, "entri
 
   configure(...[name, evict, maxBytes, persist]: Parameters<Stores["configure"]>): void {
     if ((evict ?? maxBytes ?? persist) === undefined) return;
-    // JSON has no Infinity.
-    const finiteBytes = maxBytes === Infinity ? Number.MAX_VALUE : maxBytes;
-    this.#engine.policies.declareStore(name, { evict, maxBytes: finiteBytes, persist });
+    this.#engine.policies.declareStore(name, sendablePolicy({ evict, maxBytes, persist }));
   }
 }

@@ -6,6 +6,7 @@
  */
 import type { ClientEngine } from "../../client/data/engine.ts";
 import type { ClientQueues } from "../../client/data/queues.ts";
+import { sendablePolicy } from "../../client/data/stores.ts";
 import type { ClientStore } from "../../client/data/types.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { FOR_ADAPTER } from "../../store/client/arguments.ts";
@@ -23,10 +24,8 @@ export function compatibleStore<V>(
   options: StoreOptions | undefined,
 ): ClientStore<V> {
   return withFallback(engine, handle, () => {
-    const { ttlMs = Infinity, evict, maxBytes, persist } = options ?? {};
-    // JSON has no Infinity.
-    const finiteBytes = maxBytes === Infinity ? Number.MAX_VALUE : maxBytes;
-    const policy = { evict, maxBytes: finiteBytes, persist } as StoreOptions;
+    const { ttlMs = Infinity } = options ?? {};
+    const policy = sendablePolicy(options ?? {}) as StoreOptions;
     return FOR_ADAPTER in Object(options)
       ? adapterStore(engine.session, name, policy)
       : clientStore(engine.session, name, { ttlMs }, { policy });
