@@ -68,7 +68,7 @@ class Waiter {
   }
 }
 
-/** Rejects a waiter as soon as its signal aborts. */
+/** Rejects a waiter when its signal aborts. */
 export interface Abort {
   readonly signal: AbortSignal;
   readonly reject: (reason: unknown) => void;
@@ -92,6 +92,8 @@ export class Pacer {
   readonly #claims: ClaimGate;
   /** One listener serves all waiters of a signal, as an `EventTarget` takes linear time for each. */
   readonly #bySignal = new Map<AbortSignal, Set<Waiter>>();
+  /** Most waiters leave within their slice, so only those that outlast it get a listener. */
+  readonly #unwatched = new Queue<Waiter>();
   #sliceMs = SLICE_MS;
   /** When user code first ran in this turn. */
   #sliceStartMs: number | undefined;
@@ -150,7 +152,7 @@ export class Pacer {
     return this.#waitMs(this.#now()) > OVERLOAD_MS;
   }
 
-  /** Settles as `promise` does, when its turn has come. Until then, an abort rejects it at once. */
+  /** Settles as `promise` does, when its turn has come. Until then, an abort rejects it, within the current slice. */
   pace<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
     return new Promise((resolve, reject) => {
       const abort = signal && { signal, reject };
@@ -271,8 +273,14 @@ export class Pacer {
     const nowMs = this.#isReleasing ? this.#releasedMs : this.#now();
     const waiter = this.#waiterOf(settle, value, nowMs, abort);
     line.push(waiter);
+    if (abort !== undefined) this.#unwatched.push(waiter);
     if (!this.#isReleasing) this.#release(nowMs);
-    if (abort === undefined || waiter.settle === undefined) return;
+  }
+
+  #watch(waiter: Waiter): void {
+    const abort = waiter.abort!;
+    if (waiter.settle === undefined) return;
+    if (abort.signal.aborted) return this.#reject(waiter);
     if (this.#bySignal.get(abort.signal)?.add(waiter)) return;
     this.#bySignal.set(abort.signal, new Set([waiter]));
     abort.signal.addEventListener("abort", this.#onAbort);
@@ -283,10 +291,12 @@ export class Pacer {
     const line = this.#nextLine(nowMs);
     this.#isReleasing = line !== undefined;
     if (line === undefined) {
+      while (this.#unwatched.size > 0) this.#watch(this.#unwatched.shift());
       if (this.#afterResults.length > 0) this.#afterResults.splice(0).forEach(microtask);
       return;
     }
     const waiter = line.shift();
+    if (waiter.settle !== undefined && waiter.abort?.signal.aborted) this.#reject(waiter);
     const { settle, value } = waiter;
     this.#forget(waiter);
     this.#releasedMs = nowMs;
@@ -352,12 +362,13 @@ export class Pacer {
   }
 
   readonly #onAbort = ({ target }: Event): void => {
-    const signal = target as AbortSignal;
-    for (const waiter of this.#bySignal.get(signal) ?? []) {
-      this.#forget(waiter);
-      waiter.abort!.reject(signal.reason);
-    }
+    for (const waiter of this.#bySignal.get(target as AbortSignal) ?? []) this.#reject(waiter);
   };
+
+  #reject(waiter: Waiter): void {
+    this.#forget(waiter);
+    waiter.abort!.reject(waiter.abort!.signal.reason);
+  }
 
   #forget(waiter: Waiter): void {
     waiter.settle = undefined;

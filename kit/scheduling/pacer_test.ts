@@ -134,6 +134,21 @@ describe("Pacer", () => {
     assertEquals([aborted, kept].flatMap(({ signal }) => getEventListeners(signal, "abort")), []);
   });
 
+  for (const [when, costMs] of [["in", 1], ["after", 30]]) {
+    it(`rejects a result that is due ${when} the slice whose handler aborts it`, async () => {
+      const own = loop();
+      const abort = new AbortController();
+      const outcomes = [];
+      const note = (outcome) => outcomes.push(outcome);
+      own.pacer.deliver(() => (own.nowMs += costMs, abort.abort("aborted")));
+      own.pacer.deliver(note, "value", { signal: abort.signal, reject: note });
+      await settle();
+      assertEquals(outcomes, ["aborted"]);
+      await own.run();
+      assertEquals([outcomes, getEventListeners(abort.signal, "abort")], [["aborted"], []]);
+    });
+  }
+
   it("shares the slices between results and starts", async () => {
     const own = loop();
     const ran = own.burst(Array(20).fill(25));
