@@ -2,7 +2,7 @@
  * `deno task bench:sets [deno|bun|node]… [--release NAME] [--caller member|thread|client] [--only list|clearNone|clearThree]`: `list` and `clear` of one
  * user's three keys among 30,000, beside `SMEMBERS` and `DEL` through ioredis on one `redis-server` without replicas or persistence.
  *
- * Three members run the built package, and one process has 32 callers. All sides stay running and take turns in slices of 400 ms.
+ * Three members with a secret run the built package, and one process has 32 callers. All sides stay running and take turns in slices of 400 ms.
  * Each figure is the median of three rounds, after two that warm up. With one release, a runtime takes under a minute.
  *
  * @module
@@ -63,9 +63,9 @@ async function measure(name: RuntimeName): Promise<void> {
   const start = async (project: URL, count: number, env: Record<string, string>) =>
     cleanup.use(await startCopies(runtime, env, count, project, "bench/sets/copy.ts")).programs[0]!;
   const startCluster = async (project: URL) => {
-    if (caller !== "client") return await start(project, 3, { THREAD: `${caller === "thread"}` });
     const env = { CK_SECRET: crypto.randomUUID() };
-    const member = await start(project, 3, env);
+    const member = await start(project, 3, { ...env, THREAD: `${caller === "thread"}` });
+    if (caller !== "client") return member;
     return await start(project, 1, {
       ...env,
       CLUSTER_ENDPOINTS: await member.call<string>("address"),
