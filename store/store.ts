@@ -114,8 +114,7 @@ function sharedMethodsOf<V>(
       const { signal } = options;
       let remaining: Listing["remaining"] | undefined;
       while (remaining?.length !== 0) {
-        const step = calls.stores.list(prefix, remaining, signal && { signal });
-        const listing: Listing = await calls.deliver(step, signal);
+        const listing: Listing = await calls.list(prefix, remaining, signal);
         for (const [key, text] of listing.entries) {
           signal?.throwIfAborted();
           yield [key.slice(namespace.length), decode<V>(text)!];

@@ -120,7 +120,7 @@ export class OlderStoreCalls {
       entries.map(([key, text]) => [key.slice(namespace.length), text] as const);
     if (request.wantsSurvey) {
       const start = type === "scan" ? startListing : startClearing;
-      return start(this.#context, namespace + prefix, undefined)
+      return Promise.resolve(start(this.#context, namespace + prefix, undefined))
         .then(({ entries, remaining }) => ({ entries: named(entries), deleted: 0, remaining }));
     }
     const next = (cursor: number) => cursor < END_CURSOR && { cursor };

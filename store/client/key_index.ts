@@ -8,6 +8,7 @@ const MAX_LISTED = 8;
 export class KeyIndex<Entry extends { readonly key: string }> {
   readonly #lists: (Entry[] | undefined)[] = [];
   readonly #overflow = new Map<string, Entry>();
+  #size = 0;
 
   get(partition: number, key: string): Entry | undefined {
     const list = this.#lists[partition];
@@ -18,6 +19,7 @@ export class KeyIndex<Entry extends { readonly key: string }> {
 
   /** The key must be absent, and must belong to this partition alone. */
   add(partition: number, entry: Entry): void {
+    this.#size++;
     while (this.#lists.length <= partition) this.#lists.push(undefined);
     const list = this.#lists[partition] ??= [];
     if (list.length < MAX_LISTED) list.push(entry);
@@ -25,6 +27,7 @@ export class KeyIndex<Entry extends { readonly key: string }> {
   }
 
   delete(partition: number, entry: Entry): void {
+    this.#size--;
     const list = this.#lists[partition]!;
     const index = list.indexOf(entry);
     if (index < 0) return void this.#overflow.delete(entry.key);
@@ -33,6 +36,7 @@ export class KeyIndex<Entry extends { readonly key: string }> {
   }
 
   values(): Entry[] {
+    if (this.#size === 0) return [];
     const entries = [];
     for (const list of this.#lists) {
       if (list !== undefined && list.length > 0) entries.push(...list);

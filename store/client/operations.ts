@@ -134,7 +134,7 @@ export class StoreOperations {
     prefix: string,
     remaining: Listing["remaining"] | undefined,
     { signal }: ReadSettings = NO_SETTINGS,
-  ): Promise<Listing> {
+  ): Returned<Listing> {
     return remaining === undefined
       ? startListing(this.#context, prefix, signal)
       : continueListing(this.#context, prefix, remaining, signal);

@@ -5,6 +5,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import type { Returned } from "../../coordination/engine.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import {
   type Done,
@@ -60,32 +61,42 @@ export async function joined(
   return { entries, remaining };
 }
 
-/** Lists the first entries with a prefix, after this member's earlier writes. */
-export async function startListing(
+/** Lists the first entries with a prefix, after this member's earlier writes. Local replicas respond at once. */
+export function startListing(
   context: RequestContext,
   prefix: string,
   signal: Signal,
-): Promise<Listing> {
+): Returned<Listing> {
+  const { order, unreplicated } = context.requests;
+  const earlier = order.pending(prefix, "writes");
+  return earlier.size > 0 || unreplicated.mayHavePrefix(prefix)
+    ? awaitWrites(context, prefix, earlier, signal).then(() => surveyAll(context, prefix, signal))
+    : surveyAll(context, prefix, signal);
+}
+
+async function awaitWrites(
+  context: RequestContext,
+  prefix: string,
+  earlier: EarlierCalls,
+  signal: Signal,
+): Promise<void> {
   const { requests } = context;
-  const earlier = requests.order.pending(prefix, "writes");
-  if (earlier.size > 0) await allEnded([...earlier.values()].flat(), signal);
-  if (!requests.unreplicated.isEmpty) {
-    const partitions = [...context.state.partitions.keys()]
-      .filter((partition) => requests.unreplicated.hasPrefix(partition, prefix));
-    await Promise.all(partitions.map((partition) => requests.barrier(partition, signal)));
-  }
+  await allEnded([...earlier.values()].flat(), signal);
+  const partitions = [...context.state.partitions.keys()]
+    .filter((partition) => requests.unreplicated.hasPrefix(partition, prefix));
+  await Promise.all(partitions.map((partition) => requests.barrier(partition, signal)));
+}
+
+function surveyAll(context: RequestContext, prefix: string, signal: Signal): Returned<Listing> {
   const groups = leaderGroupsOf(context.state);
   signal?.throwIfAborted();
   const nowMs = context.clock.now();
   const local = context.data.localReads?.list(prefix, nowMs);
   // Each partition that it leaves costs a request.
   if (local !== undefined && local.remaining.length <= groups.length) {
-    return requests.pacer.admit(nowMs)?.then(() => local) ?? local;
+    return context.requests.pacer.admit(nowMs)?.then(() => local) ?? local;
   }
-  return await joined(
-    context,
-    groups.map((group) => sendSurvey(context, group, prefix, 0, signal)),
-  );
+  return joined(context, groups.map((group) => sendSurvey(context, group, prefix, 0, signal)));
 }
 
 /** Lists one more page of some of the partitions that a listing has left. */

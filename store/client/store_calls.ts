@@ -20,6 +20,7 @@ import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
 import type { Caller, Returned } from "../../coordination/engine.ts";
 import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
 import type { ReadResult, WriteResult, WriteSettings, WriteType } from "./operations.ts";
+import type { Listing } from "./prefix_calls.ts";
 import type { ServiceKey } from "../../coordination/services.ts";
 
 const STORE_FLIGHTS: ServiceKey<SingleFlight> = { name: "store flights" };
@@ -41,15 +42,17 @@ function encode(context: Caller, value: unknown): string | null {
   return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
 }
 
-function settingsOf({ id, confirm = "all", signal }: WriteOptions): WriteSettings | undefined {
+function settingsOf(
+  { id, confirm = "all", signal }: WriteOptions,
+  isPaced: boolean,
+): WriteSettings | undefined {
   if (id !== undefined) checkName("'id'", id);
   if (confirm !== "all" && confirm !== "leader") {
     invalid("'confirm' must be all or leader", confirm);
   }
   const leaderOnly = confirm === "leader";
-  return id === undefined && signal === undefined && !leaderOnly
-    ? undefined
-    : { id, leaderOnly, signal };
+  if (id === undefined && signal === undefined && !leaderOnly) return isPaced ? PACED : undefined;
+  return isPaced ? { id, leaderOnly, signal, isPaced } : { id, leaderOnly, signal };
 }
 
 /** Validates and encodes the calls of one store's handle. */
@@ -111,9 +114,23 @@ export class StoreCalls {
       this.namespace + key,
       settings,
     );
-    if (!("text" in read)) return this.deliver(read, signal);
+    return "text" in read ? this.#inTurn(read, signal) : this.deliver(read, signal);
+  }
+
+  /** One step of a listing. */
+  list(
+    prefix: string,
+    remaining: Listing["remaining"] | undefined,
+    signal: AbortSignal | undefined,
+  ): Returned<Listing> {
+    const step = this.stores.list(prefix, remaining, signal && { signal });
+    return "entries" in step ? this.#inTurn(step, signal) : this.deliver(step, signal);
+  }
+
+  /** A local result must not overtake those that wait for their turn. */
+  #inTurn<T>(result: T, signal: AbortSignal | undefined): Returned<T> {
     const isBehind = this.#host.isPaced && this.#engine!.pacer.hasResults;
-    return isBehind ? this.deliver(Promise.resolve(read), signal) : read;
+    return isBehind ? this.deliver(Promise.resolve(result), signal) : result;
   }
 
   /** Hands a result to the caller. Call {@link enter} first. */
@@ -131,9 +148,9 @@ export class StoreCalls {
   ): Promise<WriteResult<Type>> {
     try {
       const context = this.enter(options, WRITE_OPTIONS, type === "set" ? undefined : type);
-      const settings = settingsOf(options);
-      checkKey(key);
       const isPaced = this.#host.isPaced === true && this.stores instanceof StoreEndpoint;
+      const settings = settingsOf(options, isPaced);
+      checkKey(key);
       const written = this.stores.write(
         this.#name,
         this.#host.partition(key),
@@ -142,7 +159,7 @@ export class StoreCalls {
         encode(context, value),
         argument,
         this.#ttlOf(context, options.ttlMs),
-        !isPaced ? settings : settings === undefined ? PACED : { ...settings, isPaced },
+        settings,
       );
       return isPaced ? this.#host.waiting(written) : this.deliver(written, settings?.signal);
     } catch (error) {
@@ -157,7 +174,7 @@ export class StoreCalls {
   ): Promise<V | undefined> {
     if (typeof change !== "function") invalid("'change' must be a function", change);
     const context = this.enter(options, WRITE_OPTIONS);
-    const settings = settingsOf(options);
+    const settings = settingsOf(options, false);
     checkKey(key);
     const inCallerContext = captureContext();
     const written = this.stores.update(

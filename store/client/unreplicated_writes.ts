@@ -19,6 +19,8 @@ export class UnreplicatedWrites {
   readonly #collecting = new Map<number, Batch>();
   /** The batches whose barrier is in flight. */
   readonly #confirming = new Map<number, Batch>();
+  /** All keys start with this. They mostly belong to one limiter, so reads of other stores need no search. */
+  #commonPrefix = "";
 
   /** @param barrier Resolves once all that the partition's leader has accepted is committed. */
   constructor(barrier: (partition: number) => Promise<void>) {
@@ -31,20 +33,31 @@ export class UnreplicatedWrites {
 
   /** Whether a read of the key must ask the leader. If so, the key's barrier is sent sooner. */
   has(partition: number, key: string): boolean {
-    if (this.isEmpty) return false;
+    if (this.isEmpty || !key.startsWith(this.#commonPrefix)) return false;
     const batch = this.#collecting.get(partition);
     if (!batch?.keys.has(key)) return this.#confirming.get(partition)?.keys.has(key) === true;
     batch.isRead = true;
     return true;
   }
 
+  /** If false, so is {@link hasPrefix} for every partition. */
+  mayHavePrefix(prefix: string): boolean {
+    const common = this.#commonPrefix;
+    return !this.isEmpty && (prefix.startsWith(common) || common.startsWith(prefix));
+  }
+
   hasPrefix(partition: number, prefix: string): boolean {
-    return [this.#collecting, this.#confirming].some((batches) =>
-      batches.get(partition)?.keys.values().some((key) => key.startsWith(prefix))
-    );
+    return this.mayHavePrefix(prefix) &&
+      [this.#collecting, this.#confirming].some((batches) =>
+        batches.get(partition)?.keys.values().some((key) => key.startsWith(prefix))
+      );
   }
 
   add(partition: number, key: string, nowMs: number): void {
+    const common = this.isEmpty ? key : this.#commonPrefix;
+    let length = 0;
+    while (length < common.length && common[length] === key[length]) length++;
+    this.#commonPrefix = common.slice(0, length);
     if (this.#collecting.get(partition)?.keys.add(key)) return;
     this.#collecting.set(partition, { keys: new Set([key]), sinceMs: nowMs, isRead: false });
   }

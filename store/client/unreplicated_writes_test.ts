@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
+import fc from "fast-check";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
 
 describe("UnreplicatedWrites", () => {
@@ -16,5 +17,24 @@ describe("UnreplicatedWrites", () => {
       assertEquals(sent.splice(0), due, `at ${nowMs}`);
     }
     assertEquals(writes.has(0, "unread"), true, "until its barrier has committed");
+  });
+
+  it("finds every key and prefix, whatever the keys have in common", () => {
+    const text = fc.string({ unit: fc.constantFrom("a", "b"), maxLength: 3 });
+    fc.assert(fc.property(fc.array(text, { maxLength: 3 }), text, (keys, sought) => {
+      const writes = new UnreplicatedWrites(() => new Promise(() => {}));
+      for (const key of keys) {
+        writes.add(0, key, 0);
+        writes.tick(10_000);
+      }
+      assertEquals(writes.has(0, sought), keys.includes(sought));
+      assertEquals(writes.hasPrefix(0, sought), keys.some((key) => key.startsWith(sought)));
+    }));
+  });
+
+  it("rules out another store's prefix without a search", () => {
+    const writes = new UnreplicatedWrites(() => {});
+    for (const key of ["limits/a", "limits/b"]) writes.add(0, key, 0);
+    assertEquals(["limits/c", "lists/"].map((one) => writes.mayHavePrefix(one)), [true, false]);
   });
 });

@@ -119,9 +119,11 @@ class Section {
     this.#copy();
     const row = this.#rowOf(firstPlaceOf(prefix.hashBy(this.#hash)));
     const bits = this.#bits!, offsets = this.#copiedOffsets, firstBit = row * this.#width;
+    // This leaves only small integers to the test, which runs for every partition.
+    const firstByte = firstBit / 8 | 0, shift = firstBit & 7;
     return (partition) => {
-      const offset = offsets[partition] ?? -1, bit = firstBit + offset;
-      return offset < 0 || (bits[Math.floor(bit / 8)]! & 1 << (bit & 7)) !== 0;
+      const offset = offsets[partition] ?? -1, bit = shift + offset;
+      return offset < 0 || (bits[firstByte + (bit >> 3)]! & 1 << (bit & 7)) !== 0;
     };
   }
 

@@ -33,8 +33,8 @@ export const prefixBugs: readonly ClusterBug[] = [
   ]),
   bug("list-overtakes-write", "A `list` does not wait for its member's writes.", [
     CALLS,
-    "earlier.size > 0",
-    "false",
+    'order.pending(prefix, "writes")',
+    "new Map()",
   ]),
   bug("empty-clear-unseen", "A local read returns a key that a `clear` found deleted.", [
     CALLS,
