@@ -406,6 +406,7 @@ import "../tasks/network/recovery_test.ts";
 import "../tasks/network/schedule_test.ts";
 import "../tasks/package/licences_test.ts";
 import "../tasks/purity_test.ts";
+import "../tasks/sim/control_runs_test.ts";
 import "../tasks/test_index_test.ts";
 import "../tests/abortable_test.ts";
 import "../tests/cluster_stored_test.ts";

@@ -18,7 +18,7 @@ import {
   runClusters,
 } from "../../sim/cluster/campaign.ts";
 import { runCluster } from "../../sim/cluster/run.ts";
-import { type Scenario, scenarioNamed } from "../../sim/cluster/scenario.ts";
+import { DEFAULT_SCENARIO, type Scenario, scenarioNamed } from "../../sim/cluster/scenario.ts";
 import { describePlan, type Plan } from "../../sim/campaign/plan.ts";
 import { plantedBugs } from "../../sim/planted/all.ts";
 import type { ClusterBug } from "../../sim/planted/cluster.ts";
@@ -28,6 +28,9 @@ import type { PlantedBug } from "../../sim/planted/patch.ts";
 import type { AnyProtocol } from "../../sim/protocol.ts";
 import { protocols } from "../../sim/protocols/all.ts";
 import { ViolationError } from "../../sim/violation.ts";
+import { sourceDigest } from "../checkout.ts";
+import { rootFolder } from "../runtimes.ts";
+import { cachingPasses } from "./control_runs.ts";
 
 /** The options common to jobs that run plans. */
 interface PlanJob {
@@ -206,7 +209,9 @@ export async function clusterRunner(
       flags,
     };
   }
-  const run = await plantInCluster(clusterBugOf(scenario, bug), name);
+  const folder = `${rootFolder}.runtimes/planted/controls/${name ?? DEFAULT_SCENARIO}`;
+  const control = cachingPasses(runCluster, folder, sourceDigest("code"));
+  const run = await plantInCluster(clusterBugOf(scenario, bug), name, control);
   return { run, stopAtFailure: true, flags: `${flags} --bug ${bug}` };
 }
 
