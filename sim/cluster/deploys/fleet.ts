@@ -1,5 +1,6 @@
 import type { ClusterOptions } from "../../../cluster/options.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
+import { repairClocks } from "../clocks.ts";
 import { keyIn, PARTITIONS, type Process, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld, Slot } from "../world.ts";
@@ -91,17 +92,17 @@ export class Fleet implements Workload {
 
   /** Waits until every member is healthy, and no rebalance is open. */
   healthy(timeoutMs: number): Promise<void> {
-    return this.within(
-      timeoutMs,
-      () =>
-        this.running.map(({ name, state, cluster: { health } }) =>
-          health.status !== "healthy" || !health.ready
-            ? `${name} is ${health.status}: ${health.reasons}`
-            : state!.rebalance?.durationMs === undefined
-            ? "a rebalance stays open"
-            : undefined
-        ).find(Boolean),
-    );
+    return this.within(timeoutMs, () => {
+      // A long drill lets the clocks drift further apart than health accepts.
+      repairClocks(this.running);
+      return this.running.map(({ name, state, cluster: { health } }) =>
+        health.status !== "healthy" || !health.ready
+          ? `${name} is ${health.status}: ${health.reasons}`
+          : state!.rebalance?.durationMs === undefined
+          ? "a rebalance stays open"
+          : undefined
+      ).find(Boolean);
+    });
   }
 
   /** Checks that every partition takes a write in time, and that no acknowledged write is lost. */
