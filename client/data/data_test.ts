@@ -16,6 +16,7 @@ import { Cluster } from "../../mod.ts";
 import { objects } from "../../objects/mod.ts";
 import { range } from "../../store/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
+import { eventually } from "../../tests/support/program.ts";
 import { http2 } from "../../transport/http2.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { MemberRpc } from "../../transport/rpc/member_rpc.ts";
@@ -359,6 +360,27 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
       { name: "newer", policy: { keepResultMs: 2 } },
       { name: "lost", policy: { keepResultMs: 1 } },
     ]);
+  });
+
+  it("declares its policies in a new cluster, for the stores that have none", async () => {
+    await using next = await join();
+    using proxy = await proxyTo(a.self.addr);
+    await using far = await clientAt(proxy.addr, { discover: false });
+    async function limitOf(member, name) {
+      const find = () =>
+        internalsOf(member, "test").running("test").state.stores?.find((one) => one.name === name);
+      await eventually(`${name} has a policy`, find);
+      return find().maxBytes;
+    }
+    for (const name of ["newer", "lost"]) await far.store(name, { maxBytes: 1e6 }).set("key", 1);
+    await limitOf(a, "lost");
+    await far.store("lost").set("key", 2);
+    next.store("newer", { maxBytes: 2e6 });
+    await limitOf(next, "newer");
+    proxy.route(next.self.addr);
+    proxy.reset();
+    await far.store("lost").set("key", 3);
+    assertEquals([await limitOf(next, "lost"), await limitOf(next, "newer")], [1e6, 2e6]);
   });
 
   it("ends calls at the timeout and at close()", async () => {

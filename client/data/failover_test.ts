@@ -1,6 +1,8 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { Server } from "socket.io";
+import { createAdapter } from "../../adapters/socket.io.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { channel, queue } from "../../messaging/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
@@ -177,6 +179,21 @@ describe("clients", () => {
     await Promise.all(sent);
     assertEquals(seen.filter((i) => i % 3 === 0), range(300).map((i) => 3 * i));
     assertEquals(seen.toSorted((x, y) => x - y), range(900));
+  });
+
+  it("carry Socket.IO's packets both ways, in order, while their member closes", async () => {
+    const { world, client, members: [a, b] } = await setUp();
+    const { clock } = runtimeOf(b);
+    const servers = [client, b].map((host) => new Server({ adapter: createAdapter(host) }));
+    const heard = [[], []];
+    await world.advance(1_000);
+    for (const [at, io] of servers.entries()) {
+      io.on("part", (i) => heard[at].push(i));
+      for (const i of range(300)) clock.setTimer(i, () => io.serverSideEmit("part", i));
+    }
+    clock.setTimer(20, () => a.close());
+    await world.advance(10_000);
+    assertEquals(heard, [range(300), range(300)]);
   });
 
   it("are served for 2 s by a closing member that they cannot leave", async () => {
