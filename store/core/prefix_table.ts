@@ -14,8 +14,8 @@ import type { Prefix } from "./prefix.ts";
 const PREFIX_HASHES = 2 ** 21;
 /** A lookup names about one in this many of the partitions that lack the prefix. */
 const BITS_PER_KEY = 16;
-/** One lookup copies at most this many bits from the indexes, so that it never blocks the member. */
-const MAX_COPIED_BITS = 4_096;
+/** One lookup copies at most this many bits from the indexes, which costs about as much as a `list` without the table. */
+const MAX_COPIED_BITS = 128;
 
 /** A key's place in an index has 21 bits of its prefix's hash above the 32 of its own. */
 export function firstPlaceOf(prefixHash: number): number {

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { keyHash } from "../table/hash.ts";
+import { SortedNumbers } from "../table/sorted_numbers.ts";
 import { Prefix } from "./prefix.ts";
 import { Replica } from "./replica.ts";
 import { recordsOf } from "./snapshot.ts";
@@ -47,12 +48,14 @@ function indexedMember(users) {
   for (const user of range(users)) write(user, "1");
   for (const replica of member.replicas) member.index(replica, "s\0:");
   /** Looks up 200 users, and returns the mean number of replicas that are named in vain. */
-  const surplusFrom = (first) =>
+  const lookUp = (first) =>
     range(200).reduce((sum, at) => {
       const named = member.named(`s\0${first + at}:`);
       assert(named.includes((first + at) % 16));
       return sum + named.length - 1;
     }, 0) / 200;
+  /** The first round fills the table. */
+  const surplusFrom = (first) => (lookUp(first), lookUp(first));
   return { ...member, writeUser: write, surplusFrom };
 }
 
@@ -125,6 +128,24 @@ describe("a member's table of prefixes", () => {
     assert(member.surplusFrom(16_000) < 1.3);
   });
 
+  it("searches as little for the first lookup in a large store as in a small one", () => {
+    const searchesAmong = (users) => {
+      const { named } = indexedMember(users), { ceiling } = SortedNumbers.prototype;
+      let searches = 0;
+      SortedNumbers.prototype.ceiling = function (number) {
+        searches++;
+        return ceiling.call(this, number);
+      };
+      try {
+        named("s\0none:");
+      } finally {
+        SortedNumbers.prototype.ceiling = ceiling;
+      }
+      return searches;
+    };
+    assertEquals([searchesAmong(1_000), searchesAmong(16_000)], [128, 128]);
+  });
+
   it("forgets deleted keys, and keeps its precision and size as a store grows and shrinks", () => {
     const { usage, writeUser, surplusFrom, named } = indexedMember(1_000);
     assert(surplusFrom(0) < 1.3);
@@ -143,13 +164,14 @@ describe("a member's table of prefixes", () => {
 
   it("names a partition whose index was dropped, and still rules out the others", () => {
     const { replicas, named, surplusFrom } = indexedMember(1_000);
-    named("s\0none:");
+    surplusFrom(0);
     replicas[3].entries.prefixIndexes.clear();
     assert(named("s\0none:").includes(3) && surplusFrom(0) < 2.3);
   });
 
   it("spares a survey the indexes that it rules out", () => {
     const member = indexedMember(1_000), searched = [];
+    member.surplusFrom(0);
     for (const [partition, { entries: { prefixIndexes } }] of member.replicas.entries()) {
       const page = prefixIndexes.page.bind(prefixIndexes);
       prefixIndexes.page = (...args) => (searched.push(partition), page(...args));
