@@ -13,7 +13,10 @@ import { detached } from "../context.ts";
 const { setImmediate, setTimeout } = timers;
 
 const TURNS_PER_POLL = 61;
-/** After this long without a poll, the next turn waits for a timer, which takes a millisecond. */
+/**
+ * After this long without a poll, the next turn waits for a timer, which takes up to 2 ms. A call into
+ * the thread pool returns sooner, but on a single core it ends before Deno polls.
+ */
 const MAX_BUSY_MS = 5;
 /** The turns that one request takes to be synced and sent end by themselves, and must not wait. */
 const FREE_TURNS = 8;
