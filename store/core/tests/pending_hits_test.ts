@@ -67,6 +67,16 @@ describe("hits in a leader's memory", () => {
     assertEquals(logged(), "2");
   });
 
+  it("are logged before a scan or a clear of their prefix, but not a read of it as a key", () => {
+    const seen = ["get", "scan", "clear"].map((type) => {
+      const { send, usage } = start();
+      send(hit());
+      send(operation(type, "s\0"));
+      return usage.pendingHitBytes > 0;
+    });
+    assertEquals(seen, [true, false, false]);
+  });
+
   it("count once if they are retried at a successor", () => {
     for (const type of ["barrier", "close"]) {
       const { leader, replica, send } = start();
