@@ -1,6 +1,5 @@
 import { type ClusterSummary, isAfter } from "../../coordination/core/bootstrap/hello.ts";
-import type { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
-import type { Process } from "./process.ts";
+import { type Process, summaryOf } from "./process.ts";
 
 /** Maximum time that two clusters may appear active, until members of the lost one notice. */
 const OVERLAP_MS = 3_000;
@@ -126,10 +125,6 @@ function canElect(members: readonly Process[]): boolean {
     const { voters = [], outgoing = [] } = summaryOf(one) ?? {};
     return hasMajority(voters) && (outgoing.length === 0 || hasMajority(outgoing));
   });
-}
-
-function summaryOf({ strategy }: Process): ClusterSummary | undefined {
-  return (strategy as RaftStrategy | undefined)?.summary;
 }
 
 function rootOf(cluster: string): string {

@@ -3,6 +3,7 @@ import type { MemberRuntime } from "../../cluster/member_runtime.ts";
 import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
 import type { LocalReplica } from "../../store/server/replicas.ts";
+import type { ClusterSummary } from "../../coordination/core/bootstrap/hello.ts";
 import type { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
 import type { Strategy } from "../../coordination/strategy.ts";
 import type { SimProcess } from "../../coordination/memory/process.ts";
@@ -85,9 +86,14 @@ export function runtimeOf({ cluster }: Process): MemberRuntime | undefined {
   return found;
 }
 
+/** What a process knows of its Raft cluster; `undefined` with another strategy. */
+export function summaryOf({ strategy }: Process): ClusterSummary | undefined {
+  return (strategy as RaftStrategy | undefined)?.summary;
+}
+
 /** The id of the Raft cluster to which a process belongs, even before it has that cluster's state. */
-export function generationOf({ strategy }: Process): string | undefined {
-  return (strategy as RaftStrategy | undefined)?.summary?.id;
+export function generationOf(process: Process): string | undefined {
+  return summaryOf(process)?.id;
 }
 
 /** The replica of a partition in a process, unless its snapshot transfer is unfinished. */

@@ -13,7 +13,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   etcd: [11001070],
   lasting: [5013, 5029],
   limits: [11020071],
-  members: [1276, 2611],
+  members: [1276, 2611, 741527000],
   network: [8210058, 8210164, 9203235, 9203239, 880643122],
   overload: [16, 11001019, 11008035],
   postgres: [424416, 424621],
