@@ -14,7 +14,7 @@ const { setImmediate, setTimeout } = timers;
 
 const TURNS_PER_POLL = 61;
 /**
- * After this long without a poll, the next turn waits for a timer, which takes up to 2 ms. A call into
+ * After this long without a poll, the next turn waits for a timer, which takes about 2 ms. A call into
  * the thread pool returns sooner, but on a single core it ends before Deno polls.
  */
 const MAX_BUSY_MS = 5;
