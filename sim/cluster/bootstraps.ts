@@ -117,7 +117,7 @@ export function checkMajorityLost(
 }
 
 /** Whether these members are a majority in the configuration of each. */
-function canElect(members: readonly Process[]): boolean {
+export function canElect(members: readonly Process[]): boolean {
   const running = new Set(members.flatMap((one) => one.closing ? [] : one.strategy!.member));
   const hasMajority = (voters: ClusterSummary["voters"]) =>
     voters.filter(([member]) => running.has(member)).length > voters.length / 2;

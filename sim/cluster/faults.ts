@@ -1,7 +1,8 @@
 import { HEARTBEAT_MS } from "../../cluster/thread/protocol.ts";
+import { canElect } from "./bootstraps.ts";
 import { TARGETED_FAULTS, type WeightedFault } from "./targeted_faults.ts";
 import type { Process } from "./process.ts";
-import { summaryOf, TIMES } from "./process.ts";
+import { TIMES } from "./process.ts";
 import type { ClusterWorld } from "./world.ts";
 
 const FAULTS: readonly WeightedFault[] = [
@@ -117,12 +118,7 @@ function loseDisk(world: ClusterWorld, process: Process): void {
   if (all.some(({ cluster }) => cluster.health.status !== "healthy")) return;
   const voters = all.filter(({ strategy }) => strategy?.hasVote);
   if (voters.length < 3) return;
-  // In joint consensus, the previous voters need a majority too.
-  const isNeeded = all.some((one) => {
-    const { outgoing = [] } = summaryOf(one) ?? {};
-    return outgoing.length < 3 && outgoing.some(([id]) => id === process.strategy!.member);
-  });
-  if (isNeeded) return;
+  if (!canElect(all.filter((one) => one !== process))) return;
   world.report(`loses the disk of ${process.name}`);
   world.kill(process);
   world.disks.delete(process.addr);
