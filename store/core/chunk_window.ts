@@ -2,8 +2,12 @@ import { assert } from "../../kit/pure/assert.ts";
 
 const MIN_BYTES = 32 * 1024;
 const INITIAL_BYTES = 96 * 1024;
-/** Growth for each round trip. A queue shows two round trips late, so more would overshoot. */
-const GAIN = 1.25;
+/**
+ * In each round trip, a window grows by the geometric mean of its size and this. A queue shows two
+ * round trips late, so more would overshoot. A fixed factor would preserve the ratio between the
+ * senders to one peer, and leave the smallest to finish alone (Chiu and Jain, 1989).
+ */
+const GROWTH_BYTES = 24 * 1024;
 const BACKOFF = 0.8;
 /** Chunks may wait for this many round trips in queues that pings bypass: sockets, uploads and the peer's disk. */
 const MAX_CHUNK_STRETCH = 4;
@@ -70,7 +74,7 @@ export class ChunkWindow {
       this.#chunkWaitMs > this.requestMs * MAX_CHUNK_STRETCH;
     // One slow ping may have waited for an event loop.
     if (isQueued && this.#wasQueued) this.#shrink();
-    if (!isQueued && this.#wasFull) this.#limitBytes *= GAIN;
+    if (!isQueued && this.#wasFull) this.#limitBytes += Math.sqrt(this.#limitBytes * GROWTH_BYTES);
     this.#wasQueued = isQueued;
     this.#wasFull = this.#hasProgressed = false;
   }

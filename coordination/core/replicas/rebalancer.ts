@@ -61,7 +61,7 @@ export class Rebalancer {
 
   /** The names of the members whose round trip the caller should measure now. */
   duePings(nowMs: number): readonly string[] {
-    return this.#window.duePings(nowMs);
+    return this.#window.duePings(nowMs, this.#members.filter(isJoining).map(({ name }) => name));
   }
 
   /** Takes a round trip, which may allow more transfers. */
@@ -153,7 +153,7 @@ export class Rebalancer {
 
   /** Marks new members that have received their planned replicas, or all of them during a pause. */
   #placed(state: State, wallMs: number): Assign | undefined {
-    const waiting = state.members.filter(({ awaitsShare, session }) => awaitsShare && session);
+    const waiting = state.members.filter(isJoining);
     if (waiting.length === 0 || awaitsLoads(state)) return undefined;
     const targets = new Set([
       ...wallMs < (state.pausedUntilMs ?? 0) ? [] : this.planned(state).map(({ to }) => to),
@@ -286,6 +286,10 @@ export class Rebalancer {
       );
     return idle && isMoving(state) ? { ...assign(wallMs, []), endsRebalance: true } : undefined;
   }
+}
+
+function isJoining({ awaitsShare, session }: MemberRecord): boolean {
+  return awaitsShare === true && session !== undefined;
 }
 
 /** Whether the removal of a surplus replica must wait until lagging ones are in sync. */

@@ -37,6 +37,21 @@ describe("Rebalancer", () => {
     ]);
   });
 
+  it("pings a member that awaits its share during the delay, unless it is down", () => {
+    const [log, control] = [new Log().bootstrap(8), new Rebalancer()];
+    log.join("a~1");
+    settle(log, control, 0);
+    for (const id of ["b~1", "c~1"]) log.join(id);
+    const [a, b, c] = log.state.members;
+    const members = [a, { ...b, awaitsShare: true }, {
+      ...c,
+      awaitsShare: true,
+      session: undefined,
+    }];
+    control.next({ ...log.state, members }, 1, 1);
+    assertEquals(control.duePings(1), ["b"]);
+  });
+
   it("gives the first member everything at once", () => {
     const log = new Log().bootstrap(8);
     log.join("a~1");

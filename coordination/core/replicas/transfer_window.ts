@@ -59,12 +59,16 @@ export class TransferWindow {
     );
   }
 
-  /** The names of the members whose round trip the caller should measure now. */
-  duePings(nowMs: number): readonly string[] {
+  /**
+   * The names of the members whose round trip the caller should measure now.
+   *
+   * @param joining Members that will receive transfers. Measuring them early lets the first ones start together.
+   */
+  duePings(nowMs: number, joining: readonly string[] = []): readonly string[] {
     for (const [name, { pingedMs }] of this.#roundTrips) {
       if (nowMs - pingedMs > ROUND_TRIP_TTL_MS) this.#roundTrips.delete(name);
     }
-    return this.#running.flatMap(endsOf).filter((name) => {
+    return [...joining, ...this.#running.flatMap(endsOf)].filter((name) => {
       const known = this.#roundTrips.get(name) ??
         { pingedMs: -Infinity, shortestMs: Infinity, samples: 0 };
       const intervalMs = known.samples < MIN_SAMPLES ? FIRST_PINGS_INTERVAL_MS : PING_INTERVAL_MS;

@@ -49,7 +49,17 @@ describe("TransferWindow", () => {
     assertEquals(measured().update([], 0, 4), 2);
   });
 
-  it("pings only during transfers, less often once it knows a member, and forgets it afterwards", () => {
+  it("measures a joining member before its first transfer, and pings it once", () => {
+    const window = new TransferWindow();
+    for (const nowMs of [0, 100, 200, 300]) {
+      assertEquals(window.duePings(nowMs, ["b"]), ["b"]);
+      window.pinged("b", 80);
+    }
+    assertEquals(window.update(movesOf(1), 400, 4), 32);
+    assertEquals(window.duePings(1_300, ["b"]), ["b", "s0"]);
+  });
+
+  it("otherwise pings only during transfers, less often once it knows a member, and forgets it afterwards", () => {
     const window = measured(80, 80, 80, 80);
     window.update(movesOf(1), 0, 4);
     assertEquals([99, 100, 1_000].map((nowMs) => window.duePings(nowMs)), [[], ["s0"], [

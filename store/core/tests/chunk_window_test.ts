@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { ChunkWindow } from "../chunk_window.ts";
 
@@ -18,7 +18,19 @@ describe("ChunkWindow", () => {
   it("grows while pings are fast, and shrinks from the second slow one", () => {
     const window = new ChunkWindow();
     const sizes = [80, 160, 161, 161, 80].map((pingMs) => round(window, pingMs));
-    assertEquals(sizes, [96, 120, 150, 150, 120]);
+    assertEquals(sizes, [96, 144, 203, 203, 163]);
+  });
+
+  it("approaches the size of another sender's window that sees the same queue", () => {
+    const [early, late] = [new ChunkWindow(), new ChunkWindow()];
+    for (let i = 0; i < 9; i++) round(early, 80);
+    late.pinged(80, 2);
+    let sizes = [0, 0];
+    for (let i = 0; i < 40; i++) {
+      const pingMs = sizes[0] + sizes[1] > 1_000 ? 200 : 80;
+      sizes = [round(early, pingMs), round(late, pingMs)];
+    }
+    assert(sizes[1] >= sizes[0] / 2, `the windows have ${sizes} KiB`);
   });
 
   it("grows only after it was full and a chunk has arrived", () => {
@@ -42,7 +54,7 @@ describe("ChunkWindow", () => {
     const window = new ChunkWindow();
     round(window, 80);
     window.pingSent(0);
-    assertEquals([round(window, 1_000), round(window, 80)], [120, 150]);
+    assertEquals([round(window, 1_000), round(window, 80)], [144, 203]);
   });
 
   it("keeps 32 KiB after any number of failures", () => {
