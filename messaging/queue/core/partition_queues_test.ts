@@ -130,7 +130,9 @@ describe("a partition's queues", () => {
     );
     fc.assert(fc.property(command, field, fc.jsonValue(), fc.nat(200), (one, field, value, cut) => {
       assertEquals(decodeCommand(encodeCommand(one)), one);
-      const texts = [JSON.stringify(value), encodeCommand({ ...one, [field]: value })];
+      // An `add` carries its data as text, outside the JSON.
+      const changed = field === "data" && one.type === "add" ? JSON.stringify(value) : value;
+      const texts = [JSON.stringify(value), encodeCommand({ ...one, [field]: changed })];
       for (const text of [...texts, encodeCommand(one).slice(0, cut)]) {
         const decoded = decodeCommand(text);
         assert(decoded === undefined || play([decoded, decoded], true).length === 2);
