@@ -91,7 +91,7 @@ function continuationsOf({ offsetMs, skewMs }: Correction, samples: ClockSamples
   return [
     ...[ownMs, ...peersMs].filter((ms) => agree(ms, offsetMs)),
     ...keepsOldSample ? [offsetMs] : [],
-    ownMs - skewMs,
+    Math.max(offsetMs, ownMs - skewMs), // no suspend sets the time back
   ];
 }
 

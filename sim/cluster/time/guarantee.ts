@@ -89,7 +89,9 @@ export class TimeGuarantee {
     if (nowMs - known.minorityMs > SETTLE_MS) Object.assign(known, { sleptMs, status: "informed" });
 
     const isEarliestRight = right > 0 && errorsMs.every((ms) => ms > 0);
-    const needsNoMajority = known.sleptMs === sleptMs && errorsMs.length < half &&
+    // The only member cannot tell a step forward from a suspend.
+    const seemsAsleep = state.members.length === 1 && errorMsOf(process) > 0;
+    const needsNoMajority = known.sleptMs === sleptMs && !seemsAsleep && errorsMs.length < half &&
       (known.status === "informed" || isEarliestRight);
     const awaitsPeers = peers.length === 0 && state.members.length > 1 &&
       nowMs - known.unleasedMs < TIMES.leaseMs / 2;
