@@ -196,7 +196,8 @@ function staticJobs(buildLane: Lane): Job[] {
 
 function releasedJobs(): Job[] {
   const upgrades = RELEASES.flatMap((release) => {
-    const build = task("background", `released build --release ${release.name}`, ONLINE);
+    // At the lowest priority, `npm ci` would time out beside the upgrades from earlier releases.
+    const build = task("realtime", `released build --release ${release.name}`, ONLINE);
     return [
       build,
       ...upgradesOf(release).map((kind) =>
