@@ -142,6 +142,6 @@ export interface Store<V> {
   list(options?: PrefixOptions): AsyncIterableIterator<[key: string, value: V]>;
   /** Deletes the keys that {@link list} would yield, page by page, and returns how many. */
   clear(options?: PrefixOptions): Promise<number>;
-  /** Yields the entries of this member's replicas in no order. Concurrent changes may or may not be seen. */
+  /** Yields the entries of this member's in-sync replicas in no order. Concurrent changes may or may not be seen. */
   entries(options?: EntriesOptions): AsyncIterableIterator<[key: string, value: V]>;
 }
