@@ -1,6 +1,9 @@
 import type { CallOptions } from "../../kit/calls.ts";
 import type { Logger } from "../../kit/logger.ts";
 
+/** Objects close their sockets this long before `drain`. A Deno server that stops in the same turn replaces the code. */
+export const SOCKETS_CLOSE_MS = 10;
+
 /** The argument of {@link CloseOptions.drain}. */
 export interface DrainContext {
   /**

@@ -6,7 +6,7 @@ import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { handOffPartitions, type Wait } from "./partitions.ts";
 import { PeerProgress, type PeerStatus, type Progress } from "./peer_progress.ts";
-import type { RequestDrain } from "./request_drain.ts";
+import { type RequestDrain, SOCKETS_CLOSE_MS } from "./request_drain.ts";
 import {
   expectedSuccessors,
   hasData,
@@ -224,8 +224,7 @@ export class Shutdown {
     if (this.#requests.isPending) {
       runtime.isShutdownPending = true;
       runtime.watchers.changedSoon();
-      // Objects close their sockets now. A Deno server that stops in the same turn replaces the code.
-      const beginMs = runtime.clock.now() + POLL_MS / 2;
+      const beginMs = runtime.clock.now() + SOCKETS_CLOSE_MS;
       await wait(() => runtime.clock.now() < beginMs);
     }
     this.#requests.begin({

@@ -1,6 +1,6 @@
 import { assertConsensus, type SimulatedHost } from "../../../coordination/coordination.ts";
 import { assertFunction } from "../../../kit/pure/arguments.ts";
-import type { CloseOptions } from "../../shutdown/request_drain.ts";
+import { type CloseOptions, SOCKETS_CLOSE_MS } from "../../shutdown/request_drain.ts";
 import {
   describeFailure,
   FAILED_MESSAGE,
@@ -200,8 +200,9 @@ export class ThreadLifecycle implements MemberLifecycle {
       callGuarded(run, (error) => this.options.logger.error("drain() failed", { error }));
     }
     // A later call joins the first, but still adds its `drain`.
+    const runWithoutSockets = run && (() => this.#closeSockets().then(run));
     const ended = isRunning
-      ? this.#control.end(permanent, run, signal ? { signal } : {})
+      ? this.#control.end(permanent, runWithoutSockets, signal ? { signal } : {})
       : Promise.resolve();
     ended.catch(() => {});
     return this.#closing ??= this.waiting(ended.finally(() => this.#terminate()));
@@ -235,6 +236,15 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#beginShutdown();
     await this.waiting(this.#control.standBy());
     if (this.#closing === undefined) this.#keepAlive.unref();
+  }
+
+  /** Objects run on this side, where they do not see the engine's `isShutdownPending`. */
+  async #closeSockets(): Promise<void> {
+    const { runtime } = this;
+    if (runtime === undefined) return;
+    runtime.isShutdownPending = true;
+    runtime.watchers.changedSoon();
+    await pause(runtime.clock, SOCKETS_CLOSE_MS);
   }
 
   #beginShutdown(): void {
