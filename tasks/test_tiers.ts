@@ -210,7 +210,7 @@ export function isAcceptance(file: string): boolean {
     /^cluster\/(cluster|backup\/backup|operator\/clear|handoff\/(durable|provide)|shutdown\/successors|start\/early_calls)_test/,
     /^cluster\/(http\/(api|streams)|monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
     /^(messaging\/(channel\/(channel|faults)|queue\/api\/(?!postgres)\w+)|migrate\/migrate)_test/,
-    /^(jobs\/api|objects\/tests)\/(?!cron|servers)/,
+    /^(jobs\/api|objects\/tests)\/(?!cron|processes|servers)/,
     /^store\/((?!processes|values)\w+|memory\/budget)_test/,
   ].some((pattern) => pattern.test(file));
 }

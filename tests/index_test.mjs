@@ -592,6 +592,7 @@ for (
     "objects/tests/guarantees_test.ts",
     "objects/tests/lifecycle_test.ts",
     "objects/tests/member_test.ts",
+    "objects/tests/processes_test.ts",
     "objects/tests/servers_test.ts",
     "objects/tests/slow_handlers_test.ts",
     "objects/tests/sockets_test.ts",
