@@ -4,6 +4,7 @@
  * @module
  */
 import { queue } from "../../../messaging/mod.ts";
+import { oneOf } from "../../draw.ts";
 import { checkBackup, expect, replace } from "./checks.ts";
 import { jobOf, type Kind, KINDS } from "./holders.ts";
 import { KIB, MIB } from "./invariants.ts";
@@ -150,9 +151,11 @@ export const LARGEST_SIZES: Readonly<Record<string, (site: Site) => Promise<void
 async function runTrials(site: Site, ...trials: readonly Trial[]): Promise<void> {
   // A result is stored in its job, beside the progress, and in an event.
   site.invariants.itemBytes = 3 * 3 * MAX_COMMAND_LENGTH;
+  // With a stream of their own, a seed keeps its scripts when a change alters the faults before them.
+  const random = site.world.streams.named("scripts");
   const checks = [];
   for (const trial of [...KINDS.map(keyLimit), ...trials]) {
-    checks.push(await trial(site, site.pick(SCRIPTS)));
+    checks.push(await trial(site, oneOf(random, SCRIPTS)));
   }
   await checkBackup(site);
   await replace(site, [site.pick(site.members)]);

@@ -408,8 +408,8 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
     "follower-pressure-ignored",
     "A leader accepts writes for a follower that is full.",
     "memory/partition_limits",
-    "reports.some(refuses)",
-    "false",
+    "const { reports } = this;",
+    "const reports = this.reports.map((report) => ({ ...report, full: [] }));",
   ),
   bug(
     "budget-evicts-nothing",
