@@ -5,7 +5,6 @@ import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { latestFailedAssertion } from "../../kit/pure/assert.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
-import { oneOf } from "../draw.ts";
 import { checkMajorityLost } from "./bootstraps.ts";
 import { Checker } from "./checker.ts";
 import type { PersistentStorage } from "./persistent_storage.ts";
@@ -162,11 +161,6 @@ export class ClusterWorld {
   /** Returns `true` with the given probability. */
   chance(probability: number): boolean {
     return this.random() < probability;
-  }
-
-  /** Picks by the seed alone, so a recorded seed keeps its drill when a change alters the faults before it. */
-  pickDrill<T>(drills: readonly T[]): T {
-    return oneOf(this.streams.named("drill"), drills);
   }
 
   /** Logs an action and counts its first word. */

@@ -42,7 +42,7 @@ export class NetworkFaults implements Workload {
       withholds: () => this.#withholdState(),
       truncates: () => this.#loseLargePackets(),
     });
-    const [name, inject] = this.#world.pickDrill(faults);
+    const [name, inject] = this.#pick(faults);
     try {
       await this.#checks.prepare();
       this.#world.report(name);

@@ -51,7 +51,7 @@ export class Trials implements Workload {
     };
     const trials = [this.#blockBriefly, this.#blockTooLong, this.#blockEngine, this.#refuseChange];
     world.count("trials");
-    return await world.pickDrill(trials).call(this, trial);
+    return await trials[world.int(trials.length)]!.call(this, trial);
   }
 
   async #blockBriefly(trial: Trial): Promise<string | undefined> {

@@ -182,7 +182,7 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
 export async function runDrill(clients: Clients): Promise<string | undefined> {
   const { world } = clients;
   const drills = Object.entries(DRILLS);
-  const [guarantee, run] = world.pickDrill(drills);
+  const [guarantee, run] = drills[world.int(drills.length)]!;
   world.report(`drills: ${guarantee}`);
   return await run(new Drill(clients)) ? undefined : `expected that ${guarantee}`;
 }

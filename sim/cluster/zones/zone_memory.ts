@@ -85,7 +85,7 @@ export class ZoneMemory implements Workload {
     for (const key of keysOf(ROWS)) await this.#write(checks.all[0]!, key);
     await this.#checkLimited("after the data has grown");
     const drills = [this.#deploy, this.#scaleOutAndIn, this.#reopenZone, this.#changeController];
-    const drill = world.pickDrill(drills);
+    const drill = drills[world.int(drills.length)]!;
     world.report(drill.name.slice(1));
     await drill.call(this);
     await this.#checkLimited(`after ${drill.name}`);
