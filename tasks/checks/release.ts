@@ -15,7 +15,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { RELEASE } from "../../kit/release.ts";
 import { seedOf } from "../checkout.ts";
 import { recordBugSeeds } from "../sim/bug_seeds.ts";
@@ -45,8 +45,11 @@ if (import.meta.main) {
   const journal = Journal.of(NAME, RELEASE);
   journal.adopt(currentCi().journal);
   const parts = await plan();
+  const searches = parts["planted"]!.map(({ name }) => ({ name, earlier: journal.resultOf(name) }));
   const code = await runPlan(NAME, parts, { journal, resumes: true });
-  const logs = parts["planted"]!.map(({ name }) => journal.logFileOf(name)).filter(existsSync);
+  // The log of an earlier run may name a seed that has been replaced since.
+  const logs = searches.filter(({ name, earlier }) => journal.resultOf(name) !== earlier)
+    .map(({ name }) => journal.logFileOf(name));
   if (recordBugSeeds(logs.map((file) => readFileSync(file, "utf8")).join("\n"))) {
     console.log("Commit tasks/sim/bug_seeds.json, which has new seeds for planted bugs.");
   }
