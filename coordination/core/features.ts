@@ -123,6 +123,13 @@ const LEVELS = {
   groupPrefixes: 7,
   /** A queue's command that throws in its leader has the result `leaderFailed`. */
   commandFailures: 7,
+
+  /** A partition waits for the only replicas of a directory that another has replaced. */
+  displacedReplicas: 8,
+  /** The state records the versions that a resumed Raft cluster skips, which reveals a restored log. */
+  versionGaps: 8,
+  /** A departure says whether the remaining replicas are known to have the member's data. */
+  departureProofs: 8,
 } as const;
 
 /** The name of a feature. */
