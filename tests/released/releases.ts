@@ -17,6 +17,7 @@ export const RELEASES: readonly Release[] = [
   { name: "0.4.0", commit: "10ed04e139972176d50ae3f1f35421427ccfe457", protocol: 4 },
   { name: "0.5.0", commit: "6f430764b4362729aeee89ffb87dab903af44609", protocol: 5 },
   { name: "0.6.0", commit: "e42f7a81df68a6f37840b2cf68905acc43b1f6cc", protocol: 6 },
+  { name: "0.7.0", commit: "24505871ce10c84a5dbd7218494da58414020ad9", protocol: 7 },
 ];
 
 /** The fixtures in `stored/`, each with the lowest protocol that can write it. */
