@@ -194,7 +194,10 @@ export interface SnapshotStore {
   open(): Promise<readonly SnapshotMeta[]>;
   /** Returns the newest snapshot at or after `atLeast`. @param atLeast @default {0} */
   latest(atLeast?: Index): SnapshotMeta | undefined;
-  /** Starts a snapshot of the local state machine. */
+  /**
+   * Starts a snapshot of the local state machine. Its commit replaces a stored one with the same
+   * ID, which is how a node repairs a snapshot that it cannot read.
+   */
   create(meta: SnapshotMeta): Promise<SnapshotSink>;
   /**
    * Starts or resumes a transfer. It resumes only if leader, term and ID all match; otherwise
@@ -205,7 +208,7 @@ export interface SnapshotStore {
    * Opens a snapshot for reading.
    *
    * @param options.offset The byte offset to start from. @default {0}
-   * @throws {SnapshotCorruptError} During iteration, when a chunk fails its checksum.
+   * @throws {SnapshotCorruptError} When it fails a checksum, possibly during iteration.
    * @throws {RangeError} When the ID is unknown or the offset is past the end.
    */
   read(id: string, options?: { readonly offset?: number }): Promise<SnapshotSource>;

@@ -52,7 +52,7 @@ const LONG: readonly RegExp[] = [
   /^store\/(invalidation|operations|table\/table|wire\/methods)_test/,
   /^store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|expiry_clock|snapshot_transfer))_test/,
   /^coordination\/(core\/bootstrap\/bootstrap|external\/secret_verifier)_test/,
-  /^(raft\/snapshot\/(order|file_snapshot_store)|transport\/memory\/memory_conn)_test/,
+  /^(raft\/(snapshot\/(order|file_snapshot_store)|node\/raft_node_damaged_snapshot)|transport\/memory\/memory_conn)_test/,
   /^gossip\/(swim\/tests\/core_(exchanges|hostile)|scuttlebutt\/tests\/exchange)_test/,
   /^messaging\/queue\/api\/(batches|controls|idle|silent_workers|suspects)_test/,
   /^(jobs\/(engine\/loads|api\/exclusive)|sim\/linearizability\/check)_test/,

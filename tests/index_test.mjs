@@ -599,6 +599,7 @@ for (
     "objects/tests/storage_test.ts",
     "raft/core/rules/random_walk_test.ts",
     "raft/node/raft_node_chaos_test.ts",
+    "raft/node/raft_node_damaged_snapshot_test.ts",
     "raft/node/raft_node_disk_test.ts",
     "raft/node/raft_node_http2_test.ts",
     "raft/node/raft_node_tls_test.ts",

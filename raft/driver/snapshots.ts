@@ -11,6 +11,7 @@ import type { SnapshotMessage } from "../core/message.ts";
 import type { SnapshotDestination } from "../transport/raft_transport.ts";
 import type { Applier, Captured } from "./applier.ts";
 import { Durations } from "../../kit/pure/durations.ts";
+import { watchedRead } from "./watched_read.ts";
 
 /** Options of {@link Snapshots}. */
 export interface SnapshotsOptions {
@@ -73,6 +74,8 @@ export class Snapshots {
   /** Rejects the snapshot in progress without waiting for the state machine or store. */
   #abortSnapshot: (error: Error) => void = () => {};
   #latest: SnapshotMeta | undefined;
+  /** The store's newest snapshot, from a failed read until it is replaced. */
+  #unreadable: SnapshotMeta | undefined;
   readonly #sending = new Set<NodeId>();
   /** The backoff of each member whose last transfer failed. */
   readonly #backoffs = new Map<NodeId, { readonly ms: number; readonly until: number }>();
@@ -138,12 +141,25 @@ export class Snapshots {
     this.#sending.add(to);
     this.#catchingUp.add(to);
     let ok = false;
+    let isUnreadable = false;
     try {
-      const meta = store.latest(atLeast) ?? await this.take();
+      const stored = store.latest(atLeast);
+      const meta = stored === undefined || stored.id === this.#unreadable?.id
+        ? await this.take()
+        : stored;
       if (meta.index < atLeast) throw new Error(`There is no snapshot at or after ${atLeast}`);
       const message: SnapshotMessage = { type: "snapshot", from: id, to, term, meta };
       const startedAt = clock.now();
-      await send(message, (offset) => store.read(meta.id, { offset }));
+      const { taken } = this.#counts;
+      await send(
+        message,
+        (offset) =>
+          watchedRead(() => store.read(meta.id, { offset }), (error) => {
+            isUnreadable = true;
+            // Otherwise another transfer has found the damage, and the file is replaced already.
+            if (this.#counts.taken === taken) this.#replace(meta, error);
+          }),
+      );
       this.sendDurations.add(clock.now() - startedAt);
       this.#counts.sent++;
       this.#backoffs.delete(to);
@@ -152,7 +168,7 @@ export class Snapshots {
       this.#counts.failed++;
       const ms = Math.min(MAX_BACKOFF_MS, backoff === undefined ? MIN_BACKOFF_MS : 2 * backoff.ms);
       this.#backoffs.set(to, { ms, until: clock.now() + ms });
-      if (!this.#closed) failed(`could not send a snapshot to ${to}`, error);
+      if (!this.#closed && !isUnreadable) failed(`could not send a snapshot to ${to}`, error);
     }
     this.#sending.delete(to);
     if (!this.#closed) feed({ type: "snapshotSent", node: to, ok });
@@ -203,6 +219,18 @@ export class Snapshots {
     this.#abortSnapshot(new Error("Cannot take a snapshot as the node has stopped"));
   }
 
+  /**
+   * Replaces a snapshot that cannot be read, at once, since a restart needs it too. The backoff of
+   * transfers limits the rate. The file is not deleted, as the error may be transient.
+   */
+  #replace(meta: SnapshotMeta, error: unknown): void {
+    const { store, failed } = this.#options;
+    if (this.#closed || store.latest()?.id !== meta.id || this.#unreadable?.id === meta.id) return;
+    this.#unreadable = meta;
+    failed("could not read the latest snapshot, and takes a new one", error);
+    this.take().catch(() => {}); // already reported through `failed`
+  }
+
   /** Prunes snapshots older than a marked and applied one, subject to `retained`. */
   #retain({ index }: SnapshotMeta): void {
     const { store, retained } = this.#options;
@@ -235,13 +263,16 @@ export class Snapshots {
           const { index, term } = captured;
           const id = `${index.toString(16).padStart(14, "0")}-${term.toString(16)}`;
           const { config, configIndex } = appliedConfig();
-          resolve({ captured, meta: Object.freeze({ index, term, id, config, configIndex }) });
+          const meta = this.#unreadable?.index === index
+            ? this.#unreadable // with the same ID, the new snapshot overwrites it
+            : Object.freeze({ index, term, id, config, configIndex });
+          resolve({ captured, meta });
         });
       },
     );
     this.#entries = 0;
     this.#bytes = 0;
-    if (this.#latest?.index === meta.index) {
+    if (this.#latest?.index === meta.index && meta !== this.#unreadable) {
       captured.release();
       return this.#latest;
     }
@@ -264,6 +295,7 @@ export class Snapshots {
       throw error;
     }
     this.#counts.taken++;
+    if (meta.index >= (this.#unreadable?.index ?? 0)) this.#unreadable = undefined;
     this.durations.add(clock.now() - startedAt);
     // A newer snapshot may have arrived from the leader meanwhile.
     if ((this.#latest?.index ?? 0) < meta.index) {

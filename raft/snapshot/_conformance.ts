@@ -76,6 +76,16 @@ export function snapshotStoreConformance(
         await after.close();
       }));
 
+    it("replaces a snapshot with the same ID", () =>
+      at(async (fixture) => {
+        const snapshots = fixture.store();
+        await snapshots.open();
+        await store(snapshots, snapshotAt(1, 1), stateOf(3000));
+        await store(snapshots, snapshotAt(1, 1), stateOf(2000));
+        assertEquals(await collected(await snapshots.read(snapshotAt(1, 1).id)), stateOf(2000));
+        await snapshots.close();
+      }));
+
     it("reads from any offset", () =>
       at(async (fixture) => {
         const snapshots = fixture.store();

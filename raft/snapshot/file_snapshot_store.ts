@@ -4,6 +4,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { dirname } from "node:path";
 import { notify } from "../../kit/logger.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type { SnapshotOrigin, SnapshotSink, SnapshotSource, SnapshotStore } from "../log_store.ts";
@@ -122,7 +123,15 @@ export class FileSnapshotStore implements SnapshotStore {
 
   /** {@inheritDoc SnapshotStore.create} */
   async create(meta: SnapshotMeta): Promise<SnapshotSink> {
-    return new FileSink(await this.#openFile(meta));
+    try {
+      return new FileSink(await this.#openFile(meta));
+    } catch (error) {
+      if (errorCode(error) !== "ENOENT") throw error;
+      // The directory was deleted. If its parent is gone too, so is the log or the whole volume.
+      await this.#files.list(dirname(this.#directory));
+      await this.#files.makeDirectory(this.#directory);
+      return new FileSink(await this.#openFile(meta));
+    }
   }
 
   /** {@inheritDoc SnapshotStore.receive} */
@@ -162,6 +171,10 @@ export class FileSnapshotStore implements SnapshotStore {
     if (stored === undefined) throw new RangeError(`Cannot read snapshot ${id} as it must exist`);
     const file = await SnapshotFile.open(this.#files, this.#path(stored));
     const { meta, digest } = file;
+    if (snapshotFileName(meta) !== snapshotFileName(stored)) {
+      await file.close();
+      throw new SnapshotCorruptError(id, "its file name does not match its metadata");
+    }
     if (!Number.isSafeInteger(offset) || offset < 0 || offset > digest.sizeBytes) {
       await file.close();
       throw new RangeError(

@@ -76,8 +76,14 @@ export class SnapshotFile {
     }
   }
 
-  /** Yields verified chunks from `offset`. @throws {SnapshotCorruptError} On a corrupt chunk. */
+  /**
+   * Yields verified chunks from `offset`. From 0 it also verifies the SHA-256, which alone detects
+   * an intact chunk in the wrong place.
+   *
+   * @throws {SnapshotCorruptError} On a mismatch.
+   */
   async *chunks(offset: number): AsyncGenerator<Uint8Array, void> {
+    const hash = offset === 0 ? runningSha256() : undefined;
     const stride = this.#chunkBytes + CHUNK_HEADER_BYTES;
     for (let at = offset - offset % this.#chunkBytes; at < this.digest.sizeBytes;) {
       const length = Math.min(this.#chunkBytes, this.digest.sizeBytes - at);
@@ -91,19 +97,18 @@ export class SnapshotFile {
       ) {
         throw new SnapshotCorruptError(this.meta.id, `the chunk at byte ${at} is corrupt`);
       }
+      hash?.update(data);
       yield at < offset ? data.subarray(offset - at) : data;
       at += length;
+    }
+    if (hash?.digest().some((byte, i) => byte !== this.digest.sha256[i])) {
+      throw new SnapshotCorruptError(this.meta.id, "its SHA-256 differs");
     }
   }
 
   /** Verifies every chunk and the SHA-256. @throws {SnapshotCorruptError} On a mismatch. */
   async verify(): Promise<void> {
-    const hash = runningSha256();
-    for await (const chunk of this.chunks(0)) hash.update(chunk);
-    const found = hash.digest();
-    if (found.some((byte, i) => byte !== this.digest.sha256[i])) {
-      throw new SnapshotCorruptError(this.meta.id, "its SHA-256 differs");
-    }
+    for await (const _ of this.chunks(0));
   }
 
   close(): Promise<void> {
