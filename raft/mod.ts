@@ -86,6 +86,7 @@ export {
 } from "./storage_error.ts";
 export { MemoryLogStore } from "./wal/memory_log_store.ts";
 export { FileLogStore, type FileLogStoreOptions } from "./wal/file_log_store.ts";
+export type { LogEnvironment } from "./wal/log_environment.ts";
 export { MemorySnapshotStore } from "./snapshot/memory_snapshot_store.ts";
 export {
   FileSnapshotStore,

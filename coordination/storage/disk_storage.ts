@@ -4,7 +4,7 @@
  * @module
  */
 import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock.ts";
-import { FileLogStore, FileSnapshotStore } from "../../raft/mod.ts";
+import { FileLogStore, type FileLogStoreOptions, FileSnapshotStore } from "../../raft/mod.ts";
 import { type FileSystem, readIfPresent, writeAtomically } from "../../kit/files/file_system.ts";
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 import { IDENTITY, STATE } from "../codec.ts";
@@ -34,6 +34,8 @@ export interface DiskStorageOptions {
   readonly clusterName: string;
   /** @default {the machine's own} */
   readonly files?: FileSystem;
+  /** Options of the Raft log, for a simulation. Its `processes` also decide who holds the directory's lock. */
+  readonly log?: Omit<FileLogStoreOptions, "directory" | "cluster" | "nodeId" | "files">;
 }
 
 /** Member storage in a directory. */
@@ -56,9 +58,10 @@ export class DiskStorage implements MemberStorage {
   async open(): Promise<MemberIdentity | undefined> {
     const { directory, name, clusterName } = this.#options;
     await this.#files.makeDirectory(directory);
+    const processes = this.#options.log?.processes;
     this.#lock = await lockDirectory(
       directory,
-      this.#files === nodeFileSystem ? {} : { files: this.#files },
+      this.#files === nodeFileSystem ? {} : { files: this.#files, ...processes && { processes } },
     );
     try {
       await this.#readMarkers();
@@ -119,7 +122,7 @@ export class DiskStorage implements MemberStorage {
     const directory = `${this.#options.directory}/${folder}`;
     const files = this.#files;
     return {
-      log: new FileLogStore({ directory, cluster, nodeId, files }),
+      log: new FileLogStore({ ...this.#options.log, directory, cluster, nodeId, files }),
       snapshots: new FileSnapshotStore({ directory: `${directory}/snap`, files }),
     };
   }

@@ -4,6 +4,7 @@ import type { FileSystem } from "../../kit/files/file_system.ts";
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
+import { type LogEnvironment, systemLogEnvironment } from "./log_environment.ts";
 
 /** Options of `FileLogStore`. */
 export interface FileLogStoreOptions {
@@ -49,6 +50,8 @@ export interface FileLogStoreOptions {
    * @default {a liveness check through the directory; with `files`, the host's process table}
    */
   readonly processes?: ProcessTable;
+  /** Timers and randomness, for a simulation in virtual time. @default {those of the process} */
+  readonly environment?: LogEnvironment;
 }
 
 /** Options with defaults applied. */
@@ -68,6 +71,7 @@ const KNOWN: readonly string[] = [
   "now",
   "files",
   "processes",
+  "environment",
 ];
 
 /**
@@ -93,6 +97,7 @@ export function resolveFileLogStoreOptions(
     files,
     processes: options.processes ??
       (files === nodeFileSystem ? new LivingOwners(options.directory) : machineProcesses),
+    environment: options.environment ?? systemLogEnvironment,
     segmentBytes: options.segmentBytes ?? 16 * 2 ** 20,
     reserveBytes: options.reserveBytes ?? 2 ** 20,
     idleMs: options.idleMs ?? 1000,

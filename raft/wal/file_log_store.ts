@@ -3,10 +3,8 @@
  *
  * @module
  */
-import { clearTimeout, setTimeout } from "node:timers";
 import { notify } from "../../kit/logger.ts";
 import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock.ts";
-import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type {
   FoundSnapshots,
@@ -81,7 +79,7 @@ export class FileLogStore implements LogStore {
   /** Whether a job may run synchronously. */
   #mayBlock = false;
   #jobs = new Set<Promise<void>>();
-  #idleTimer: ReturnType<typeof setTimeout> | undefined;
+  #cancelIdle: (() => void) | undefined;
   #appendedSinceTimer = false;
   #counts = { batches: 0, entries: 0, bytesWritten: 0, syncs: 0, inlineSyncs: 0, lastSyncMs: 0 };
   #firstIndex: Index = 1;
@@ -137,7 +135,7 @@ export class FileLogStore implements LogStore {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ token: effect.token, bytes, resolve, reject });
       this.#appendedSinceTimer = true;
-      if (this.#idleTimer === undefined) this.#armIdle();
+      if (this.#cancelIdle === undefined) this.#armIdle();
       this.#flushSoon(running.core);
     });
   }
@@ -242,7 +240,7 @@ export class FileLogStore implements LogStore {
     if (this.#flushing || core.writing) return;
     this.#flushing = true;
     const inline = this.#inline.allows(core.stagedBytes, this.#options.now());
-    nextTurn(() => {
+    this.#options.environment.defer(() => {
       this.#flushing = false;
       this.#mayBlock = inline;
       try {
@@ -354,7 +352,7 @@ export class FileLogStore implements LogStore {
   #poison(cause: unknown, disk: DiskDriver): void {
     const failure = new StoragePoisonedError(cause);
     this.#failure = failure;
-    clearTimeout(this.#idleTimer);
+    this.#cancelIdle?.();
     for (const waiter of this.#waiters.splice(this.#waiterHead)) waiter.reject(failure);
     this.#waiters.length = this.#waiterHead = this.#pendingBytes = 0;
     if (!failure.full) return;
@@ -364,21 +362,20 @@ export class FileLogStore implements LogStore {
 
   #armIdle(): void {
     this.#appendedSinceTimer = false;
-    this.#idleTimer = setTimeout(() => {
-      this.#idleTimer = undefined;
+    this.#cancelIdle = this.#options.environment.setTimer(this.#options.idleMs, () => {
+      this.#cancelIdle = undefined;
       if (this.#failure !== undefined || this.#closing !== undefined) return;
       if (this.#appendedSinceTimer) this.#armIdle();
       else {callGuarded(() =>
           this.#step({ type: "idle" }), (error) =>
           this.#break(error, this.#running!.disk));}
-    }, this.#options.idleMs);
-    this.#idleTimer.unref();
+    });
   }
 
   async #close(): Promise<void> {
     await this.#opening; // a pending `open` may hold or acquire the lock
     const running = this.#running;
-    clearTimeout(this.#idleTimer);
+    this.#cancelIdle?.();
     if (running === undefined) return;
     const ended = new Promise<void>((resolve) => this.#ended = resolve);
     if (!this.#isBroken) {

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import * as zlib from "node:zlib";
 import type { SnapshotMeta } from "../core/entry.ts";
 import type { KnownStorage } from "../log_store.ts";
@@ -26,6 +25,7 @@ import { recoverWal, type WalRecovery } from "./core/recover.ts";
 import { decodeSegmentHeader, parseSegmentName } from "./core/segment.ts";
 import { SPARE_FILE } from "./core/segment_list.ts";
 import type { WalOptions } from "./core/wal_contract.ts";
+import type { LogEnvironment } from "./log_environment.ts";
 
 /** A reserve file, deleted to free space when the disk is full. */
 export const RESERVE_FILE = "reserve";
@@ -41,6 +41,7 @@ export interface LogDirectory {
   readonly segmentBytes: number;
   /** The size of the reserve file, or 0 for none. */
   readonly reserveBytes: number;
+  readonly environment: LogEnvironment;
 }
 
 /**
@@ -90,7 +91,9 @@ export async function openLog(
     throw fileDamaged(`${directory}/${IDENTITY_FILE}`, "it cannot be read");
   }
   if (identity !== undefined) checkIdentity(directory, identity, { cluster, nodeId });
-  const storageId = identity ? storageIdBytes(identity.storageId) : firstStorageId(files);
+  const storageId = identity
+    ? storageIdBytes(identity.storageId)
+    : firstStorageId(files) ?? options.environment.randomBytes(16);
   const expected = identity !== undefined;
   const wal = { storageId, segmentBytes, checksum: native };
   const spareBytes = files.has(SPARE_FILE)
@@ -144,12 +147,12 @@ function fileDamaged(file: string, detail: string): WalCorruptError {
   return new WalCorruptError({ file, offset: 0, firstIndex: 1, lastIndex: 0, detail });
 }
 
-/** Returns a new storage ID, or the first segment's if a crash preceded the identity file. */
-function firstStorageId(files: ReadonlyMap<string, Uint8Array>): Uint8Array {
+/** Returns the first segment's storage ID, if a crash preceded the identity file. */
+function firstStorageId(files: ReadonlyMap<string, Uint8Array>): Uint8Array | undefined {
   for (const [name, bytes] of files) {
     if (parseSegmentName(name) === undefined) continue;
     const decoded = decodeSegmentHeader(bytes, [native, castagnoli]);
     if (decoded !== undefined) return decoded.header.storageId;
   }
-  return new Uint8Array(randomBytes(16));
+  return undefined;
 }
