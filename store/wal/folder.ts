@@ -25,6 +25,22 @@ export interface Recovered {
   readonly bytes: number;
 }
 
+/** A file of a journal is damaged or missing. */
+export class DamagedFileError extends Error {
+  /** The file's name. */
+  readonly file: string;
+  /** Continues a sentence that begins with the name. */
+  readonly how: string;
+
+  constructor(directory: string, file: string, how: string) {
+    super(
+      `Cannot read the data as ${directory}/${file} ${how}: move ${directory} away and start again, and this member gets its partitions from the others`,
+    );
+    this.file = file;
+    this.how = how;
+  }
+}
+
 const NAME = /^(log|snapshot)-([1-9]\d*)(\.tmp)?$/;
 
 /** Replays every synced record, in order. @throws {Error} When a file is damaged, missing, or of a later format. */
@@ -50,12 +66,14 @@ export async function recover(
   for (let number = Math.max(1, first); number <= last; number++) {
     const name = `log-${number}`;
     if (!names.includes(name)) throw damaged(folder, name, "is missing");
-    const log = await replay(folder, name, apply);
+    const log = await replay(folder, name, apply, ({ logBytes }) => {
+      // Checked first, since records after a gap must not be applied.
+      if (number > first && logBytes !== offset) {
+        throw damaged(folder, `log-${number - 1}`, "ends too early");
+      }
+    });
     if (number === first && log.offset < snapshot!.end!.logBytes) {
       throw damaged(folder, name, "ends too early");
-    }
-    if (number > first && log.header.logBytes !== offset) {
-      throw damaged(folder, `log-${number - 1}`, "ends too early");
     }
     offset = log.offset;
     format = log.header.format;
@@ -84,6 +102,7 @@ async function replay(
   folder: Folder,
   name: string,
   apply: (record: WalRecord) => void,
+  checkHeader?: (header: FileHeader) => void,
 ): Promise<{ header: FileHeader; end: FileHeader | undefined; offset: number }> {
   const path = `${folder.directory}/${name}`;
   const file = await folder.files.open(path, "write");
@@ -97,6 +116,7 @@ async function replay(
         `Cannot read ${path} as its format must be at most ${LATEST_FORMAT}: current value is ${header.format}, of a later version`,
       );
     }
+    checkHeader?.(header);
     let end: FileHeader | undefined;
     for (let body; end === undefined && (body = await reader.next());) {
       end = decodeHeader(body);
@@ -114,7 +134,5 @@ async function replay(
 }
 
 function damaged({ directory }: Folder, name: string, how: string): Error {
-  return new Error(
-    `Cannot read the data as ${directory}/${name} ${how}: move ${directory} away and start again, and this member gets its partitions from the others`,
-  );
+  return new DamagedFileError(directory, name, how);
 }
