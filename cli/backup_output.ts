@@ -10,8 +10,10 @@ import { open, readlink, realpath, rename, stat } from "node:fs/promises";
 import { constants } from "node:os";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import process from "node:process";
+import type { BackupProgress } from "../cluster/backup/types.ts";
 import { errorCode } from "../kit/files/file_system.ts";
 import { nodeFileSystem } from "../kit/files/node_file_system.ts";
+import { wordOf } from "../kit/pure/words.ts";
 import { Failure } from "./failure.ts";
 import { stdoutUse } from "./terminal.ts";
 
@@ -44,6 +46,22 @@ export async function openOutput(path: string): Promise<BackupOutput> {
   } catch (error) {
     throw new Failure("usage", `cannot write ${path}: ${(error as Error).message}`);
   }
+}
+
+/** Performs a write or a commit. @throws {Failure} When that fails. */
+export async function writing(act: () => void | Promise<void>): Promise<void> {
+  try {
+    await act();
+  } catch (error) {
+    throw new Failure("failed", `cannot write the backup: ${wordOf(error)}`);
+  }
+}
+
+/** The size of a backup, for a message. */
+export function describeProgress({ entries, bytes }: BackupProgress): string {
+  return `${entries.toLocaleString("en")} ${entries === 1 ? "entry" : "entries"}, ${
+    (bytes / 1e6).toFixed(1)
+  } MB`;
 }
 
 function statStdout(): fs.Stats | undefined {

@@ -37,6 +37,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   prefix: { value: "TEXT", help: "only names or keys that begin with this" },
   limit: { value: "N", help: "at most this many" },
   all: { help: "every failed task of the queue" },
+  partial: { help: "use what precedes the damage in a damaged file" },
   yes: { help: "do not ask" },
   help: { help: "show this" },
 };
@@ -139,6 +140,11 @@ const DEFINITIONS = {
   "cancel-restore": {
     help: "end an unfinished restore, and delete what it has loaded",
     options: [...SECRET_OPTIONS],
+  },
+  salvage: {
+    help: "make a backup from members' directories or set-aside data, offline",
+    rest: "FILE FOLDER...",
+    options: ["partial", "json"],
   },
   recover: {
     help: "continue without members that are permanently lost",

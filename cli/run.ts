@@ -28,6 +28,7 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
   backup: async () => (await import("./commands/backup.ts")).backup,
   restore: async () => (await import("./commands/backup.ts")).restore,
   "cancel-restore": async () => (await import("./commands/backup.ts")).cancelRestore,
+  salvage: async () => (await import("./commands/salvage.ts")).salvage,
   recover: async () => (await import("./commands/recover.ts")).recover,
   completion: async () => (await import("./commands/completion.ts")).completion,
 };

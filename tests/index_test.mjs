@@ -35,6 +35,7 @@ import "../cluster/acceptance/overload_test.ts";
 import "../cluster/acceptance/superseded_test.ts";
 import "../cluster/backup/gzip_test.ts";
 import "../cluster/backup/pages_test.ts";
+import "../cluster/backup/salvage/salvage_test.ts";
 import "../cluster/backup/serve_test.ts";
 import "../cluster/clients/operation_checks_test.ts";
 import "../cluster/clients/operation_relay_test.ts";
@@ -479,6 +480,7 @@ for (
     "cli/backup_test.ts",
     "cli/commands_test.ts",
     "cli/operator_test.ts",
+    "cli/salvage_test.ts",
     "cli/secret_test.ts",
     "cli/tls_test.ts",
     "cli/up_test.ts",

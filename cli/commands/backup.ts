@@ -5,10 +5,9 @@
  */
 import { BACKUP_PROTOCOL, type Message } from "../../cluster/backup/protocol.ts";
 import type { BackupProgress } from "../../cluster/backup/types.ts";
-import { wordOf } from "../../kit/pure/words.ts";
 import type { MessageStream } from "../../transport/rpc/message_stream.ts";
 import { openInput } from "../backup_input.ts";
-import { openOutput } from "../backup_output.ts";
+import { describeProgress, openOutput, writing } from "../backup_output.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { connect } from "../member_connection.ts";
@@ -21,13 +20,6 @@ const PROGRESS_INTERVAL_MS = 1_000;
 /** `backup FILE`. */
 export async function backup(invocation: Invocation): Promise<Outcome> {
   const output = await openOutput(invocation.argument);
-  const writing = async (act: () => void | Promise<void>) => {
-    try {
-      await act();
-    } catch (error) {
-      throw new Failure("failed", `cannot write the backup: ${wordOf(error)}`);
-    }
-  };
   try {
     let bytes = 0;
     const { entries } = await converse(
@@ -74,14 +66,10 @@ export async function cancelRestore(invocation: Invocation): Promise<Outcome> {
 function report(invocation: Invocation, verb: string, progress: BackupProgress): Outcome {
   const file = invocation.argument;
   if (invocation.has("json")) printJson({ file, ...progress });
-  else print([printable(`${verb} ${file === "-" ? "the backup" : file}: ${describe(progress)}.`)]);
+  else {print([
+      printable(`${verb} ${file === "-" ? "the backup" : file}: ${describeProgress(progress)}.`),
+    ]);}
   return "done";
-}
-
-function describe({ entries, bytes }: BackupProgress): string {
-  return `${entries.toLocaleString("en")} ${entries === 1 ? "entry" : "entries"}, ${
-    (bytes / 1e6).toFixed(1)
-  } MB`;
 }
 
 /** Sends a command, and receives until the member reports its end. */
@@ -107,7 +95,7 @@ async function converse(
       else progress = { entries: message.entries, bytes: message.bytes };
       if (performance.now() < nextNoteMs || invocation.has("json")) continue;
       nextNoteMs = performance.now() + PROGRESS_INTERVAL_MS;
-      note([describe(progress)]);
+      note([describeProgress(progress)]);
     }
   } finally {
     await connection.close();

@@ -6,6 +6,7 @@ import { restoring } from "../../store/client/failures.ts";
 import type { StoreContext } from "../../store/client/member.ts";
 import { encodeFrame, writeBackup } from "./format.ts";
 import type { LeaderService, Page } from "./leader_service.ts";
+import { stateFrames } from "./state_frames.ts";
 import type { BackupOptions } from "./types.ts";
 
 const MAX_ATTEMPTS = 10;
@@ -29,12 +30,8 @@ async function* framesOf(
 ): AsyncGenerator<Uint8Array> {
   // After a commit, this member's state has every setting that was acknowledged before.
   await context.propose({ type: "advance", past: 0 }, signal);
-  const { stores = [], queues = [], settings, partitions } = context.state;
-  yield encodeFrame({ type: "policies", content: stores });
-  if (queues.length > 0) yield encodeFrame({ type: "queues", content: queues });
-  for (const { name, text } of settings) {
-    yield encodeFrame({ type: "setting", content: [name, text] });
-  }
+  const { partitions } = context.state;
+  for (const frame of stateFrames(context.state)) yield encodeFrame(frame);
   let [entries, bytes, token] = [0, 0, 0];
   const read = async (partition: number) => {
     // Held back until the last page, as a new leader starts the partition again.

@@ -77,6 +77,11 @@ const VALIDATORS: Readonly<Record<Frame["type"], (content: unknown) => boolean>>
   token: (content) => isCount(content) && (content as number) < 2 ** 52,
 };
 
+/** Whether a reader accepts a frame's content. */
+export function isValidFrame({ type, content }: Frame): boolean {
+  return VALIDATORS[type](content);
+}
+
 /** The error for input that is not a complete, intact backup. */
 export function damaged(why: string): ClusterError {
   return new ClusterError("badBackup", `Cannot read the backup as ${why}`);

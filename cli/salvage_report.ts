@@ -1,0 +1,117 @@
+/**
+ * The findings of `salvage`, for programs and for people.
+ *
+ * @module
+ */
+import type { Salvaged } from "../cluster/backup/salvage/salvage.ts";
+import { pathOf, type Source } from "../cluster/backup/salvage/sources.ts";
+
+/** Some partitions of one folder. */
+interface FolderPartitions {
+  readonly folder: string;
+  readonly partitions: readonly number[];
+}
+
+/** The output of `--json`, beside the file and its size. */
+export interface SalvageReport {
+  /** The file with the settings and policies. */
+  readonly state: string | null;
+  /** The number of partitions, which only a state has. */
+  readonly partitions: number | null;
+  readonly used: readonly FolderPartitions[];
+  /** The partitions that no folder had. Without a state, only those below the highest one found. */
+  readonly missing: readonly number[];
+  /** Those of them in which the state lists data. */
+  readonly missingWithData: readonly number[] | null;
+  readonly damaged: readonly { readonly file: string; readonly problem: string }[];
+  /** The partitions whose part of a snapshot has the damage. */
+  readonly incomplete: readonly number[];
+  /** Unused replicas from before their partitions started empty. */
+  readonly earlier: readonly FolderPartitions[];
+  /** Other data in the members' directories. */
+  readonly notRead: readonly string[];
+}
+
+export function reportOf(
+  { replicas, earlier, damages, saved }: Salvaged,
+  sources: readonly Source[],
+  notRead: readonly string[],
+): SalvageReport {
+  const byFolder = (all: Salvaged["earlier"]) =>
+    sources.map((source) => ({
+      folder: pathOf(source),
+      partitions: all.filter((one) => one.source === source).map(({ partition }) => partition)
+        .sort((a, b) => a - b),
+    })).filter(({ partitions }) => partitions.length > 0);
+  const records = saved?.state.partitions;
+  const found = new Set(replicas.map(({ partition }) => partition));
+  const missing = Array.from({ length: records?.length ?? replicas.at(-1)!.partition }, (_, i) => i)
+    .filter((partition) => !found.has(partition));
+  return {
+    state: saved?.path ?? null,
+    partitions: records?.length ?? null,
+    used: byFolder(replicas),
+    missing,
+    missingWithData: records === undefined
+      ? null
+      : missing.filter((partition) => records[partition]!.storeGeneration !== undefined),
+    damaged: damages.map(({ path, how }) => ({ file: path, problem: how })),
+    incomplete: replicas.filter(({ isFragment }) => isFragment).map(({ partition }) => partition),
+    earlier: byFolder(earlier),
+    notRead,
+  };
+}
+
+export function linesOf(report: SalvageReport): readonly string[] {
+  const { state, used, damaged, incomplete, earlier, notRead } = report;
+  return [
+    ...used.map(({ folder, partitions }) => `From ${folder}: ${named(partitions)}.`),
+    ...coverageOf(report),
+    state === null
+      ? "The backup has no settings and no policies: found no readable state.json or member.json with this cluster's state."
+      : `Settings and policies are from ${state}.`,
+    ...damaged.map(({ file, problem }) =>
+      `${file} ${problem}: only what precedes the damage was read.`
+    ),
+    ...incomplete.length > 0 ? [`Entries may be missing from ${named(incomplete)}.`] : [],
+    ...earlier.map(({ folder, partitions }) =>
+      `${folder} has entries from before ${
+        named(partitions)
+      } started again. They are not in the backup: to get them, leave out the newer folders.`
+    ),
+    ...notRead.map((path) => `Not read: ${path}`),
+  ];
+}
+
+function coverageOf({ partitions, used, missing, missingWithData }: SalvageReport): string[] {
+  if (missingWithData === null) {
+    const highest = Math.max(...used.map(({ partitions }) => partitions.at(-1)!));
+    const gaps = missing.length > 0 ? `${named(missing)}, or ` : "";
+    return [
+      `No folder had ${gaps}a partition above ${highest}. The number of partitions is unknown.`,
+    ];
+  }
+  if (missing.length === 0) return [`Found every partition (${partitions}).`];
+  const withData = new Set(missingWithData);
+  const unused = missing.filter((partition) => !withData.has(partition));
+  return [
+    ...withData.size > 0
+      ? [`No folder had ${named(missingWithData)}, which held data: add other members' folders.`]
+      : [],
+    ...unused.length > 0
+      ? [`No folder had ${named(unused)}, in which the saved state lists no data.`]
+      : [],
+  ];
+}
+
+/** Formats sorted numbers, as in "partitions 0-2, 5". */
+function named(partitions: readonly number[]): string {
+  const ranges: [first: number, last: number][] = [];
+  for (const partition of partitions) {
+    const range = ranges.at(-1);
+    if (range?.[1] === partition - 1) range[1] = partition;
+    else ranges.push([partition, partition]);
+  }
+  const texts = ranges.map(([first, last]) => first === last ? first : `${first}-${last}`);
+  return `${partitions.length === 1 ? "partition" : "partitions"} ${texts.join(", ")}`;
+}

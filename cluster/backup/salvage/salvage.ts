@@ -1,0 +1,115 @@
+/**
+ * Builds a backup from members' files, without a cluster.
+ *
+ * @module
+ */
+import { decodeBase64 } from "@std/encoding";
+import { NO_STATE } from "../../../coordination/core/state.ts";
+import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
+import { compareMarks } from "../../../store/core/change.ts";
+import type { Damage } from "../../../store/wal/read_only.ts";
+import { encodeFrame, writeBackup } from "../format.ts";
+import { pagesOf } from "../pages.ts";
+import { stateFrames } from "../state_frames.ts";
+import { newestState, type SavedState } from "./saved_state.ts";
+import { pathOf, type Source } from "./sources.ts";
+import { loadReplicas, type StoredReplica } from "./stored_replicas.ts";
+
+/** The data that some sources hold together. */
+export interface Salvaged {
+  /** The newest replica of each partition, by partition. */
+  readonly replicas: readonly StoredReplica[];
+  /** Replicas with entries from before their partition started empty, which the newest lacks. */
+  readonly earlier: readonly Pick<StoredReplica, "partition" | "source">[];
+  readonly damages: readonly Damage[];
+  readonly saved: SavedState | undefined;
+  /** The highest version of the cluster state in any file. */
+  readonly version: number;
+}
+
+/**
+ * Loads the sources one at a time, and keeps the newest replica of each partition.
+ *
+ * @param allowsDamage Whether to use what precedes the damage in a source.
+ * @throws {Error} When a source is damaged, they are of different clusters, or have no data.
+ */
+export async function salvage(
+  sources: readonly Source[],
+  allowsDamage: boolean,
+): Promise<Salvaged> {
+  const newest = new Map<number, StoredReplica>();
+  const occupied: Pick<StoredReplica, "partition" | "source" | "storedSince">[] = [];
+  const damages: Damage[] = [];
+  let first: { readonly source: Source; readonly lineage: string } | undefined;
+  let highest = 0;
+  for (const source of sources) {
+    const { lineage, replicas, version, damage } = await loadReplicas(source);
+    if (damage !== undefined) {
+      if (!allowsDamage) {
+        throw new Error(
+          `${damage.path} ${damage.how}: leave its folder out, or add --partial to use what precedes the damage`,
+        );
+      }
+      damages.push(damage);
+    }
+    if (lineage === "") continue;
+    first ??= { source, lineage };
+    if (lineage !== first.lineage) {
+      throw new Error(
+        `${pathOf(first.source)} and ${
+          pathOf(source)
+        } are of different clusters: salvage each into its own file`,
+      );
+    }
+    highest = Math.max(highest, version);
+    for (const one of replicas) {
+      const { partition, storedSince, replica } = one;
+      if (replica.entries.size > 0) occupied.push({ partition, source, storedSince });
+      const best = newest.get(partition);
+      if (best === undefined || compareReplicas(one, best) > 0) newest.set(partition, one);
+      // The replicas of a source share objects, so one that is kept may retain the others.
+      (newest.get(partition) === one ? best : one)?.replica.clear();
+    }
+  }
+  if (first === undefined || newest.size === 0) {
+    const causes = damages.map(({ path, how }) => `; ${path} ${how}`);
+    throw new Error(`no folder has a complete replica${causes.join("")}`);
+  }
+  const saved = await newestState(sources, first.lineage);
+  return {
+    replicas: [...newest.values()].sort((a, b) => a.partition - b.partition),
+    earlier: occupied.filter((one) => one.storedSince < newest.get(one.partition)!.storedSince),
+    damages,
+    saved,
+    version: Math.max(highest, saved?.state.version ?? 0),
+  };
+}
+
+/** Yields the bytes of a backup, and reports the number of entries in each frame. */
+export function backupOf(
+  { replicas, saved, version }: Salvaged,
+  wallMs: number,
+  onEntries: (count: number) => void,
+): AsyncGenerator<Uint8Array> {
+  return writeBackup(async function* () {
+    yield* stateFrames(saved?.state ?? NO_STATE).map(encodeFrame);
+    let highest = Math.max(version, versionAt(wallMs));
+    for (const { replica } of replicas) {
+      for (const { frame, entries, isContinued, token } of pagesOf(replica.entries.openView())) {
+        highest = Math.max(highest, token);
+        if (entries === 0) continue;
+        if (!isContinued) onEntries(entries);
+        yield decodeBase64(frame);
+      }
+    }
+    // The files lack the tokens of missing partitions and lost changes. As after a re-bootstrap,
+    // the time and a margin exceed those.
+    yield encodeFrame({ type: "token", content: highest + VERSIONS_PER_SECOND });
+  }());
+}
+
+/** Positive if `a` is the better one. Logs are compared as in Raft's election restriction (§5.4.1). */
+function compareReplicas(a: StoredReplica, b: StoredReplica): number {
+  return +b.isFragment - +a.isFragment || a.storedSince - b.storedSince ||
+    compareMarks(a.last, b.last) || +b.isDamaged - +a.isDamaged;
+}
