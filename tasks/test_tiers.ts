@@ -38,7 +38,7 @@ const SLOW: readonly RegExp[] = [
   /^shard\/(bundle|movement_laws|plain_engine)_test/,
   /^sim\/(cluster|objects|planted|protocols)\//,
   /^sim\/campaign\/(campaign|churn|determinism|shrink)_test/,
-  /^(store\/(guarantees|wal\/rollback)|cluster\/backup\/(backup|large)|coordination\/raft\/original)_test/,
+  /^(store\/(guarantees|wal\/(rollback|short_log))|cluster\/backup\/(backup|large)|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
   /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|interop\/driver)_test/,
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits))_test/,

@@ -363,6 +363,7 @@ import "../store/core/prefix_table_test.ts";
 import "../store/core/tests/catch_up_test.ts";
 import "../store/core/tests/chunk_window_test.ts";
 import "../store/core/tests/clock_vote_test.ts";
+import "../store/core/tests/comparison_test.ts";
 import "../store/core/tests/deduplication_test.ts";
 import "../store/core/tests/executor_test.ts";
 import "../store/core/tests/leader_test.ts";
@@ -383,6 +384,7 @@ import "../store/limits_test.ts";
 import "../store/local_reads_test.ts";
 import "../store/memory/cgroup_test.ts";
 import "../store/prefixes_test.ts";
+import "../store/server/comparisons_test.ts";
 import "../store/server/drain_test.ts";
 import "../store/server/follower_test.ts";
 import "../store/server/leaving_test.ts";
@@ -650,6 +652,7 @@ for (
     "store/wal/journal_test.ts",
     "store/wal/restart_test.ts",
     "store/wal/rollback_test.ts",
+    "store/wal/short_log_test.ts",
     "store/wire/methods_test.ts",
     "tasks/runtimes_test.ts",
     "tasks/sim/main_test.ts",

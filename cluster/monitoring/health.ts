@@ -44,6 +44,8 @@ export interface HealthInput {
   readonly waiting: readonly string[];
   /** The cause of an outage, if it is not a lost majority. */
   readonly outage?: string | undefined;
+  /** Why this member serves none of the keys of some replicas that it has loaded. */
+  readonly comparisonProblem?: string | undefined;
   /** Memory pressure, clock skew, impaired members and failing calls. */
   readonly dataProblems?: readonly string[];
   /** Whether commits are stalled while sessions stay valid. */
@@ -63,8 +65,10 @@ export function describeUnwritable(state: State): string | undefined {
 
 /** The health of a cluster in one state. */
 export function healthOf(
-  { state, member, operational, waiting, outage, stalled, dataProblems = [] }: HealthInput,
+  input: HealthInput,
 ): ClusterHealth {
+  const { state, member, operational, waiting, outage, stalled } = input;
+  const { comparisonProblem, dataProblems = [] } = input;
   const { members, partitions } = state;
   const down = members.filter((one) =>
     one.session === undefined && one.isNew === undefined && !hasHandedOff(state, one)
@@ -86,10 +90,12 @@ export function healthOf(
   const critical = [
     ...operational ? [] : [outage ?? "reaches no majority of the members"],
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
-    ...[describeUnwritable(state), describeRecovery(state)].flatMap((text) => text ?? []),
+    ...[describeUnwritable(state), describeRecovery(state), comparisonProblem].flatMap((text) =>
+      text ?? []
+    ),
   ];
   const degraded = [
-    ...dataProblems,
+    ...dataProblems.filter((text) => text !== comparisonProblem),
     ...members.filter(({ disk }) => disk === "fails")
       .map(({ name }) => `the disk of ${name} takes no writes: free space on it, or replace it`),
     ...down.length === 0 ? [] : [`unreachable: ${listed(down.map(({ name }) => name), ", ")}`],

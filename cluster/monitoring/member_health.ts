@@ -14,6 +14,7 @@ import { peerProblems } from "./peer_health.ts";
 type HealthSources =
   & RuntimeContext
   & { readonly monitor: PeerMonitor }
+  & { readonly data: { readonly comparisonProblem: string | undefined } }
   & Readonly<
     Record<"data" | "requests" | "backups", { readonly healthReasons: readonly string[] }>
   >;
@@ -29,6 +30,7 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
     member: runtime.strategy.member,
     operational: isCurrent && runtime.strategy.hasQuorum && !refusal,
     waiting: runtime.strategy.waiting,
+    comparisonProblem: runtime.data.comparisonProblem,
     dataProblems: [
       ...runtime.data.healthReasons,
       ...runtime.requests.healthReasons,

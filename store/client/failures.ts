@@ -101,6 +101,13 @@ export function causeOfStall({ state, local, monitor }: MemberContext, partition
   if (failed !== undefined) {
     return ["diskFailed", `the disk of "${failed.name}" accepts no writes. Free space on it`];
   }
+  // Any other leader would have demoted them.
+  if (down.length > 0 && down.length === members.length - 1) {
+    return [
+      "tooFewReplicas",
+      `its leader has no other in-sync replica to compare its log with. ${remedyFor(down)}`,
+    ];
+  }
   return [
     "timeout",
     `its leader "${

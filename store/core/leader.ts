@@ -113,6 +113,8 @@ export class Leader<Caller> {
     assert(replica.isComplete, "only a complete replica leads");
     replica.fence(assignment.epoch);
     this.#replica = replica;
+    const { isUncompared } = replica;
+    const firstIndex = this.#firstIndex = replica.log.lastIndex + 1;
     this.replicator = new Replicator(
       replica,
       assignment,
@@ -120,8 +122,8 @@ export class Leader<Caller> {
       this.#emit,
     );
     const tail = this.tail = new LogTail(replica, assignment.epoch, nowMs);
-    // Committing a change of this epoch commits all that earlier leaders left.
-    const firstIndex = this.#firstIndex = tail.append([], nowMs).position;
+    // Committing a change of this epoch commits all that earlier leaders left. The replicator adds it after a comparison.
+    if (!isUncompared) tail.append([], nowMs);
     this.executor = new Executor({ tail, limits, leaseMs, firstIndex, respond: this.#respond });
     this.#commit();
   }
@@ -171,6 +173,7 @@ export class Leader<Caller> {
   #serve(input: Extract<LeaderInput<Caller>, { caller: Caller }>, now: LeaderTime): void {
     const { caller } = input;
     if (this.isClosed || !now.holdsLease) return this.#respond(caller, REFUSED.notLeader, 0);
+    if (this.#replica.isUncompared) return this.#serveUncompared(input.type, caller);
     if (input.type === "request") return this.#execute(input, now);
     if (input.type === "barrier") {
       this.executor.hits.flush(now.monotonicMs);
@@ -183,6 +186,12 @@ export class Leader<Caller> {
     );
     if ("reason" in change) this.#respond(caller, change, 0);
     else this.#respond(caller, done(null), change.position);
+  }
+
+  /** The log may lack acknowledged writes, so no result may depend on it. */
+  #serveUncompared(type: "request" | "write" | "barrier", caller: Caller): void {
+    if (type === "barrier") this.#respond(caller, done(null), this.#firstIndex);
+    else this.#respond(caller, REFUSED.busy, 0);
   }
 
   #execute(input: ClientRequest<Caller>, now: LeaderTime): void {
@@ -209,7 +218,7 @@ export class Leader<Caller> {
       case "discard": {
         const writes = input.keys.filter((key) => tail.pendingIndex(key) === 0 && !hits.has(key))
           .map((key): Write => [key, null]);
-        if (writes.length > 0 && now.holdsLease) {
+        if (writes.length > 0 && now.holdsLease && !this.#replica.isUncompared) {
           this.#announceIndex = tail.append(writes, now.monotonicMs).position;
         }
         return;
@@ -277,15 +286,14 @@ export class Leader<Caller> {
 
   #heartbeat(now: LeaderTime): void {
     if (!now.holdsLease) return this.#close(now);
-    const { log, deduplication, timeMs } = this.#replica;
+    const { log, deduplication, timeMs, isUncompared } = this.#replica;
     const { tail } = this;
     tail.compact(this.executor.hits);
     this.#replica.followers?.writeOrder.expire(now.monotonicMs);
     // Deduplication records age with the log's time, which only changes advance.
     const dueMs = Math.max(deduplication.earliestExpiryMs, timeMs + IDLE_TIME_STEP_MS);
-    if (log.commitIndex === log.lastIndex && tail.logicalTimeMs(now.monotonicMs) >= dueMs) {
-      tail.append([], now.monotonicMs);
-    }
+    const isIdle = log.commitIndex === log.lastIndex && !isUncompared;
+    if (isIdle && tail.logicalTimeMs(now.monotonicMs) >= dueMs) tail.append([], now.monotonicMs);
     this.replicator.heartbeat(now.monotonicMs);
     this.#commit();
   }

@@ -37,7 +37,7 @@ export class LogTail {
     this.replica = replica;
     this.lastClaimIndex = log.lastIndex;
     this.#epoch = epoch;
-    this.#timeOffsetMs = (log.at(log.lastIndex)?.timeMs ?? replica.timeMs) - Math.floor(nowMs);
+    this.#timeOffsetMs = lastTimeMsOf(replica) - Math.floor(nowMs);
     for (const { request } of log.after(log.commitIndex, Infinity)) {
       if (request) this.isFirstSeen(request);
     }
@@ -107,6 +107,7 @@ export class LogTail {
     result?: string | null,
   ): Change {
     assert(this.replica.epoch === this.#epoch, "a fenced leader appends nothing");
+    assert(!this.replica.isUncompared, "an uncompared leader appends nothing");
     const position = this.replica.log.lastIndex + 1;
     const timeMs = this.logicalTimeMs(nowMs);
     const change = new Change(position, this.#epoch, timeMs, writes, request, result);
@@ -178,6 +179,22 @@ export class LogTail {
       }
     }
   }
+}
+
+/** The change without writes that begins an epoch. Each lease of that epoch computes the same one from the same log. */
+export function firstChangeOf(replica: Replica, epoch: number): Change {
+  return new Change(
+    replica.log.lastIndex + 1,
+    epoch,
+    lastTimeMsOf(replica),
+    [],
+    undefined,
+    undefined,
+  );
+}
+
+function lastTimeMsOf({ log, timeMs }: Replica): number {
+  return log.at(log.lastIndex)?.timeMs ?? timeMs;
 }
 
 function keyOf(request: RequestId): string {

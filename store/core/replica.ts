@@ -34,7 +34,9 @@ export class Replica {
   timeMs: number = 0;
   /** False during a snapshot transfer. */
   isComplete: boolean;
-  /** The end of the log as loaded from a disk, which may have gone back in time, until a peer confirms the log. */
+  /** True from {@link markLoaded} until another in-sync replica has shown that the log lacks no acknowledged write. */
+  isUncompared: boolean = false;
+  /** The end of the log while it was uncompared. A leader keeps it until its first commit, to compare with every follower. */
   loadedEnd: Mark | undefined;
   snapshot: SnapshotId = [0, 0];
   readonly log: ChangeLog;
@@ -71,6 +73,12 @@ export class Replica {
   /** The bytes that eviction cannot free. */
   get pinnedBytes(): number {
     return this.entries.pinnedBytes + this.deduplication.bytes;
+  }
+
+  /** Notes that the log is what a disk had, which may have lost its end or gone back in time. */
+  markLoaded(): void {
+    this.isUncompared = true;
+    this.loadedEnd = this.log.markAt(this.log.lastIndex);
   }
 
   /** Whether the log is a prefix of that of an epoch's leader, with all that was committed when it last checked. */
@@ -122,7 +130,7 @@ export class Replica {
     const { log, entries } = this;
     const end = Math.min(position, log.lastIndex);
     if (end <= log.commitIndex) return;
-    this.loadedEnd = undefined;
+    if (!this.isUncompared) this.loadedEnd = undefined;
     while (log.commitIndex < end) {
       const change = log.commitNext();
       this.timeMs = change.timeMs;
@@ -182,7 +190,8 @@ export class Replica {
   /** Frees all data. The log continues after `from`. */
   clear(from: Mark = { position: 0, epoch: 0 }): void {
     this.#endQuiet();
-    this.isComplete = false;
+    this.isComplete = this.isUncompared = false;
+    this.loadedEnd = undefined;
     this.#checkedEpoch = 0;
     this.#dirtyKeys = undefined;
     this.#usage.readers?.invalidateAll();
@@ -218,11 +227,20 @@ export class Replica {
     for (const change of changes) if (this.#lacks(change)) this.put(change);
     // Changes beyond this request may be an earlier leader's.
     const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
-    this.loadedEnd = undefined;
     if (matchIndex >= commitIndex) this.#checkedEpoch = epoch;
+    if (this.loadedEnd !== undefined) this.#compare(epoch, matchIndex);
     this.#completeSnapshot();
     if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
     return this.#ack(matchIndex);
+  }
+
+  /** A leader's commit index covers the writes of its own epoch, and its first change those of earlier ones. */
+  #compare(epoch: number, matchIndex: number): void {
+    const { log } = this;
+    if (this.#checkedEpoch === epoch && log.epochAt(matchIndex) === epoch) {
+      this.isUncompared = false;
+    }
+    this.loadedEnd = this.isUncompared ? log.markAt(log.lastIndex) : undefined;
   }
 
   /**

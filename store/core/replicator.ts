@@ -1,5 +1,6 @@
 import { assert } from "../../kit/pure/assert.ts";
 import { compareMarks, type Mark } from "./change.ts";
+import { firstChangeOf } from "./log_tail.ts";
 import {
   type Ack,
   Append,
@@ -30,7 +31,13 @@ export interface Proposal {
 /** An append or a snapshot to send, or a proposal to commit. */
 export type ReplicatorEffect = Append | SnapshotStart | Proposal;
 
-/** The leader's side of replication: what each follower gets, what is committed, and who is in sync. */
+/**
+ * The leader's side of replication: what each follower gets, what is committed, and who is in sync.
+ *
+ * An uncompared leader may lack acknowledged writes. Until an in-sync follower has accepted its whole
+ * log and the epoch's first change, it demotes no follower, and sends nothing to lagging ones. It
+ * stores that change only then, or its log would pass for the later one after another restart.
+ */
 export class Replicator {
   assignment: Assignment;
   /** Up to where the leader's own disk has the log. */
@@ -78,6 +85,7 @@ export class Replicator {
     assert(assignment.inSync.includes(assignment.leader), "the leader is in sync");
     this.assignment = assignment;
     this.#followers.update(assignment);
+    if (this.#replica.isUncompared && assignment.inSync.length === 1) this.#endComparison();
   }
 
   /** Whether a follower that can be sent to lacks `dueIndex`, or the commit of `announceIndex`. */
@@ -108,11 +116,14 @@ export class Replicator {
     this.#checkFollowers(nowMs);
   }
 
-  /** @param response `undefined`: the request failed. */
-  receive(append: Append, response: ReplicaResponse | undefined, nowMs: number): void {
+  /** @param received `undefined`: the request failed. */
+  receive(append: Append, received: ReplicaResponse | undefined, nowMs: number): void {
     const follower = this.#followers.get(append.to);
     if (follower === undefined) return;
     const { sentIndex } = follower;
+    const response = received?.type === "ack" && this.#replica.loadedEnd !== undefined
+      ? this.#compare(follower, append, received)
+      : received;
     if (response?.type === "ack") this.#acknowledged(follower, append.inSync, response, nowMs);
     else this.#refused(follower, response, nowMs);
     const madeProgress = response?.type === "ack" &&
@@ -157,9 +168,9 @@ export class Replicator {
   }
 
   #sendTo(follower: Progress, nowMs: number): void {
-    const { log, loadedEnd } = this.#replica;
+    const { log, loadedEnd, isUncompared } = this.#replica;
     const inSync = follower.state === "inSync";
-    if (follower.isDown && !inSync) return follower.skip(nowMs);
+    if ((follower.isDown || isUncompared) && !inSync) return follower.skip(nowMs);
     follower.sent(log.commitIndex, nowMs);
     const sentIndex = follower.sentIndex ?? this.#initialCommitIndex;
     // If the log no longer reaches back, the response tells what the follower has.
@@ -169,11 +180,33 @@ export class Replicator {
       inSync,
       this.assignment.epoch,
       log.markAt(from),
-      log.after(from, MAX_APPEND_BYTES),
+      isUncompared && from === log.lastIndex
+        ? [firstChangeOf(this.#replica, this.assignment.epoch)]
+        : log.after(from, MAX_APPEND_BYTES),
       log.commitIndex,
     );
     const isCompared = loadedEnd !== undefined && inSync && this.assignment.comparesLogs;
     this.#emit(isCompared ? { ...append, loadedEnd } : append);
+  }
+
+  /**
+   * Takes the acknowledgement of a loaded log. A follower counts its own commits as matching, but
+   * those beyond the append may be the ones that this log has lost.
+   */
+  #compare(follower: Progress, { previous, changes }: Append, ack: Ack): Ack {
+    if (ack.matchIndex === undefined) return ack;
+    const matchIndex = previous.position + changes.length;
+    if (matchIndex > this.#replica.log.lastIndex) this.#endComparison();
+    else if (this.#replica.isUncompared) follower.requireAppend();
+    return { ...ack, matchIndex };
+  }
+
+  #endComparison(): void {
+    const replica = this.#replica;
+    assert(replica.isUncompared, "an epoch has one first change");
+    replica.isUncompared = false;
+    replica.put(firstChangeOf(replica, this.assignment.epoch));
+    for (const follower of this.#followers.all) follower.resume();
   }
 
   /** Handles every outcome of an append but an acknowledgement. */
@@ -254,6 +287,7 @@ export class Replicator {
 
   /** Demotes followers that missed the acknowledgement deadline. */
   #checkFollowers(nowMs: number): void {
+    if (this.#replica.isUncompared) return;
     const { inSync, down, minInSync } = this.assignment;
     for (const follower of this.#followers.all) {
       if (follower.waitingSinceMs === undefined) continue;
@@ -271,6 +305,7 @@ export class Replicator {
   /** Never empties a replica that is in sync, or may be by now. */
   #startSnapshot(follower: Progress, nowMs: number): void {
     if (follower.state !== "lagging" || follower.isTransferring(nowMs)) return;
+    if (this.#replica.isUncompared) return;
     const { log, timeMs, pinnedBytes: bytes } = this.#replica;
     const snapshot = this.#followers.nextSnapshotId();
     follower.startTransfer({ snapshot, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS }, log.commitIndex);

@@ -26,6 +26,7 @@ import type { Transfer } from "../transfer.ts";
 import { REPORT_PRESSURE, SESSION, WALL_TIME } from "../wire/methods.ts";
 import { type Peers, peersOf } from "../wire/peers.ts";
 import { Assignments, parseReplicaId } from "./assignments.ts";
+import { Comparisons } from "./comparisons.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
 import { InheritedEpochs } from "./inherited_epochs.ts";
@@ -84,11 +85,13 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly #leaders: Leaders = new Leaders(this);
   readonly #router: Router;
   readonly #follower: Follower;
+  readonly #comparisons: Comparisons;
   readonly #inheritedEpochs: InheritedEpochs;
   readonly #sweeper: Sweeper;
   readonly #peers: Peers;
   readonly #peersV1: ReturnType<typeof peersV1>;
   readonly #checkHealth: () => void;
+  #firstSession = 0;
   #commitSum = 0;
   #wasHealthy = true;
   #hasSentTtl = false;
@@ -120,12 +123,14 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.evictor = new Evictor({ context, budget, assignments, leaders, stats: this.stats });
     this.#sweeper = new Sweeper({ clock, fail: context.fail, expiryClock, replicas, leaders });
     this.#inheritedEpochs = new InheritedEpochs(context, replicas);
+    this.#comparisons = new Comparisons(context, replicas, assignments);
     this.#follower = new Follower({
       ...options,
       assignments,
       proposals,
       budget,
       member: () => local.member,
+      firstSession: () => this.#firstSession,
       abandonLeadership: (partition) => context.leaderships.abandon(partition),
     });
     const { handlers } = this.#router = new Router(this, leaders, this.#follower);
@@ -155,6 +160,16 @@ export class DataPlane implements LeadersHost, RouterHost {
   /** {@link ExpiryClock.skewMs}, in whole milliseconds. */
   get clockSkewMs(): number {
     return Math.round(this.expiryClock.skewMs);
+  }
+
+  /** {@link Comparisons.isPending}. */
+  get hasUncompared(): boolean {
+    return this.#comparisons.isPending;
+  }
+
+  /** {@link Comparisons.problem}. */
+  get comparisonProblem(): string | undefined {
+    return this.#comparisons.problem;
   }
 
   /** Why the member is degraded. */
@@ -225,6 +240,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.replicas.usage.readers?.invalidateAll();
     const previous = this.assignments.state;
     this.assignments.update(state);
+    this.#firstSession ||= this.context.local.session;
     this.expiryClock.update(state);
     this.#raiseLevel(levelOf(state));
     this.database?.update(state);
@@ -238,6 +254,7 @@ export class DataPlane implements LeadersHost, RouterHost {
         !this.#leaders.all.has(partition)
       ) continue;
       if (hasChanged) this.#follower.reconcile(partition);
+      this.#comparisons.fence(partition);
       this.#leaders.update(partition, hasChanged);
       if (this.#cancelHeartbeat === undefined) this.#scheduleHeartbeat();
     }
@@ -328,13 +345,13 @@ export class DataPlane implements LeadersHost, RouterHost {
       !this.assignments.state.members.some(({ leaving }) => leaving === "permanently");
     this.#commitSum = commitSum;
     this.#checkClock();
+    this.#comparisons.heartbeat();
     this.#sweeper.start();
     this.#measure();
     this.budget.heartbeat();
     this.database?.heartbeat();
-    if (this.#wasHealthy !== (this.#wasHealthy = this.healthReasons.length === 0)) {
-      this.#checkHealth();
-    }
+    const isHealthy = this.healthReasons.length === 0 && this.comparisonProblem === undefined;
+    if (this.#wasHealthy !== (this.#wasHealthy = isHealthy)) this.#checkHealth();
   }
 
   /** Only members that use expiry compare their clocks. */

@@ -17,6 +17,8 @@ export interface FollowerOptions {
   readonly proposals: Proposals;
   readonly budget: MemoryBudget;
   readonly member: () => MemberId;
+  /** The number of this process's first session. */
+  readonly firstSession: () => number;
   readonly abandonLeadership: (partition: number) => void;
   /** Whether hooks or the provider have fetched the application's own data of a replica. */
   readonly isHandedOff: (partition: number, added: number) => boolean;
@@ -97,6 +99,10 @@ export class Follower {
     } // A replica that was assigned before the first write is complete while it is empty.
     else if (local === undefined && own.addedVersion < storeGeneration) {
       replicas.apply(["make", partition, id, storeGeneration, true, recoveryVersion]);
+      // An earlier process may have acknowledged writes, in a part of the log that is lost.
+      if (replicas.journal !== undefined && storeGeneration < this.#options.firstSession()) {
+        replicas.get(partition)!.replica.markLoaded();
+      }
     } else {
       this.#options.abandonLeadership(partition);
       const assignment = { inSync: inSync.map(replicaId), lagging: [] };

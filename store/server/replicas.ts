@@ -65,7 +65,7 @@ export class Replicas implements JournalContent {
   attach(journal: Journal): void {
     this.journal = journal;
     for (const [partition, { replica }] of this.all) {
-      replica.loadedEnd = replica.log.markAt(replica.log.lastIndex);
+      replica.markLoaded();
       if (replica.isComplete) this.#persist(partition, replica);
       else this.apply(["drop", partition]);
     }
