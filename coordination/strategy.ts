@@ -11,6 +11,7 @@ import type { Prng } from "../kit/pure/prng.ts";
 import type { Protocols } from "../transport/protocols/protocols.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Discovery } from "../discovery/discovery.ts";
+import type { VoteOutlook } from "./core/bootstrap/kept_votes.ts";
 import type { Command, Outcome } from "./core/commands.ts";
 import type { Instant } from "./core/sessions/lease.ts";
 import type { MemoryReport } from "./core/replicas/partition_sizes.ts";
@@ -138,6 +139,8 @@ export interface Strategy {
   readonly turns?: Omit<TurnClock, "close">;
   /** Whether this member is a voter. */
   readonly hasVote: boolean;
+  /** Set where the members vote. */
+  readonly votes?: VoteOutlook | undefined;
   /** The controller, as far as this member knows. */
   readonly controller: ControllerInfo | undefined;
   /** What this member waits for; one line each. */

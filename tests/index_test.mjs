@@ -529,6 +529,7 @@ for (
     "cluster/monitoring/status/status_test.ts",
     "cluster/operator/clear_test.ts",
     "cluster/shutdown/successors_test.ts",
+    "cluster/shutdown/votes_test.ts",
     "cluster/start/environment_test.ts",
     "cluster/start/hot_reload_test.ts",
     "cluster/start/mistakes_test.ts",

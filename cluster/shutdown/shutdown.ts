@@ -14,6 +14,7 @@ import {
   type ShutdownCause,
   stayingMembers,
 } from "./successors.ts";
+import { canCommit, leaveCommand } from "./votes.ts";
 import { awaitWriteBack } from "./write_back.ts";
 
 const POLL_MS = 20;
@@ -90,8 +91,8 @@ export class Shutdown {
       this.servesCalls = false;
       if (strategy.session !== 0 && strategy.hasQuorum) {
         const untilMs = clock.now() + strategy.leaseMs;
-        await waitWithQuorum(() => requests.size > 0 && clock.now() < untilMs);
-        if (!limit.aborted) await stopLeading(runtime, waitWithQuorum);
+        await wait(() => canCommit(strategy) && requests.size > 0 && clock.now() < untilMs);
+        if (!limit.aborted) await stopLeading(runtime, permanent, waitWithQuorum);
       }
       if (runtime.failure !== undefined) return;
       if (limit.aborted && !signal?.aborted) {
@@ -253,20 +254,20 @@ export class Shutdown {
 }
 
 function isNeededByPeers(runtime: MemberRuntime): boolean {
-  const { state: { members, partitions }, strategy: { member, hasVote } } = runtime;
+  const { state: { members, partitions }, strategy: { member, votes } } = runtime;
   return members.some(({ id, session }) => id !== member && session !== undefined) &&
-    (hasVote || stayingMembers(runtime).length === 0 ||
+    (votes?.awaitsHandoff || votes?.isNeeded || stayingMembers(runtime).length === 0 ||
       partitions.some(({ leader }) => leader?.member === member));
 }
 
 /** Releases the leaderships that no member took over, so that their services can save their state. */
-async function stopLeading(runtime: MemberRuntime, wait: Wait): Promise<void> {
+async function stopLeading(runtime: MemberRuntime, permanent: boolean, wait: Wait): Promise<void> {
   const { strategy, leaderships } = runtime;
   const tokens = runtime.state.partitions.map((_, id) => leaderships.epochOf(id));
   const leads = () =>
     tokens.some((one, id) => one !== undefined && one === leaderships.epochOf(id));
   if (!leads()) return;
-  strategy.propose({ type: "leave", member: strategy.member, returns: true }).catch(() => {});
+  strategy.propose(leaveCommand(runtime, { permanent, movesReplicas: false })).catch(() => {});
   leaderships.releaseAll();
   await Promise.resolve(); // without work under them they are released at once
   await wait(leads);

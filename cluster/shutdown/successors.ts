@@ -52,9 +52,10 @@ export function expectedSuccessors(
 ): readonly string[] {
   const { state, strategy } = context;
   const hasLastReplicas = lastReplicaCount(context) > 0;
-  if (!hasLastReplicas && !strategy.hasVote) return [];
+  const hasVote = strategy.votes?.awaitsHandoff === true;
+  if (!hasLastReplicas && !hasVote) return [];
   const members = state.members.filter(({ id, addr, leaving, weight }) =>
-    id !== strategy.member && leaving === undefined && (weight > 0 || strategy.hasVote) &&
+    id !== strategy.member && leaving === undefined && (weight > 0 || hasVote) &&
     (peers.statusOf(addr) ?? "running") === "running"
   );
   const candidates = (hasData(state) ? strategy.candidates ?? [] : [])

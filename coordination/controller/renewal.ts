@@ -32,6 +32,8 @@ export interface SessionOptions extends StrategyOptions {
   readonly identity: Membership;
   /** Whether the member may have a session in its present cluster. @default {it may} */
   readonly mayRenew?: () => boolean;
+  /** Called when the controller makes a renewal wait, as for an earlier process's session. */
+  readonly waits?: () => void;
   readonly controller: Pick<RaftControllerClient, "request" | "requestAt">;
 }
 

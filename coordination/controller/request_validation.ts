@@ -86,7 +86,7 @@ const isCommand = byType({
     allowsLeaders: absent,
   }),
   update: shape({ name: isString, profile: isChange }),
-  leave: shape({ member: isMember, returns: isFlag }),
+  leave: shape({ member: isMember, returns: isFlag, keepsVote: optional(isFlag) }),
   evict: shape({
     member: isMember,
     reason: (value) => value === "removed" || value === "left",

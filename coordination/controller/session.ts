@@ -37,6 +37,7 @@ export class MemberSession {
     this.renewal = new SessionRenewal(options, (response, cluster) => {
       if (response.type === "gone") void this.transition(() => options.identity.forget(cluster));
       if (response.type === "refused") this.refuse(this.#refused(response));
+      if (response.type === "wait") options.waits?.();
       if (response.type !== "session") return;
       if (response.number !== this.renewal.forfeited) this.#started.resolve();
       else this.reportExit(response.number).catch(options.fail);

@@ -127,6 +127,8 @@ export interface Leave {
   readonly type: "leave";
   readonly member: MemberId;
   readonly returns: boolean;
+  /** See `MemberRecord.keepsVote`. */
+  readonly keepsVote?: boolean;
 }
 
 /** Removes a member. Its session must have ended. */

@@ -130,6 +130,8 @@ const LEVELS = {
   versionGaps: 8,
   /** A departure says whether the remaining replicas are known to have the member's data. */
   departureProofs: 8,
+  /** A member that closes with persistence stays a voter. */
+  keptVotes: 8,
 } as const;
 
 /** The name of a feature. */

@@ -80,6 +80,8 @@ export interface MemberRecord extends Profile {
    * its leaderships.
    */
   readonly leaving?: "permanently" | "temporarily";
+  /** With `leaving`: it will return with its Raft log, so only a spare or its eviction takes its vote. Needs level 8. */
+  readonly keepsVote?: true;
   /** It is drained by the controller, and is not ready. */
   readonly quarantine?: Quarantine;
 }

@@ -13,6 +13,7 @@ import type { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
 import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
 import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
+import { hasClosed } from "../core/bootstrap/kept_votes.ts";
 import type { MemberId, MemberRecord } from "../core/state.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../transport/transport.ts";
@@ -111,10 +112,11 @@ export class BootstrapDriver {
       ? members.flatMap(({ addr, session }) => session === undefined ? [] : addr)
       : this.answering.flatMap(({ cluster }) => cluster?.voters ?? []).map(([, addr]) => addr);
     const isSlow = (addr: string) => live.includes(addr) && !this.#bootstrap.hasRefused(addr);
+    const closed = members.filter(hasClosed).map(({ id }) => id);
     // While a cluster may still have a majority, nobody is about to bootstrap.
     const mayElect = waiting.some(({ type }) => type === "noMajority");
     return waiting.filter(({ type }) => type !== "first" || !mayElect)
-      .map((reason) => textOf(reason, this.#options, messages, isSlow));
+      .map((reason) => textOf(reason, this.#options, messages, isSlow, closed));
   }
 
   /** Recent responses. */

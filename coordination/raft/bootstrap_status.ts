@@ -1,6 +1,6 @@
 import { listed } from "../../kit/pure/words.ts";
 import type { WaitReason } from "../core/bootstrap/contract.ts";
-import { nameOf } from "../core/state.ts";
+import { type MemberId, nameOf } from "../core/state.ts";
 
 /** Its process may well run, so advising `recover()` could split the cluster. */
 const SLOW =
@@ -11,12 +11,14 @@ const SLOW =
  *
  * @param rejections The HTTP errors of running servers, by address.
  * @param isSlow Whether an address is that of a live member, which has not refused a connection.
+ * @param closed The members that have closed and kept their votes.
  */
 export function textOf(
   waiting: WaitReason,
   { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
   rejections: ReadonlyMap<string, string> = new Map(),
   isSlow: (addr: string) => boolean = () => false,
+  closed: readonly MemberId[] = [],
 ): string {
   const rejected = listed([...rejections.values()], "; ");
   switch (waiting.type) {
@@ -57,7 +59,11 @@ export function textOf(
         : ` with its original directory (what now runs in place of ${
           replaced.map(nameOf).join(" and ")
         } has an empty or different one)`;
-      return `${start}${directories}; if they are permanently lost: recover() on one member, with the newest state: ${newest}`;
+      const kept = missing.flatMap(([id]) => closed.includes(id) ? nameOf(id) : []);
+      const cause = kept.length === 0
+        ? ""
+        : `; close() has kept the vote of ${kept.join(" and of ")}, unlike leave()`;
+      return `${start}${directories}${cause}; if they are permanently lost: recover() on one member, with the newest state: ${newest}`;
     }
     case "unknownCluster": {
       if (rejections.size > 0) return `waits for cluster ${waiting.cluster}: ${rejected}`;

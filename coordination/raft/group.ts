@@ -11,6 +11,7 @@ import type { Transport } from "../../transport/transport.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
+import type { VoterView } from "../core/bootstrap/kept_votes.ts";
 import { hasFeature } from "../core/features.ts";
 import { type MemberId, memberId, memberOf, nameOf, type State } from "../core/state.ts";
 import type { ControllerInfo, StrategyOptions } from "../strategy.ts";
@@ -186,6 +187,15 @@ export class RaftGroup {
   /** The voters and their addresses. */
   get voters(): readonly (readonly [MemberId, string])[] {
     return this.#placed(this.node.status.config.voters);
+  }
+
+  get voterView(): VoterView {
+    const { role, config: { voters, votersOutgoing } } = this.node.status;
+    return {
+      voters: voters.map(memberOfRaftId),
+      isJoint: votersOutgoing.length > 0,
+      isLeader: role === "leader",
+    };
   }
 
   /** The previous voters during joint consensus. */

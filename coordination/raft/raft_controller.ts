@@ -60,6 +60,7 @@ export function raftController(
         if (command.type === "evict" && await votes.keeps(command)) {
           throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
         }
+        if (command.type === "evict") votes.evicting(command.member);
         const canBatch = hasFeature(options.state(), "commandBatches") && isBatchable(command);
         return await (canBatch ? batcher.propose(command) : commit(command));
       },

@@ -15,6 +15,7 @@ import {
   NO_POSITION,
   readHello,
 } from "../core/bootstrap/hello.ts";
+import { type VoteOutlook, voteOutlook } from "../core/bootstrap/kept_votes.ts";
 import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
@@ -23,7 +24,7 @@ import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
 import { awaitOriginalDown, dialingAfter, type Whereabouts } from "./original.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import { within } from "../../kit/scheduling/clock_waits.ts";
+import { Departure } from "./departure.ts";
 import { RaftIdentity } from "./identity.ts";
 import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
@@ -46,7 +47,6 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
   readonly newTransport?: () => Transport;
 }
 
-const DEPART_TIMEOUT_MS = 2_000;
 /** A round trip between mounted members takes up to four turns. */
 const MIN_ELECTION_TURNS = 5;
 
@@ -60,6 +60,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #identity: RaftIdentity;
   readonly #guard: GenerationGuard;
   readonly #controller: RaftControllerClient;
+  readonly #departure: Departure;
   protected readonly sessions: MemberSession;
   /** Resolves once the persisted identity is loaded, and no other process runs with it. */
   readonly #loaded = Promise.withResolvers<void>();
@@ -140,7 +141,9 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     const fault = () => identity.group?.checkDisk(clock.now()) ?? options.fault?.();
     const mayRenew = () => this.#guard.isActive;
     const shared = { ...options, timing, identity };
-    this.sessions = new MemberSession({ ...shared, turns, controller, fault, mayRenew });
+    const waits = () => this.#departure.endFormerSession();
+    this.sessions = new MemberSession({ ...shared, turns, controller, fault, mayRenew, waits });
+    this.#departure = new Departure({ ...shared, controller, sessions: this.sessions }, this);
     const { renewal } = this.sessions;
     this.#guard = new GenerationGuard({
       ...shared,
@@ -210,6 +213,11 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   get hasVote(): boolean {
     const { config, id } = this.#identity.group?.node.status ?? {};
     return config?.voters.includes(id!) === true;
+  }
+
+  get votes(): VoteOutlook | undefined {
+    const { group, member } = this.#identity;
+    return group && voteOutlook(group.state, member, group.voterView);
   }
 
   get controller(): ControllerInfo | undefined {
@@ -293,6 +301,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
 
   abandon(): void {
     this.sessions.halt();
+    this.#departure.halt();
     this.#bootstrapDriver.stop();
     this.#rpc.close();
     this.#identity.group?.close().catch(this.#options.fail);
@@ -304,7 +313,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     this.sessions.renewal.abandon();
     // A lone member ends its session too, or its next start would wait for that to expire.
     const isRemembered = returns || this.#identity.state.members.length > 1;
-    if (this.hasQuorum && isRemembered) await this.#depart(returns);
+    if (isRemembered) await this.#departure.depart(returns);
     this.#closed = true;
     this.sessions.close();
     this.#loaded.reject(new StoppedError("start"));
@@ -325,11 +334,6 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     if (isRefused && group === this.#identity.group && group!.node.status.term === term) {
       group!.skipElectionTimeout(this.turns, timeoutMs / MIN_ELECTION_TURNS);
     }
-  }
-
-  /** Has a timeout, since no quorum may remain when all members shut down together. */
-  async #depart(returns: boolean): Promise<void> {
-    await within(this.#options.clock, DEPART_TIMEOUT_MS, this.sessions.depart(returns));
   }
 
   /** The local part of a hello. */

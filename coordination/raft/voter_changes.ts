@@ -2,6 +2,7 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { RaftNode } from "../../raft/mod.ts";
 import type { Evict, Outcome } from "../core/commands.ts";
+import { hasClosed } from "../core/bootstrap/kept_votes.ts";
 import { nextVoterChange, type RaftPeer, type VoterChange } from "../core/bootstrap/voters.ts";
 import { type MemberId, memberOf, type State } from "../core/state.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
@@ -29,10 +30,18 @@ export class VoterReconciler {
   #changing = false;
   /** The member list that last needed no change. Reset when the configuration changes. */
   #settled: State["members"] | undefined;
+  /**
+   * The voters that had closed when their eviction was proposed. A successor that does not know them
+   * removes them when the next voter closes.
+   */
+  readonly #retired = new Set<string>();
 
   constructor(options: VoterReconcilerOptions) {
     this.#options = options;
-    options.node.events.addEventListener("config", () => this.#settled = undefined);
+    options.node.events.addEventListener("config", ({ detail: { config } }) => {
+      this.#settled = undefined;
+      for (const id of this.#retired) if (!config.voters.includes(id)) this.#retired.delete(id);
+    });
   }
 
   /** Adds a learner. Concurrent admissions share one configuration change. */
@@ -46,6 +55,13 @@ export class VoterReconciler {
       this.#waiting.push({ id, addr, done });
       this.tick();
     });
+  }
+
+  /** Precedes an eviction, after which a member that had closed counts as one that has left. */
+  evicting(member: MemberId): void {
+    const { node, state } = this.#options;
+    const id = node.status.config.voters.find((id) => memberOfRaftId(id) === member);
+    if (id !== undefined && hasClosed(memberOf(state(), member))) this.#retired.add(id);
   }
 
   /** Whether a member must stay for its vote, since an evicted member deletes its log. */
@@ -158,7 +174,8 @@ export class VoterReconciler {
         votes: config.voters.includes(id),
         stays: heard && record.leaving === undefined,
         ready: id === own || (matches.get(id) ?? 0) + MAX_LAG_ENTRIES >= commitIndex,
-        leaving: record?.leaving !== undefined,
+        leaving: record === undefined ? this.#retired.has(id) : record.leaving !== undefined,
+        keepsVote: record?.keepsVote === true,
         gone: record === undefined,
         zone: record?.zone,
         onProbation: record?.onProbation === true,

@@ -25,6 +25,8 @@ const FILE = "member.json";
 /** A member that stops for a successor writes this file. An operator deletes it, or renames it to {@link REJOIN_FILE}. */
 const SUPERSEDED_FILE = "superseded";
 const REJOIN_FILE = "rejoin";
+/** It only shortens the next start, so it may be lost, stale or damaged. */
+const CLOSED_FILE = "closed";
 
 /** Options of {@link DiskStorage}. */
 export interface DiskStorageOptions {
@@ -42,6 +44,7 @@ export interface DiskStorageOptions {
 export class DiskStorage implements MemberStorage {
   readonly durable = true;
   mayRejoin: boolean = false;
+  closedProcessId: string | undefined;
   readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
   #lock: DirectoryLock | undefined;
@@ -92,6 +95,11 @@ export class DiskStorage implements MemberStorage {
     await writeAtomically(this.#files, this.#options.directory, { name: SUPERSEDED_FILE, bytes });
   }
 
+  async markClosed(processId: string): Promise<void> {
+    const bytes = new TextEncoder().encode(processId);
+    await writeAtomically(this.#files, this.#options.directory, { name: CLOSED_FILE, bytes });
+  }
+
   async requireLevel(level: number): Promise<void> {
     if (level <= this.#format) return;
     this.#format = level;
@@ -139,6 +147,8 @@ export class DiskStorage implements MemberStorage {
     const cause = await readIfPresent(this.#files, `${directory}/${SUPERSEDED_FILE}`);
     if (cause !== undefined) throw new SupersededError(new TextDecoder().decode(cause).trim());
     this.mayRejoin = await readIfPresent(this.#files, `${directory}/${REJOIN_FILE}`) !== undefined;
+    const closed = await readIfPresent(this.#files, `${directory}/${CLOSED_FILE}`).catch(() => {});
+    this.closedProcessId = closed ? new TextDecoder().decode(closed) : undefined;
   }
 
   /** It precedes the new identity, since a file that outlived a crash would retire the member again. */

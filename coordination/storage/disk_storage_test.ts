@@ -33,3 +33,18 @@ describe("a superseded directory", () => {
     assert(!await use(() => {}));
   });
 });
+
+describe("a member's directory", () => {
+  it("tells the next process which one has closed", async () => {
+    const files = filesOn(new SimDisk(() => 0.5));
+    const found = [];
+    for (const processId of ["first", "second", "third"]) {
+      const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "shop", files });
+      await storage.open();
+      found.push(storage.closedProcessId);
+      await storage.markClosed(processId);
+      await storage.close();
+    }
+    assertEquals(found, [undefined, "first", "second"]);
+  });
+});

@@ -31,6 +31,10 @@ export interface MemberStorage {
   markSuperseded?(cause: string): Promise<void>;
   /** Whether an operator has let the member join its cluster's successor. It ends with the next change of identity. */
   readonly mayRejoin?: boolean;
+  /** Records a process that has dropped its lease, but could not end its session. */
+  markClosed?(processId: string): Promise<void>;
+  /** The last process that {@link markClosed} recorded before {@link open}. */
+  readonly closedProcessId?: string | undefined;
   /** Locks out releases below a protocol level, which would misread the log. */
   requireLevel?(level: number): Promise<void>;
   /** Replaces the Raft stores with empty ones. */

@@ -15,6 +15,7 @@ export class PersistentStorage implements MemberStorage {
   /** The cause for which its member stopped, until an operator clears it. */
   superseded: string | undefined;
   mayRejoin: boolean = false;
+  closedProcessId: string | undefined;
   #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
@@ -26,6 +27,11 @@ export class PersistentStorage implements MemberStorage {
 
   markSuperseded(cause: string): Promise<void> {
     this.superseded = cause;
+    return Promise.resolve();
+  }
+
+  markClosed(processId: string): Promise<void> {
+    this.closedProcessId = processId;
     return Promise.resolve();
   }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { mayKeepVotes } from "./kept_votes.ts";
 
 /** A member of the Raft group, as its leader sees it. */
 export interface RaftPeer {
@@ -13,8 +14,10 @@ export interface RaftPeer {
   readonly stays: boolean;
   /** Whether its log has nearly caught up. */
   readonly ready: boolean;
-  /** Whether it is shutting down and waits to be demoted. */
+  /** Whether it is shutting down, or has shut down. */
   readonly leaving: boolean;
+  /** Whether it is leaving, but will return with its log. */
+  readonly keepsVote: boolean;
   /** Whether it was evicted or replaced by a new incarnation. */
   readonly gone: boolean;
   readonly zone: string | undefined;
@@ -54,15 +57,16 @@ export function nextVoterChange(
     preferEstablished(raftPeers, leader) ?? spreadOverZones(raftPeers, leader);
 }
 
-/** Removes departed learners, and demotes voters that are leaving. */
+/** Removes departed learners, and demotes voters that are leaving, unless they keep their votes. */
 function removeDeparting(raftPeers: readonly RaftPeer[], leader: string): VoterChange | undefined {
   const voters = raftPeers.filter(({ votes }) => votes);
   const idle = raftPeers.filter(({ votes, gone }) => gone && !votes).map(({ id }) => id);
   if (idle.length > 0) return { promote: [], demote: [], remove: idle };
   const spare = spares(raftPeers)[0];
   const staying = raftPeers.filter(({ stays }) => stays);
-  const leaver = voters.find(({ id, leaving }) => leaving && id !== leader) ??
-    voters.find(({ leaving }) => leaving);
+  const leavers = voters.filter(({ leaving }) => leaving)
+    .sort((a, b) => +(a.id === leader) - +(b.id === leader) || +a.keepsVote - +b.keepsVote);
+  const [leaver] = leavers;
   if (leaver === undefined || staying.length === 0) return undefined;
   if (leaver.id === leader && voters.length > 1) return undefined; // it transfers leadership first
   if (spare !== undefined) {
@@ -73,12 +77,12 @@ function removeDeparting(raftPeers: readonly RaftPeer[], leader: string): VoterC
     };
   }
   if (leaver.id === leader || staying.some(({ votes }) => !votes)) return undefined; // a learner is catching up
-  const rest = voters.filter((peer) => peer !== leaver);
-  const living = rest.filter(({ stays }) => stays);
-  const kept = new Set(
-    [...living.filter(({ id }) => id === leader), ...living.filter(({ id }) => id !== leader)]
-      .slice(0, oddUpTo(living.length)),
-  );
+  if (leaver.keepsVote && mayKeepVotes(voters)) return undefined;
+  const living = staying.toSorted((a, b) => +(b.id === leader) - +(a.id === leader));
+  // The voters that stay must be a majority of the new ones.
+  const returning = leavers.filter(({ keepsVote }) => keepsVote).slice(0, living.length - 1);
+  const able = [...living, ...returning];
+  const kept = new Set(able.slice(0, oddUpTo(able.length)));
   return {
     promote: [],
     demote: voters.filter((peer) => !kept.has(peer)).map(({ id }) => id),

@@ -67,3 +67,56 @@ describe("the voters", () => {
     assertEquals(zonesOf("AbCD", 3), "AbC");
   });
 });
+
+/**
+ * The voters after all changes, where the first member leads. Each letter is a voter that (s)tays, is
+ * (c)losed, (l)eaves, is (d)own, is (g)one or (r)etired by an eviction; in upper case, a learner.
+ */
+function afterDepartures(letters) {
+  const peers = [...letters].map((letter, id) => {
+    const is = (kinds) => kinds.includes(letter.toLowerCase());
+    return {
+      id: `${id}`,
+      votes: letter > "Z",
+      stays: is("s"),
+      ready: true,
+      leaving: is("clr"),
+      keepsVote: is("c"),
+      gone: is("gr"),
+      onProbation: false,
+    };
+  });
+  for (let steps = 0; steps < 20; steps++) {
+    const change = nextVoterChange(peers.filter(({ votes, gone }) => votes || !gone), "0");
+    if (change === undefined) {
+      return peers.map(({ votes, id }) => votes ? letters[id] : "-").join("");
+    }
+    for (const id of change.promote) peers[id].votes = true;
+    for (const id of change.demote) peers[id].votes = false;
+  }
+  throw new Error("The votes keep moving");
+}
+
+describe("a voter that has closed", () => {
+  const check = (vectors) => {
+    for (const [before, after] of Object.entries(vectors)) {
+      assertEquals(afterDepartures(before), after, before);
+    }
+  };
+
+  it("keeps its vote until a spare takes it", () =>
+    check({ ssc: "ssc", scc: "scc", ssscc: "ssscc", sscS: "ss-S", sccS: "s-cS", sscD: "ssc-" }));
+
+  it("loses it when it is evicted", () =>
+    check({ ssr: "s--", ssssr: "sss--", sssrc: "sss--", ssrS: "ss-S", ssg: "ssg" }));
+
+  it("loses it if the count is even, or another voter is gone", () =>
+    check({ sc: "s-", scg: "s--", ssscg: "sss--", ssdcg: "ss-c-" }));
+
+  it("yields a spare to one that leaves", () => check({ sclS: "sc-S" }));
+
+  it("outlasts another's departure, if those that stay are a majority", () =>
+    check({ scl: "s--", ssccl: "ssc--", scccl: "s----", ssl: "s--" }));
+
+  it("is not demoted while it leads", () => check({ css: "css", cS: "cS" }));
+});

@@ -63,6 +63,7 @@ export function open(draft: StateDraft, command: Open): Outcome {
     session: Object.freeze({ number, processId }),
     ...(awaitsShare === true && { awaitsShare }),
     ...(isSameProcess && leaving !== undefined && { leaving }),
+    ...(isSameProcess && before.keepsVote && { keepsVote: true }),
     ...(quarantine !== undefined && { quarantine }),
     ...(lastSeenMs !== undefined && { offlineMs: Math.max(0, atMs - lastSeenMs) }),
   });

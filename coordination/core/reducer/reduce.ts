@@ -113,7 +113,12 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
     case "leave": {
       const member = draft.member(command.member);
       if (member === undefined) return gone;
-      draft.setMember({ ...member, leaving: command.returns ? "temporarily" : "permanently" });
+      const { keepsVote: _, ...rest } = member;
+      draft.setMember({
+        ...rest,
+        leaving: command.returns ? "temporarily" : "permanently",
+        ...(command.keepsVote && hasFeature(draft.before, "keptVotes") && { keepsVote: true }),
+      });
       return done;
     }
     case "evict": {

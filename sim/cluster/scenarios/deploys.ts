@@ -7,6 +7,7 @@ import { Clients, hasClients } from "../clients/clients.ts";
 import { deployWithClient } from "../deploys/client_traffic.ts";
 import { deploy } from "../deploys/drills.ts";
 import { Fleet } from "../deploys/fleet.ts";
+import { restart } from "../deploys/restarts.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import type { Scenario } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
@@ -54,6 +55,14 @@ const bugs: readonly ClusterBug[] = [
     ]),
     trips: "no service",
   },
+  {
+    ...bug("clean-stop-drops-vote", "A member that closes with its disk gives up its vote.", [
+      "cluster/shutdown/votes.ts",
+      "...(keepsVote && { keepsVote })",
+      "...(keepsVote && {})",
+    ]),
+    trips: "have cost the majority",
+  },
   ...clientDeployBugs,
 ];
 
@@ -67,7 +76,9 @@ export const scenario: Scenario = {
     if (world.chance(0.2)) etcds.set(world, new EtcdModel(world.time, world.random));
     const fleet = new Fleet(world);
     const finishMs = 1_200_000;
-    if (!hasClients(world)) return [fleet, { finish: () => deploy(fleet), finishMs }];
+    if (!hasClients(world)) {
+      return [fleet, { finish: () => deploy(fleet).then(() => restart(fleet)), finishMs }];
+    }
     const clients = new Clients(world);
     return [fleet, clients, { finish: () => deployWithClient(fleet, clients), finishMs }];
   },
