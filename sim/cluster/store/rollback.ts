@@ -1,7 +1,6 @@
 import { planOf } from "../../../coordination/core/replicas/planning.ts";
 import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
 import { replicaId } from "../../../store/server/assignments.ts";
 import { Losses } from "../losses.ts";
 import { partitionOf, type Process, replicaOf, sleep, TIMES } from "../process.ts";
@@ -26,8 +25,6 @@ export class Rollback implements Workload {
   #serial = 0;
   #latest: State = NO_STATE;
   #rewound: { readonly addr: string; readonly keys: readonly string[] } | undefined;
-  /** The partitions that the rewound member has led, and so may have copied to a later leader. */
-  readonly #ledByRewound = new Set<number>();
   /** By partition, the record whose last other replica was already surplus at the crash. */
   readonly #droppingAtCrash = new Map<number, number>();
   #isOver = false;
@@ -41,7 +38,7 @@ export class Rollback implements Workload {
 
   committed(state: State): void {
     if (state.version > this.#latest.version) {
-      this.#excuseUnreachable(this.#latest, state);
+      this.#excuseDepartures(this.#latest, state);
       this.#excuseConfirmedDrops(this.#latest, state);
       this.#latest = state;
     }
@@ -85,19 +82,17 @@ export class Rollback implements Workload {
     return undefined;
   }
 
-  /** Nothing reveals a rewound disk whose member leads while the intact replicas are unreachable. */
-  #excuseUnreachable(before: State, after: State): void {
-    const { addr = "", keys = [] } = this.#rewound ?? {};
+  /** Nothing reveals a rewound disk once the members with the other in-sync replicas are gone. */
+  #excuseDepartures(before: State, after: State): void {
+    const { addr, keys = [] } = this.#rewound ?? {};
     for (const key of keys) {
       const partition = partitionOf(key);
-      const { leader } = after.partitions[partition]!;
-      const leaderAddr = memberOf(after, leader?.member ?? "")?.addr;
-      if (leaderAddr === addr) this.#ledByRewound.add(partition);
-      const mayLose = this.#ledByRewound.has(partition) &&
-        dropsUnreachable(before, after, partition);
-      const process = mayLose ? this.#world.living.get(leaderAddr ?? "") : undefined;
-      const entries = process && replicaOf(process, partition)?.replica.entries;
-      if (entries?.peek(storeNamespace("s") + key).text === null) this.#acknowledged.delete(key);
+      const [only, other] = after.partitions[partition]!.inSync;
+      if (other !== undefined || memberOf(after, only?.member ?? "")?.addr !== addr) continue;
+      const hasDeparted = before.partitions[partition]!.inSync.some(({ member }) =>
+        memberOf(after, member) === undefined
+      );
+      if (hasDeparted) this.#acknowledged.delete(key);
     }
   }
 
@@ -228,14 +223,4 @@ export class Rollback implements Workload {
       });
     }
   }
-}
-
-/** Whether an in-sync replica was demoted or lost its member. One that responded is removed instead. */
-function dropsUnreachable(before: State, after: State, partition: number): boolean {
-  const { inSync, lagging } = after.partitions[partition]!;
-  return before.partitions[partition]!.inSync.some((replica) => {
-    const isSame = (other: typeof replica) => replicaId(other) === replicaId(replica);
-    return !inSync.some(isSame) &&
-      (lagging.some(isSame) || memberOf(after, replica.member)?.session === undefined);
-  });
 }
