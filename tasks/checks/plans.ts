@@ -160,6 +160,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
       "postgres:failures",
       "bullmq:failures",
       "zones:failures",
+      "disks:failures",
       "soak:data",
       "trials:objects --short",
     ]
