@@ -44,6 +44,19 @@ describe("a loaded replica", () => {
     assertEquals(awaited([{ name: "b", session, quarantine }]), ['"b"']);
   });
 
+  it("is neither a problem nor fenced once it is compared", () => {
+    const { comparisons, local: { replica } } = loadedWith([{ name: "b" }], {
+      leader: { epoch: 5 },
+    });
+    replica.isUncompared = false;
+    comparisons.fence(0);
+    assertEquals([comparisons.isPending, comparisons.problem, replica.epoch], [
+      false,
+      undefined,
+      0,
+    ]);
+  });
+
   it("is not confirmed by a deposed leader", () => {
     const { comparisons, local: { replica } } = loadedWith([{ name: "b" }], {
       leader: { epoch: 5 },

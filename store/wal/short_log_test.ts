@@ -23,7 +23,7 @@ function startReads(member) {
  * Crashes the members with data right after a write, and takes that write from the data log of "a".
  * Three voters without data keep running, so that a member can boot alone.
  */
-async function crashed(names, { lacksReplicas = false, ...options } = {}) {
+async function crashed(names, { lacksReplicas = false, quietMs = 0, ...options } = {}) {
   const setup = withDisks({ minReplicas: 1, replicas: names.length, ...options });
   const { world, disks, join } = setup;
   const [voter] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
@@ -35,6 +35,7 @@ async function crashed(names, { lacksReplicas = false, ...options } = {}) {
   await world.advance(1_000);
   if (!lacksReplicas) shorten = disks.get("a").data.snapshot();
   await write(voter, "revoked");
+  if (quietMs > 0) await world.advance(quietMs);
   for (const name of names) world.crash(name);
   shorten();
   await world.advance(5_000);
@@ -56,6 +57,18 @@ describe("a data log that has lost its end", () => {
         assertEquals([await Promise.all(reads), errors], [reads.map(() => ["revoked"]), []]);
       });
     }
+  }
+
+  // At level 1 a follower cannot say that it is ahead, so the intact member must lead.
+  for (const [maxProtocol, first, second] of [[1, "b", "a"], [2, "a", "b"]]) {
+    it(`keeps committed writes at protocol level ${maxProtocol}, if "${first}" boots first`, async () => {
+      const { world, join } = await crashed("ab", { maxProtocol, quietMs: 1_000 });
+      const store = (await join(first)).store("s");
+      const read = Promise.all(KEYS.map((key) => store.get(key)));
+      await world.advance(6_000);
+      await join(second);
+      assertEquals([...new Set(await read)], ["revoked"]);
+    });
   }
 
   it("loses nothing if its member restarts again before it meets another", async () => {
