@@ -86,6 +86,12 @@ export function createRuntime(
       ? hooks.partitionAssigned !== undefined
       : !provide.durable,
     announce: (profile) => runtime.propose({ type: "update", name, profile }),
+    reportAside: (folders, forMs) =>
+      runtime.monitor.raise(
+        "aside",
+        `${name} has set aside files that may hold writes which the cluster lacks, in ${folders}: see "Files that were set aside" in the runbook`,
+        forMs,
+      ),
   });
   const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);
   const establishedMs = clock.now() + rest.probationMs;

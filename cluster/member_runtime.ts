@@ -122,6 +122,9 @@ export class MemberRuntime implements DataContext, MemberEngine {
       memoryReport: () => this.data.budget.memoryReport,
       suspect: (member) => this.monitor.suspect(member),
       raise: (key, text, forMs) => this.monitor.raise(key, text, forMs),
+      dataDamage: () => this.persistence.damage,
+      setAsideData: (why) => this.persistence.setAside(why),
+      hasUncompared: () => this.data.hasUncompared,
       fault: () => application?.fault,
       isOverloaded: () => this.pacer.hasBacklog,
       handleRequest: (request) =>

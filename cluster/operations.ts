@@ -6,6 +6,7 @@
 import type { PartitionId } from "../coordination/placement/mod.ts";
 import { isMoving, Rebalancer } from "../coordination/core/replicas/rebalancer.ts";
 import { canHostReplicas } from "../coordination/core/replicas/planning.ts";
+import { displacedIds } from "../coordination/core/replicas/displaced.ts";
 import { awaitsAbsentDisk } from "../coordination/core/replicas/recovery.ts";
 import {
   memberNamed,
@@ -49,19 +50,21 @@ export async function drain(
   }
 }
 
-/** Removes a member that is down. */
+/** Removes a member that is down, and gives up the replicas in its former directories. */
 export async function remove(
   runtime: Engine,
   name: string,
   signal?: AbortSignal,
 ): Promise<void> {
+  const evict = (member: string) =>
+    runtime.propose({ type: "evict", member, reason: "removed", atMs: 0 }, signal);
   const known = memberNamed(runtime.state, name);
+  const former = displacedIds(runtime.state, name);
+  for (const id of former) await evict(id);
+  if (former.length > 0 && (known === undefined || known.session !== undefined)) return;
   if (known === undefined) throw noMember(name);
-  const outcome = await runtime.propose(
-    { type: "evict", member: known.id, reason: "removed", atMs: 0 },
-    signal,
-  );
-  if (outcome.done) return;
+  const outcome = await evict(known.id);
+  if (outcome.done || former.length > 0) return;
   throw outcome.reason === "alive"
     ? new ClusterError("alive", `Cannot remove ${name} as it is live: call leave() on that member`)
     : noMember(name);
@@ -154,11 +157,14 @@ export async function awaitLeaders(runtime: Engine, signal?: AbortSignal): Promi
       const { members, partitions } = state;
       const live = new Set(members.flatMap((one) => one.session !== undefined ? one.id : []));
       const anyHolds = members.some(canHostReplicas);
-      return partitions.length > 0 && partitions.every(({ leader, inSync, lagging }, id) => {
-        const holders = [...inSync, ...lagging];
-        return leader !== undefined || awaitsAbsentDisk(state, id) ||
-          !(holders.length === 0 ? anyHolds : holders.some(({ member }) => live.has(member)));
-      });
+      return partitions.length > 0 &&
+        partitions.every(({ leader, inSync, lagging, displaced }, id) => {
+          const holders = [...inSync, ...lagging];
+          const isDisplaced = displaced !== undefined &&
+            !inSync.some(({ member }) => live.has(member));
+          return leader !== undefined || isDisplaced || awaitsAbsentDisk(state, id) ||
+            !(holders.length === 0 ? anyHolds : holders.some(({ member }) => live.has(member)));
+        });
     },
     "start",
     signal,

@@ -30,6 +30,9 @@ export interface MemberRuntimeOptions extends Environment {
       | "suspect"
       | "raise"
       | "fault"
+      | "dataDamage"
+      | "setAsideData"
+      | "hasUncompared"
       | "isOverloaded"
       | "handleRequest"
     >,

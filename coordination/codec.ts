@@ -68,7 +68,12 @@ const PARTITION = fields<PartitionRecord>({
   recoveryVersion: "chosen",
   lossVersion: "lost",
   persistedGeneration: "persisted",
-}, { inSync: REPLICAS, lagging: REPLICAS, leader: fields<Leadership>({ epoch: "token" }) });
+}, {
+  inSync: REPLICAS,
+  lagging: REPLICAS,
+  displaced: REPLICAS,
+  leader: fields<Leadership>({ epoch: "token" }),
+});
 
 /** A setting, which has a key of its own in etcd and PostgreSQL. */
 export const SETTING: Renaming<SettingRecord> = fields({ version: "number" });

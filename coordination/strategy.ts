@@ -18,6 +18,7 @@ import type { MemoryReport } from "./core/replicas/partition_sizes.ts";
 import type { MemberId, Profile, State } from "./core/state.ts";
 import type { Candidate } from "./seeds/candidates.ts";
 import type { PartitionStorage } from "./core/persistence/partition_storage.ts";
+import type { Damage } from "./storage/damage.ts";
 import type { TurnClock } from "../kit/scheduling/turn_clock.ts";
 import type { Timing } from "./core/timing.ts";
 
@@ -56,6 +57,12 @@ export interface StrategyOptions extends Environment, Faults {
   readonly sessionChanged: () => void;
   /** Why this member must not renew its session now. */
   readonly fault?: () => string | undefined;
+  /** The damage that this member has found in the files of its replicas, until that is repaired. */
+  readonly dataDamage?: () => Damage | undefined;
+  /** Resolves once a copy of this member's replicas is set aside. */
+  readonly setAsideData?: (why: string) => Promise<void>;
+  /** Whether a replica was loaded from the disk, and has not been compared with another yet. */
+  readonly hasUncompared?: () => boolean;
   /** Whether user code on this thread has a backlog. */
   readonly isOverloaded?: () => boolean;
   /** Whether a round trip can take five turns of the event loop, as in Deno's server, so that a lease needs more reserve. */

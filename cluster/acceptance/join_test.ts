@@ -98,9 +98,11 @@ describe("raft({ dir })", needs("net", "read", "write", "env", "sys"), () => {
       await again.close();
 
       const state = JSON.parse(await readFile(`${dir}/member.json`, "utf8"));
-      await writeFile(`${dir}/member.json`, JSON.stringify({ ...state, format: 8 }));
-      await assertRejects(() => join({ coordination }), Error, "format must be at most 7");
-      await writeFile(`${dir}/member.json`, "{");
+      const overwrite = (text) =>
+        Promise.all(["", ".copy"].map((end) => writeFile(`${dir}/member.json${end}`, text)));
+      await overwrite(JSON.stringify({ ...state, format: 9 }));
+      await assertRejects(() => join({ coordination }), Error, "format must be at most 8");
+      await overwrite("{");
       await assertRejects(() => join({ coordination }), Error, "damaged");
     } finally {
       await rm(dir, { recursive: true });

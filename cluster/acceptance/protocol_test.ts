@@ -15,14 +15,14 @@ const levels = ({ all }: Machines) => all.map(({ cluster }) => level(cluster));
 const configure = { type: "configureStore", name: "pages", evict: true } as const;
 
 describe("the protocol level", () => {
-  it("is 7 when a new cluster's join resolves, and older members are refused", async () => {
+  it("is 8 when a new cluster's join resolves, and older members are refused", async () => {
     const coordination = memory();
     await using cluster = await Cluster.join({ coordination });
-    assertEquals(level(cluster), 7);
+    assertEquals(level(cluster), 8);
     await assertRejects(
       () => Cluster.join({ coordination, maxProtocol: 1 }),
       ClusterError,
-      "uses protocol version 7, and this member supports at most 1",
+      "uses protocol version 8, and this member supports at most 1",
     );
     assertThrows(
       () => new Cluster({ advertiseAddr: ":1", maxProtocol: 8 }),
@@ -88,8 +88,8 @@ describe("the protocol level", () => {
     const machines = await Machines.with("abc");
     machines.kill("ab");
     const { started } = machines.start("a", { maxProtocol: 1 });
-    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 7");
-    assertEquals(level(machines.of("c").cluster), 7);
+    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 8");
+    assertEquals(level(machines.of("c").cluster), 8);
   });
 
   it("halts a member that finds an unknown command in the log", async () => {
@@ -116,7 +116,7 @@ describe("the protocol level", () => {
     assertEquals(level(cluster), 1);
     await old.close();
     await coordination.advance(3_000);
-    assertEquals(level(cluster), 7);
+    assertEquals(level(cluster), 8);
   });
 });
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
+import { describeDisplaced } from "../../coordination/core/replicas/displaced.ts";
 import { describeRecovery } from "../../coordination/core/replicas/recovery.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -52,7 +53,7 @@ export class ClusterWarnings {
   }
 
   #logRecovery(state: State): void {
-    const text = describeRecovery(state);
+    const text = describeDisplaced(state) ?? describeRecovery(state);
     if (text !== undefined && text !== this.#recovery) this.#context.logger.warn(text);
     this.#recovery = text;
   }

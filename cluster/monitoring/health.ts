@@ -8,6 +8,7 @@ import {
   tooFewReplicas,
   unwritablePartitions,
 } from "../../coordination/core/replicas/min_replicas.ts";
+import { describeDisplaced } from "../../coordination/core/replicas/displaced.ts";
 import { describeRecovery } from "../../coordination/core/replicas/recovery.ts";
 import {
   hasHandedOff,
@@ -90,6 +91,7 @@ export function healthOf(
   const critical = [
     ...operational ? [] : [outage ?? "reaches no majority of the members"],
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
+    ...leaderless === 0 ? [] : [describeDisplaced(state)].flatMap((text) => text ?? []),
     ...[describeUnwritable(state), describeRecovery(state), comparisonProblem].flatMap((text) =>
       text ?? []
     ),

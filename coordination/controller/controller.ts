@@ -12,6 +12,8 @@ import { type Command, type Outcome, outdated } from "../core/commands.ts";
 import { partitionsInRecovery } from "../core/replicas/recovery.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
+import { isForeignVersion } from "../core/bootstrap/forks.ts";
+import { confirmHeld } from "./damage_confirmation.ts";
 import { isControllerRequest } from "./request_validation.ts";
 import type {
   ControllerRequest,
@@ -125,10 +127,17 @@ export class Controller {
     if (hold !== undefined) await this.#beginning!.promise;
     if (this.#term === undefined) return this.#redirect();
     if (request.type === "join") return await this.#join(request);
+    if (request.type === "confirm") {
+      const { state, queryReplicas } = this.#options;
+      if (!await this.#verifyTerm(this.#term)) return this.#redirect();
+      return await confirmHeld(state(), request, queryReplicas);
+    }
     if (request.cluster !== this.#options.state().cluster) return { type: "gone" };
     switch (request.type) {
       case "renew": {
         const { state, clock, log } = this.#options;
+        // One of the two has continued from an older disk, and their hellos decide which must give in.
+        if (isForeignVersion(state(), request.version ?? 0)) return { type: "notController" };
         const adjustment = this.#term.adjustLease(state(), request, clock.now());
         if (adjustment !== undefined) void this.#propose(adjustment);
         // No successor was elected before this was sent, and the lease counts from then.

@@ -6,6 +6,7 @@
 import type { Command, Outcome } from "../core/commands.ts";
 import type { Hello } from "../core/bootstrap/hello.ts";
 import type { Verdict } from "../core/controller_term.ts";
+import type { Proof } from "../core/deletion.ts";
 import type { MemoryReport } from "../core/replicas/partition_sizes.ts";
 import type { MemberId, Profile } from "../core/state.ts";
 
@@ -37,6 +38,10 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly memory?: MemoryReport;
   /** The member's Raft term when it sent this, which may spare the controller a round of heartbeats. */
   readonly term?: number;
+  /** With Raft: the version of the member's state, which may be of another history. Releases up to 0.7.0 send none. */
+  readonly version?: number;
+  /** The member has a replica that was loaded from its disk, and is not compared with another yet. */
+  readonly uncompared?: true;
   readonly profile: Profile;
 }
 
@@ -64,12 +69,23 @@ export interface ExitReport {
   readonly session: number;
 }
 
+/** Sent by a member with damaged files, before it joins. Controllers before protocol 8 refuse it. */
+export interface ConfirmRequest {
+  readonly type: "confirm";
+  /** The lineage of the cluster that the files belong to. */
+  readonly lineage: string;
+  readonly member: MemberId;
+  /** Whether its replicas are intact, so that a new incarnation could take them over. */
+  readonly keepsReplicas: boolean;
+}
+
 /** Requests to the controller. */
 export type ControllerRequest =
   | JoinRequest
   | RenewRequest
   | CommandRequest
   | DepartRequest
+  | ConfirmRequest
   | ExitReport;
 
 /**
@@ -109,6 +125,7 @@ export type ControllerResponse =
     readonly hash: string;
   }
   | Verdict
+  | { readonly type: "confirmed"; readonly proof: Proof }
   | { readonly type: "outcome"; readonly outcome: Outcome };
 
 /** All responses between members of `raft()`. */

@@ -7,12 +7,19 @@ import { StateWatchdog } from "../core/sessions/state_watchdog.ts";
 import { type MemberId, memberOf, type State } from "../core/state.ts";
 import type { Timing } from "../core/timing.ts";
 import type { RaftControllerClient } from "../raft/controller_client.ts";
+import type { Damage } from "../storage/damage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { ControllerResponse, JoinRequest } from "./messages.ts";
 
 /** A member's identity and the cluster that it belongs to. */
 export interface Membership {
   readonly member: MemberId;
+  /** See `Profile.origin`. */
+  readonly origin: number | undefined;
+  /** The cluster that its directory belongs to, if any. */
+  readonly homeCluster: string | undefined;
+  /** The damage that it has found in its Raft log, until that is repaired. */
+  readonly damage?: Damage | undefined;
   readonly state: State;
   /** A new object after each admission; `undefined` while it is not a member. */
   readonly group: { readonly cluster: string; readonly term?: number } | undefined;
@@ -94,7 +101,11 @@ export class SessionRenewal {
     const { identity, profile, partitions, hash } = this.#options;
     return {
       member: identity.member,
-      profile: { ...profile(), leaseMs: this.policy.usualMs },
+      profile: {
+        ...profile(),
+        leaseMs: this.policy.usualMs,
+        ...(identity.origin !== undefined && { origin: identity.origin }),
+      },
       ...(partitions !== undefined && { partitions }),
       ...(hash !== undefined && { hash }),
     };
@@ -155,7 +166,8 @@ export class SessionRenewal {
       ...this.requester,
       processId: this.processId,
       ...this.policy.request(this.holdsLease, sentMs),
-      ...(term !== undefined && { term }),
+      ...(term !== undefined && { term, version }),
+      ...(this.#options.hasUncompared?.() && { uncompared: true }),
       ...(unreachable.length > 0 && { unreachable }),
       ...(memory !== undefined && { memory }),
       ...(isStale && { staleVersion: version }),

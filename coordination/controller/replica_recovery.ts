@@ -39,7 +39,8 @@ export async function recoverReplicas(
   return partitions.flatMap((partition): PartitionChange | [] => {
     const record = state.partitions[partition]!;
     const { version: expectedVersion, inSync, lagging, persistedGeneration } = record;
-    const isKnown = (report: ReplicaReport) => isAmong(inSync, report);
+    const { displaced = [] } = record;
+    const isKnown = (report: ReplicaReport) => isAmong([...inSync, ...displaced], report);
     const reports = responses.flatMap(({ id, held }) =>
       held.flatMap((one) => one.partition === partition ? { id, ...one } : [])
     ).sort((a, b) => b.last[0] - a.last[0] || b.last[1] - a.last[1] || +isKnown(b) - +isKnown(a));
@@ -51,6 +52,7 @@ export async function recoverReplicas(
     if (persistedGeneration !== undefined && !copies.some(isKnown)) {
       return { partition, expectedVersion, recovered: true, inSync: [], lagging: [] };
     }
+    if (displaced.length > 0 && !copies.some(isKnown)) return [];
     const absent = absentDisks(state, partition);
     if (absent.length > 0 && !copies.some(isKnown)) {
       // The partition waits, and its record shows for whom.

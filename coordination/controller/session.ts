@@ -12,6 +12,7 @@ import type { Command, Outcome } from "../core/commands.ts";
 import { hasSessionEnded } from "../core/state.ts";
 import { CALL_TIMEOUT_MS } from "../core/timing.ts";
 import { ClusterError } from "../errors.ts";
+import { DamageRepair } from "./damage_repair.ts";
 import { type SessionOptions, SessionRenewal } from "./renewal.ts";
 
 const WARN_INTERVAL_MS = 30_000;
@@ -23,6 +24,7 @@ const NO_MAJORITY = `Cannot change the cluster as no majority answered within ${
 export class MemberSession {
   readonly renewal: SessionRenewal;
   readonly #options: SessionOptions;
+  readonly #repair: DamageRepair;
   readonly #started = Promise.withResolvers<void>();
   readonly #throttle = new LogThrottle(WARN_INTERVAL_MS);
   /** Whether a membership transition is in progress. */
@@ -34,7 +36,9 @@ export class MemberSession {
   constructor(options: SessionOptions) {
     this.#options = options;
     this.#started.promise.catch(() => {});
-    this.renewal = new SessionRenewal(options, (response, cluster) => {
+    const repair = this.#repair = new DamageRepair(options);
+    const mayRenew = () => !repair.isPending && options.mayRenew?.() !== false;
+    this.renewal = new SessionRenewal({ ...options, mayRenew }, (response, cluster) => {
       if (response.type === "gone") void this.transition(() => options.identity.forget(cluster));
       if (response.type === "refused") this.refuse(this.#refused(response));
       if (response.type === "wait") options.waits?.();
@@ -51,11 +55,19 @@ export class MemberSession {
     if (signal?.aborted) abort();
     try {
       await prepare();
+      if (this.#repair.isPending) await this.#repair.run(() => this.#pauseStart(signal));
       this.renewal.renew();
       await this.#started.promise;
     } finally {
       signal?.removeEventListener("abort", abort);
     }
+  }
+
+  async #pauseStart(signal: AbortSignal | undefined): Promise<void> {
+    const { clock, timing } = this.#options;
+    await Promise.race([this.#pauses.pause(clock, timing.checkMs), this.#started.promise]);
+    signal?.throwIfAborted();
+    if (this.#closed) throw new StoppedError("start");
   }
 
   /** Rejects a pending `open()`. */
@@ -148,6 +160,7 @@ export class MemberSession {
   /** Joins a cluster that has a quorum. */
   async join(addrs: readonly string[]): Promise<void> {
     const { identity, controller, clock, timing } = this.#options;
+    if (this.#repair.isPending) return void (this.#repair.addrs = addrs);
     let tries = [...addrs];
     for (let attempts = 0; attempts < 100 && tries.length > 0 && !this.#closed; attempts++) {
       const request = { type: "join", ...this.renewal.requester } as const;

@@ -131,11 +131,13 @@ export interface Leave {
   readonly keepsVote?: boolean;
 }
 
-/** Removes a member. Its session must have ended. */
+/** Removes a member whose session has ended. With `removed`, it also gives up displaced replicas. */
 export interface Evict {
   readonly type: "evict";
   readonly member: MemberId;
   readonly reason: "left" | "evicted" | "removed";
+  /** See `Departed.uncompared`. */
+  readonly uncompared?: true;
   readonly atMs: number;
 }
 

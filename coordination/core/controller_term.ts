@@ -8,6 +8,7 @@ import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
 import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
+import { replacementObstacle } from "./replicas/displaced.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
 import { isEvictable } from "./replicas/recovery.ts";
 import type { ReplicaRetention } from "./replicas/replica_retention.ts";
@@ -24,6 +25,7 @@ import {
   nameOf,
   type Profile,
   type Quarantine,
+  type Session,
   type State,
 } from "./state.ts";
 import { dueUpgrade, incompatibility } from "./levels.ts";
@@ -53,7 +55,10 @@ interface Requester {
   readonly member: MemberId;
   readonly partitions?: number;
   readonly hash?: string;
-  readonly profile: Pick<Profile, "protocols" | "persists" | "leaseMs" | "onProbation">;
+  readonly profile: Pick<
+    Profile,
+    "protocols" | "persists" | "leaseMs" | "onProbation" | "disk" | "origin"
+  >;
 }
 
 /** A request to renew a session. */
@@ -63,6 +68,7 @@ interface Renewal extends Requester {
   readonly memory?: MemoryReport;
   readonly staleVersion?: number;
   readonly extendedLeaseMs?: number;
+  readonly uncompared?: true;
 }
 
 /** One controller term. `nowMs` is always monotonic. */
@@ -83,6 +89,8 @@ export class ControllerTerm {
   readonly #exited = new Map<string, number>();
   /** The records that still show a probation whose end a renewal has announced. */
   readonly #established = new WeakSet<MemberRecord>();
+  /** The sessions whose latest renewal reported a replica that was loaded and not yet compared. */
+  readonly #uncompared = new WeakSet<Session>();
 
   constructor(
     state: State,
@@ -141,6 +149,8 @@ export class ControllerTerm {
       return this.#nameConflict(record, requester.processId, nowMs);
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
+    if (requester.uncompared) this.#uncompared.add(record.session);
+    else this.#uncompared.delete(record.session);
     if (record.onProbation && !requester.profile.onProbation) this.#established.add(record);
     const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
     if (!this.#sessions.renew(record.session.number, nowMs)) return { type: "wait" };
@@ -184,10 +194,12 @@ export class ControllerTerm {
     if (known.id !== member && incarnationOf(member) <= incarnationOf(known.id)) {
       return { type: "older", incarnation: incarnationOf(known.id) };
     }
-    const isSame = known.id === member && known.addr === addr;
-    return isSame || known.session === undefined
+    if (known.id === member && known.addr === addr) return undefined;
+    if (known.session !== undefined) return this.#nameConflict(known, member, nowMs);
+    const detail = known.id === member
       ? undefined
-      : this.#nameConflict(known, member, nowMs);
+      : replacementObstacle(state, known, requester.profile);
+    return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };
   }
 
   /** Ends a closing member's session. A renewal that is still under way must not open another. */
@@ -240,7 +252,7 @@ export class ControllerTerm {
       return this.#end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
     if (revoked !== undefined) return revoked;
-    if (gone !== undefined) return { type: "evict", member: gone, reason: "evicted", atMs: wallMs };
+    if (gone !== undefined) return this.#evict(state, gone, wallMs);
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
     if (isPersistenceDue(state)) return { type: "persist" };
@@ -248,6 +260,12 @@ export class ControllerTerm {
     if (name !== undefined) return { type: "update", name, profile: { onProbation: false } };
     return (hasFeature(state, "quarantines") ? this.#quarantines.next(state, nowMs) : undefined) ??
       this.#limitZone(state, nowMs) ?? this.#rebalancer.next(state, nowMs, wallMs);
+  }
+
+  #evict(state: State, member: MemberId, atMs: number): Command {
+    const uncompared = hasFeature(state, "departureProofs") &&
+      state.members.some(({ session }) => session && this.#uncompared.has(session));
+    return { type: "evict", member, reason: "evicted", atMs, ...(uncompared && { uncompared }) };
   }
 
   #limitZone(state: State, nowMs: number): Command | undefined {

@@ -126,8 +126,6 @@ const LEVELS = {
 
   /** A partition waits for the only replicas of a directory that another has replaced. */
   displacedReplicas: 8,
-  /** The state records the versions that a resumed Raft cluster skips, which reveals a restored log. */
-  versionGaps: 8,
   /** A departure says whether the remaining replicas are known to have the member's data. */
   departureProofs: 8,
   /** A member that closes with persistence stays a voter. */

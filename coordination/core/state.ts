@@ -40,6 +40,8 @@ export interface Profile {
   readonly persists?: true;
   /** Whether its process has run for less than `probationMs`. Otherwise the member is established. */
   readonly onProbation?: boolean;
+  /** The first incarnation that used its directory, if that was an earlier one. */
+  readonly origin?: number;
 }
 
 /** A session makes a member live and eligible to lead. */
@@ -102,6 +104,12 @@ export interface Replica {
   readonly addedVersion: number;
 }
 
+/** An in-sync replica on a disk without which its member has started. Needs level 8. */
+export interface DisplacedReplica extends Replica {
+  /** An incarnation whose directory has this origin takes the replica back. */
+  readonly origin?: number;
+}
+
 /** A partition's assignment. */
 export interface PartitionRecord {
   /** The last version that changed it. A change names the one that it is based on. */
@@ -110,6 +118,8 @@ export interface PartitionRecord {
   readonly inSync: readonly Replica[];
   /** Replicas that are new or lagging. */
   readonly lagging: readonly Replica[];
+  /** Never empty. Until the partition has a leader again, it does not continue without one of them or of `inSync`. */
+  readonly displaced?: readonly DisplacedReplica[];
   readonly leader?: Leadership;
   /** The successor in a pending leader handoff. */
   readonly nextLeader?: MemberId;
@@ -156,7 +166,14 @@ export interface Departed {
   readonly reason: "left" | "evicted" | "removed";
   /** Its last contact, in the controller's wall time. */
   readonly lastSeenMs: number;
+  /** The incarnation that departed. Needs level 8. */
+  readonly incarnation?: number;
+  /** The remaining replicas had just been loaded, and may lack writes that it has. Needs level 8. */
+  readonly uncompared?: true;
 }
+
+/** An exclusive range of versions that a cluster has skipped. */
+export type VersionGap = readonly [after: number, next: number];
 
 /** A small value that every member has. */
 export interface SettingRecord {
@@ -258,6 +275,11 @@ export interface State {
   readonly persistence?: number;
   /** Set when it shrinks below three members, so that they keep comparing their clocks. Needs level 7. */
   readonly hadThreeMembers?: true;
+  /**
+   * The latest ranges that `advance` has skipped, oldest first. No command depends on them, so they
+   * need no level: releases up to 0.7.0 merely add none.
+   */
+  readonly gaps?: readonly VersionGap[];
 }
 
 /** Before the first command. */

@@ -196,7 +196,7 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     await members.join("b");
     await old.close();
     await members.logged(/raised the protocol level/);
-    await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 7");
+    await assertRejects(() => members.join("a", { maxProtocol: 1 }), Error, "protocol version 8");
   });
 
   it("replaces a watch that has gone silent", async (members, { endpoints }) => {

@@ -6,6 +6,7 @@
  */
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { Membership } from "../controller/renewal.ts";
+import { warnIfRepaired } from "../storage/damage.ts";
 import type { MemberIdentity } from "../storage/member_storage.ts";
 import { lineageOf } from "../core/bootstrap/hello.ts";
 import { isState, shareUnchanged } from "./document.ts";
@@ -22,6 +23,8 @@ export class LocalState implements Membership {
   readonly #options: ExternalStrategyOptions;
   readonly #left: () => void;
   #incarnation: number;
+  /** The first incarnation that was saved in the directory. */
+  #origin: number | undefined;
   #state: State = NO_STATE;
   #group: Membership["group"];
   #seen = false;
@@ -38,6 +41,14 @@ export class LocalState implements Membership {
 
   get member(): MemberId {
     return memberId(this.#options.name, this.#incarnation);
+  }
+
+  get origin(): number | undefined {
+    return this.#origin === this.#incarnation ? undefined : this.#origin;
+  }
+
+  get homeCluster(): string | undefined {
+    return this.#state.cluster === "" ? undefined : this.#state.cluster;
   }
 
   get state(): State {
@@ -71,7 +82,9 @@ export class LocalState implements Membership {
         }: give ${this.#options.keyValue.service.strategy}() an empty directory`,
       );
     }
+    warnIfRepaired(this.#options.stores!, this.#options.logger);
     this.#incarnation = kept.incarnation;
+    this.#origin = kept.origin ?? kept.incarnation;
     this.#state = shareUnchanged(kept.state);
   }
 
@@ -138,12 +151,14 @@ export class LocalState implements Membership {
     this.#cancelSave = undefined;
     const done = this.#saving.then(async () => {
       const state = this.#state;
+      if (stores !== undefined) this.#origin ??= this.#incarnation;
       await stores?.requireLevel?.(levelOf(state));
       // `formerCluster` prevents raft() from bootstrapping a cluster over this directory's data.
       const kept: Saved = {
         name,
         clusterName,
         incarnation: this.#incarnation,
+        ...(this.origin !== undefined && { origin: this.origin }),
         formerCluster: state.cluster,
         state,
       };

@@ -15,5 +15,7 @@ export interface ExternalStrategyOptions extends StrategyOptions {
   readonly pinSecret?: boolean;
   readonly storage?: PartitionStorage | undefined;
   /** The member's directory, if it has one. */
-  readonly stores: Pick<MemberStorage, "open" | "save" | "requireLevel" | "close"> | undefined;
+  readonly stores:
+    | Pick<MemberStorage, "open" | "repaired" | "save" | "requireLevel" | "close">
+    | undefined;
 }

@@ -34,7 +34,8 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly own: () => LocalStatus["hello"];
   readonly members: () => readonly MemberRecord[];
   readonly join: (cluster: string, addrs: readonly string[]) => void;
-  readonly observeHello: (hello: Hello) => void;
+  /** Returns why the hello must be ignored, if it must. */
+  readonly observeHello: (hello: Hello) => string | undefined;
   /** Called with the members of a lost cluster that are proved gone. */
   readonly bootstrap: (gone: readonly MemberId[]) => void;
   readonly advanceIncarnation: (incarnation: number) => void;
@@ -177,7 +178,9 @@ export class BootstrapDriver {
     // Before the start, the persisted identity is not loaded yet.
     if (hello === undefined || !this.#running) return undefined;
     const isOurs = hello.clusterName === this.#options.clusterName;
-    if (isOurs) this.#feed({ type: "hello", hello });
+    if (isOurs && this.#options.observeHello(hello) === undefined) {
+      this.#feed({ type: "hello", hello });
+    }
     if (isOurs && hello.cluster === undefined && hello.addr !== this.#options.addr) {
       this.#candidates.addHello(hello.addr, this.#options.clock.now());
     }
@@ -227,7 +230,6 @@ export class BootstrapDriver {
 
   #feed(input: BootstrapInput): void {
     const now = this.#options.clock.now();
-    if ("hello" in input) this.#options.observeHello(input.hello);
     this.#bootstrap.step({ type: "own", own: this.#own() }, now);
     for (const effect of this.#bootstrap.step(input, now)) {
       switch (effect.type) {
@@ -274,6 +276,10 @@ export class BootstrapDriver {
       }
       const { cluster, processId, name } = this.#options.own();
       this.#answered ||= hello.processId !== processId;
+      const why = this.#options.observeHello(hello);
+      if (why !== undefined) {
+        return this.#feed({ type: "failed", round, addr, refused: false, why });
+      }
       if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
       if (hello.cluster?.hasLeader && hello.cluster.id === cluster?.id) {
         this.#options.hint(addr);

@@ -5,6 +5,7 @@
  */
 import type { Clock } from "../../kit/clock.ts";
 import { InvariantError } from "../../kit/pure/assert.ts";
+import { InconsistentLogError } from "../../raft/inconsistent_log_error.ts";
 import { RaftNode, recoverCluster } from "../../raft/mod.ts";
 import { CONTROL_PLANE } from "../../raft/driver/control_plane.ts";
 import type { Transport } from "../../transport/transport.ts";
@@ -68,6 +69,7 @@ export class RaftGroup {
   readonly #moved: Moved = new Map();
   readonly #complete: () => Promise<void>;
   readonly #closing = new AbortController();
+  readonly #storedCommitIndex: number;
   #cancelCampaign: (() => void) | undefined;
 
   private constructor(
@@ -78,6 +80,7 @@ export class RaftGroup {
     const { cluster, leaseMs, queryReplicas, strategyOptions, peerLevel = Infinity } = options;
     this.cluster = cluster;
     this.node = node;
+    this.#storedCommitIndex = node.status.commitIndex;
     this.checkDisk = diskCheck(node, leaseMs);
     this.#machine = machine;
     let pending: Promise<void> | undefined;
@@ -155,6 +158,18 @@ export class RaftGroup {
     return failure?.cause instanceof ClusterError || failure?.cause instanceof InvariantError
       ? failure.cause
       : failure;
+  }
+
+  /** Whether the node has halted because a leader contradicts entries that it has committed. */
+  get isContradicted(): boolean {
+    const { failure } = this.node;
+    return [failure, failure?.cause].some((one) => one instanceof InconsistentLogError);
+  }
+
+  /** Whether the state is still older than what the log showed to be committed when it was opened. */
+  get isReplaying(): boolean {
+    const { role, appliedIndex } = this.node.status;
+    return appliedIndex < this.#storedCommitIndex && role !== "halted" && role !== "closed";
   }
 
   /** The position of the local log. */

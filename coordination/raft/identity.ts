@@ -4,7 +4,6 @@
  * @module
  */
 import { runStep } from "../../kit/faults.ts";
-import { InconsistentLogError } from "../../raft/inconsistent_log_error.ts";
 import type { Transport } from "../../transport/transport.ts";
 import {
   type ClusterSummary,
@@ -18,6 +17,10 @@ import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts"
 import type { StrategyOptions } from "../strategy.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { forceSoleVoter, RaftGroup, type RaftGroupOptions } from "./group.ts";
+import { historyOf } from "../core/bootstrap/forks.ts";
+import { type Doubt, isProof, type Proof } from "../core/deletion.ts";
+import { type Damage, warnIfRepaired } from "../storage/damage.ts";
+import { faultOfEnd, faultOfError, type LogFault } from "./log_damage.ts";
 import { raftId } from "./raft_id.ts";
 import type { MemberIdentity, MemberStorage } from "../storage/member_storage.ts";
 import { commonLevel, levelOf } from "../core/levels.ts";
@@ -40,18 +43,25 @@ export interface RaftIdentityOptions extends StrategyOptions {
   readonly led: () => void;
   /** Called when the Raft node has halted, as after a failed log write. */
   readonly halted: (error: Error) => void;
-  /** Called when the local log has lost entries, or has some that the cluster has forgotten. */
-  readonly inconsistent: (cluster: string, hasHalted: boolean) => void;
+  /** Called when the leader knows of entries that the local log has lost. */
+  readonly lostEntries: (group: RaftGroup) => void;
+  /** Called when the Raft node has halted because a leader contradicts its commits. */
+  readonly contradicted: () => void;
   readonly queryReplicas: QueryReplicas;
 }
 
 /** Minimum interval between writes of `state.json`. */
 const DUMP_INTERVAL_MS = 1_000;
+const EMPTY: Proof = { reason: "empty", entries: 0 };
 
 /** One member's identity and current Raft group. */
 export class RaftIdentity {
+  /** Set while the Raft log is damaged. The member has no group then. */
+  damage: Damage | undefined;
   readonly #options: RaftIdentityOptions;
   #incarnation: number;
+  /** The first incarnation that was saved in the directory. */
+  #origin: number | undefined;
   #formerCluster: string | undefined;
   #group: RaftGroup | undefined;
   /** The Raft id under which the local log was written. */
@@ -62,6 +72,7 @@ export class RaftIdentity {
    */
   #former: { readonly id: string; readonly position: Position; restore(): void } | undefined;
   #cancelDump: (() => void) | undefined;
+  #dumping: Promise<void> = Promise.resolve();
   #closed = false;
 
   constructor(options: RaftIdentityOptions) {
@@ -75,6 +86,14 @@ export class RaftIdentity {
 
   get member(): MemberId {
     return memberId(this.#options.name, this.#incarnation);
+  }
+
+  get origin(): number | undefined {
+    return this.#origin === this.#incarnation ? undefined : this.#origin;
+  }
+
+  get homeCluster(): string | undefined {
+    return this.#group?.cluster ?? this.#formerCluster;
   }
 
   /** The cluster that evicted this member, and the only one that it may join. */
@@ -101,6 +120,8 @@ export class RaftIdentity {
         position: this.#former?.position ?? group.position,
         hasLeader,
         ...(forkOf(group.cluster) !== undefined && { awaited: awaitedIn(group) }),
+        ...(this.#options.stores.durable && group.state.cluster === group.cluster &&
+          { history: historyOf(group.state) }),
       };
   }
 
@@ -109,19 +130,48 @@ export class RaftIdentity {
     const { stores, logger } = this.#options;
     const identity = await stores.open();
     if (identity === undefined) return;
+    warnIfRepaired(stores, logger);
+    const { cluster, raftId: id = "" } = identity;
     this.#incarnation = identity.incarnation;
+    this.#origin = identity.origin ?? identity.incarnation;
     this.#formerCluster = identity.formerCluster;
-    if (identity.cluster === undefined) return;
-    await this.#open(identity.cluster, { id: identity.raftId!, isResumed: true });
-    const group = this.#group!;
-    if (group.position !== NO_POSITION) {
-      return logger.info("resumed its membership", { cluster: identity.cluster });
+    if (cluster === undefined) return;
+    const dump = await stores.lastDump?.();
+    const resume = () => this.#open(cluster, { id, isResumed: true });
+    const fault = await resume().then(
+      () => dump?.cluster === cluster ? faultOfEnd(this.#group!.node.status, dump) : undefined,
+      (error) => faultOfError(error) ?? Promise.reject(error),
+    );
+    if (fault !== undefined) {
+      await this.#leaveGroup();
+      return this.#awaitRepair(cluster, { ...fault, isAlone: dump?.memberCount === 1 }, resume);
+    }
+    if (this.#group!.position !== NO_POSITION) {
+      return logger.info("resumed its membership", { cluster });
     }
     // The previous process ended before it wrote a log entry.
-    this.#group = undefined;
     this.advanceIncarnation(this.#incarnation);
-    this.#options.groupChanged();
-    await group.close();
+    await this.#leaveGroup();
+    await stores.retire?.(this.#identity, EMPTY);
+  }
+
+  #awaitRepair(
+    cluster: string,
+    { message, isUsable, isAlone }: LogFault & { readonly isAlone: boolean },
+    resume: () => Promise<void>,
+  ): void {
+    const setAside = async (proof: Proof) => {
+      this.advanceIncarnation(this.#incarnation);
+      const folder = await this.#options.stores.retireDamaged!(this.#identity, message, proof);
+      this.damage = undefined;
+      return folder;
+    };
+    const accept = async () => {
+      await resume();
+      this.#formerCluster = this.damage = undefined;
+    };
+    this.#formerCluster = cluster;
+    this.damage = { message, losesReplicas: false, isAlone, setAside, ...(isUsable && { accept }) };
   }
 
   /**
@@ -143,7 +193,11 @@ export class RaftIdentity {
     const mark = Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0");
     if (before === undefined || (former ?? before).position === NO_POSITION) { // its log is empty
       await before?.close();
-      await this.#open(`${mark}.1`, { bootstraps: true, peerLevel });
+      await this.#open(`${mark}.1`, {
+        bootstraps: true,
+        peerLevel,
+        ...(before && { proof: EMPTY }),
+      });
     } else {
       const { cluster } = before;
       await before.close();
@@ -171,7 +225,8 @@ export class RaftIdentity {
       : undefined;
     await before?.close();
     this.#formerCluster = undefined;
-    await this.#open(cluster, {});
+    // With persistence, only an operator replaces the cluster of a member.
+    await this.#open(cluster, before ? { proof: { reason: "operator", command: "recover" } } : {});
     this.#options.logger.info("joined a cluster", { cluster });
   }
 
@@ -182,22 +237,50 @@ export class RaftIdentity {
 
   /** After an eviction, starts a new incarnation that rejoins the same cluster. */
   async forget(cluster: string, why = "this member was evicted"): Promise<void> {
-    const { stores, logger, groupChanged } = this.#options;
     const group = this.#group;
     if (group?.cluster !== cluster) return;
-    logger.warn(`${why} and is rejoining`, { cluster });
-    this.#group = undefined;
+    this.#options.logger.warn(`${why} and is rejoining`, { cluster });
+    await this.replaceLog(group, { reason: "committed", cluster }, false);
+  }
+
+  /**
+   * Gives up a Raft log, and starts a new incarnation that rejoins the same cluster.
+   *
+   * @param hasForked Whether the replicas may have writes of a history that the cluster does not
+   * share. Their epochs would outrank its writes, so the new incarnation does not take them over.
+   */
+  async replaceLog(group: RaftGroup, verdict: Proof | Doubt, hasForked: boolean): Promise<void> {
+    const { stores, logger, setAsideData } = this.#options;
+    if (group !== this.#group) return;
+    const { cluster } = group;
     // Without persistence that cluster may disappear permanently, so any other will do.
     if (stores.durable) this.#formerCluster = cluster;
     this.advanceIncarnation(this.#incarnation);
-    groupChanged();
+    if (hasForked) this.#origin = undefined;
+    await this.#leaveGroup();
+    if (hasForked && !isProof(verdict)) await setAsideData?.(verdict.doubt);
+    const folder = await (stores.retire?.(this.#identity, verdict) ?? stores.save(this.#identity));
+    if (!isProof(verdict)) logger.warn(`${verdict.doubt}, so it is rejoining`, { cluster, folder });
+  }
+
+  /** Restarts a Raft node that has halted, with the same log. */
+  async reopen(group: RaftGroup): Promise<void> {
+    if (group !== this.#group) return;
     await group.close();
-    await stores.save(this.#identity);
+    await this.#open(group.cluster, { id: this.#raftId, isResumed: true });
+  }
+
+  async #leaveGroup(): Promise<void> {
+    const group = this.#group;
+    this.#group = undefined;
+    this.#options.groupChanged();
+    await Promise.all([group?.close(), this.#dumping]);
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#cancelDump?.();
+    if (this.#cancelDump !== undefined) this.#dump();
+    await this.#dumping;
     await this.#group?.close();
     await this.#options.stores.close();
   }
@@ -209,6 +292,7 @@ export class RaftIdentity {
       name,
       clusterName,
       incarnation: this.#incarnation,
+      ...(this.origin !== undefined && { origin: this.origin }),
       ...(this.#group !== undefined && { cluster: this.#group.cluster, raftId: this.#raftId }),
       ...(this.#formerCluster !== undefined && { formerCluster: this.#formerCluster }),
     };
@@ -216,12 +300,14 @@ export class RaftIdentity {
 
   async #open(
     cluster: string,
-    { bootstraps = false, isResumed = false, id, peerLevel, gone = [] }: Partial<
-      Pick<RaftGroupOptions, "bootstraps" | "isResumed" | "id" | "peerLevel" | "gone">
+    { bootstraps = false, isResumed = false, id, peerLevel, gone = [], proof }: Partial<
+      & Pick<RaftGroupOptions, "bootstraps" | "isResumed" | "id" | "peerLevel" | "gone">
+      & { readonly proof: Proof }
     >,
   ): Promise<void> {
     const { stores, profile, leaseMs, groupChanged, led, logger } = this.#options;
     groupChanged();
+    if (stores.durable) this.#origin ??= this.#incarnation;
     this.#raftId = id ?? raftId(this.member, cluster);
     const group = await RaftGroup.open({
       cluster,
@@ -230,7 +316,7 @@ export class RaftIdentity {
       addr: profile().addr,
       transport: this.#options.raftTransport(),
       stores: id === undefined
-        ? await stores.fresh({ ...this.#identity, cluster, raftId: this.#raftId })
+        ? await stores.fresh({ ...this.#identity, cluster, raftId: this.#raftId }, proof)
         : stores.reopen(),
       bootstraps,
       isResumed,
@@ -259,26 +345,33 @@ export class RaftIdentity {
     });
     events.addEventListener("refused", ({ detail }) => {
       const isFollower = group.node.status.role !== "leader";
-      if (detail.reason === "beyondLog" && isFollower) this.#options.inconsistent(cluster, false);
+      if (detail.reason === "beyondLog" && isFollower) this.#options.lostEntries(group);
     });
     events.addEventListener("halted", ({ detail }) => {
-      const differs = [detail, detail.cause].some((one) => one instanceof InconsistentLogError);
       // The restored directory may be another member's, so it need not be this one that restarted.
-      if (differs && stores.durable) return this.#options.inconsistent(cluster, true);
+      if (group.isContradicted && stores.durable) return this.#options.contradicted();
       this.#options.halted(group.failure ?? detail);
     });
   }
 
   /** With persistence, schedules a human-readable dump of the state. */
   #scheduleDump(): void {
-    const { stores, clock, logger } = this.#options;
+    const { stores, clock } = this.#options;
     if (!stores.durable || this.#closed) return;
-    this.#cancelDump ??= clock.setTimer(DUMP_INTERVAL_MS, () => {
-      this.#cancelDump = undefined;
-      stores.dumpState(this.state).catch((error) =>
-        logger.warn("state.json was not written", { error })
-      );
-    });
+    this.#cancelDump ??= clock.setTimer(DUMP_INTERVAL_MS, () => this.#dump());
+  }
+
+  /** The next start takes a log that ends before the dump for damaged. */
+  #dump(): void {
+    const { stores, logger } = this.#options;
+    this.#cancelDump?.();
+    this.#cancelDump = undefined;
+    if (this.#group === undefined) return;
+    const { state, node: { status: { durableIndex, appliedIndex } } } = this.#group;
+    if (durableIndex < appliedIndex) return this.#scheduleDump();
+    this.#dumping = this.#dumping.then(() => stores.dumpState(state)).catch((error) =>
+      logger.warn("state.json was not written", { error })
+    );
   }
 }
 

@@ -32,6 +32,7 @@ import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { GenerationGuard } from "./generation_guard.ts";
+import { HistoryGuard } from "./history_guard.ts";
 import { TurnClock } from "../../kit/scheduling/turn_clock.ts";
 import { SessionStrategy } from "../controller/session_strategy.ts";
 
@@ -59,6 +60,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #bootstrapDriver: BootstrapDriver;
   readonly #identity: RaftIdentity;
   readonly #guard: GenerationGuard;
+  readonly #historyGuard: HistoryGuard;
   readonly #controller: RaftControllerClient;
   readonly #departure: Departure;
   protected readonly sessions: MemberSession;
@@ -115,14 +117,14 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
           ? options.handleRequest(request)
           : this.#loaded.promise.then(() => this.request(addr, request)),
       // A lease proves that the quorum works without this member, whose log may be needed otherwise.
-      inconsistent: (cluster, hasHalted) => {
-        if (!hasHalted && !this.holdsLease) return;
-        void this.sessions.transition(() =>
-          this.#identity.forget(
-            cluster,
-            "a member's directory may have been restored: this member has a conflicting Raft log",
-          )
-        );
+      lostEntries: ({ cluster }) => {
+        if (!this.holdsLease) return;
+        const why = "this member's directory may have been restored: its Raft log lacks entries";
+        void this.sessions.transition(() => this.#identity.forget(cluster, why));
+      },
+      contradicted: () => {
+        this.sessions.renewal.forget();
+        this.#bootstrapDriver.wake();
       },
       // A halted member sees no more commits, so it must not count as live.
       halted: halt,
@@ -139,7 +141,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       timing.attemptMs,
     );
     const fault = () => identity.group?.checkDisk(clock.now()) ?? options.fault?.();
-    const mayRenew = () => this.#guard.isActive;
+    const mayRenew = () => this.#guard.isActive && this.#historyGuard.waiting === undefined;
     const shared = { ...options, timing, identity };
     const waits = () => this.#departure.endFormerSession();
     this.sessions = new MemberSession({ ...shared, turns, controller, fault, mayRenew, waits });
@@ -151,6 +153,11 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       contact: () => ({ hasQuorum: this.hasQuorum, lastContactMs: renewal.lastContactMs }),
       dropLease: () => this.forfeit(),
       halt,
+    });
+    this.#historyGuard = new HistoryGuard({
+      ...shared,
+      transition: (change) => void this.sessions.transition(change),
+      dropSession: () => renewal.forget(),
     });
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
@@ -171,6 +178,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       observeHello: (hello) => {
         this.#identity.group?.observeHello(hello);
         this.#guard.observe(hello);
+        return this.#historyGuard.observe(hello);
       },
       bootstrap: (gone) => void this.sessions.transition(() => this.#bootstrap(gone, false)),
       advanceIncarnation: (incarnation) =>
@@ -180,7 +188,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       watching: this.protocols.transport("seed-watch"),
       hasQuorum: () => this.hasQuorum,
       quorumExpiresMs: () => this.#quorumExpiresMs,
-      retired: () => this.#guard.waiting,
+      retired: () => this.#guard.waiting ?? this.#historyGuard.waiting,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
     });

@@ -7,26 +7,22 @@ import { type DirectoryLock, lockDirectory } from "../../kit/lock/directory_lock
 import { FileLogStore, type FileLogStoreOptions, FileSnapshotStore } from "../../raft/mod.ts";
 import { type FileSystem, readIfPresent, writeAtomically } from "../../kit/files/file_system.ts";
 import { nodeFileSystem } from "../../kit/files/node_file_system.ts";
-import { IDENTITY, STATE } from "../codec.ts";
+import { STATE } from "../codec.ts";
+import { deleteDurable, type Doubt, isProof, type Proof } from "../core/deletion.ts";
 import type { State } from "../core/state.ts";
 import { SupersededError } from "../faults.ts";
-import type { MemberIdentity, MemberStorage, RaftStores } from "./member_storage.ts";
-import { MAX_PROTOCOL } from "../core/levels.ts";
+import { Aside, namesIn, removeFiles } from "./aside.ts";
+import { decodeChecked, encodeChecked } from "./checked_json.ts";
+import { type MemberFile, MemberFiles } from "./member_file.ts";
+import type { MemberIdentity, MemberStorage, RaftStores, StateDump } from "./member_storage.ts";
 
-/** What `member.json` holds. */
-interface MemberFile extends MemberIdentity {
-  /** The highest protocol level that this directory was used with. */
-  readonly format: number;
-  /** The folder of the log, and the cluster and name that it was made for. */
-  readonly log?: { readonly folder: string; readonly cluster: string; readonly nodeId: string };
-}
-
-const FILE = "member.json";
+const STATE_FILE = "state.json";
 /** A member that stops for a successor writes this file. An operator deletes it, or renames it to {@link REJOIN_FILE}. */
 const SUPERSEDED_FILE = "superseded";
 const REJOIN_FILE = "rejoin";
 /** It only shortens the next start, so it may be lost, stale or damaged. */
 const CLOSED_FILE = "closed";
+const UNKNOWN_LOG: Doubt = { doubt: "member.json does not say that this Raft log was replaced" };
 
 /** Options of {@link DiskStorage}. */
 export interface DiskStorageOptions {
@@ -47,6 +43,8 @@ export class DiskStorage implements MemberStorage {
   closedProcessId: string | undefined;
   readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
+  readonly #memberFiles: MemberFiles;
+  readonly #aside: Aside;
   #lock: DirectoryLock | undefined;
   #file: MemberFile | undefined;
   #format = 1;
@@ -56,6 +54,12 @@ export class DiskStorage implements MemberStorage {
   constructor(options: DiskStorageOptions) {
     this.#options = options;
     this.#files = options.files ?? nodeFileSystem;
+    this.#memberFiles = new MemberFiles(this.#files, options.directory);
+    this.#aside = new Aside(this.#files, `${options.directory}/aside`);
+  }
+
+  get repaired(): string | undefined {
+    return this.#memberFiles.repaired;
   }
 
   async open(): Promise<MemberIdentity | undefined> {
@@ -68,14 +72,14 @@ export class DiskStorage implements MemberStorage {
     );
     try {
       await this.#readMarkers();
-      const bytes = await readIfPresent(this.#files, `${directory}/${FILE}`);
-      if (bytes === undefined) return undefined;
-      const file = read(bytes, `${directory}/${FILE}`);
+      const file = await this.#memberFiles.read();
+      if (file === undefined) return undefined;
       if (file.name !== name || file.clusterName !== clusterName) {
         throw new Error(
           `Cannot use ${directory} as it must be this member's: it belongs to ${file.name} of the cluster '${file.clusterName}'`,
         );
       }
+      await this.#memberFiles.complete(file);
       this.#format = file.format ?? 1;
       this.#file = file;
       return file;
@@ -106,23 +110,45 @@ export class DiskStorage implements MemberStorage {
     await this.#write();
   }
 
-  async fresh(identity: MemberIdentity): Promise<RaftStores> {
-    const { directory } = this.#options;
+  async retire(identity: MemberIdentity, verdict: Proof | Doubt): Promise<string | undefined> {
+    await this.save(identity);
+    const folder = this.#file?.log?.folder;
+    return folder === undefined ? undefined : await this.#discard(folder, verdict);
+  }
+
+  async retireDamaged(identity: MemberIdentity, why: string, proof: Proof): Promise<string> {
+    const path = `${this.#options.directory}/${this.#file!.log!.folder}`;
+    await this.save(identity);
+    return await this.#aside.keepDamaged("raft", why, proof, (to) => this.#move(path, to));
+  }
+
+  async fresh(identity: MemberIdentity, verdict: Proof | Doubt = UNKNOWN_LOG): Promise<RaftStores> {
     const before = this.#file?.log;
     const { cluster = "", raftId: nodeId = "" } = identity;
     // The number increases, so that the remains of an abandoned folder are never read as a log.
     const folder = `log-${Number(before?.folder.slice(4) ?? 0) + 1}`;
-    await this.#removeAll(`${directory}/${folder}`);
+    await this.#discard(folder, UNKNOWN_LOG);
+    await this.#files.remove(`${this.#options.directory}/${STATE_FILE}`);
     await this.#write({ ...identity, log: { folder, cluster, nodeId } });
-    if (before !== undefined) {
-      await this.#removeAll(`${directory}/${before.folder}`).catch(() => {});
-    }
+    if (before !== undefined) await this.#discard(before.folder, verdict).catch(() => {});
     return this.reopen();
   }
 
   async dumpState(state: State): Promise<void> {
-    const bytes = new TextEncoder().encode(`${JSON.stringify(STATE.encode(state), null, 2)}\n`);
-    await writeAtomically(this.#files, this.#options.directory, { name: "state.json", bytes });
+    const bytes = encodeChecked(STATE.encode(state) as object);
+    await writeAtomically(this.#files, this.#options.directory, { name: STATE_FILE, bytes });
+  }
+
+  async lastDump(): Promise<StateDump | undefined> {
+    const { directory } = this.#options;
+    const bytes = await readIfPresent(this.#files, `${directory}/${STATE_FILE}`);
+    const { cluster, version, baseVersion, members } = Object(
+      STATE.decode(bytes && decodeChecked(bytes)),
+    ) as State;
+    const index = version - baseVersion;
+    if (!Number.isSafeInteger(index) || !Array.isArray(members)) return undefined;
+    const logPath = `${directory}/${this.#file?.log?.folder}`;
+    return { cluster, index, memberCount: members.length, logPath };
   }
 
   reopen(): RaftStores {
@@ -166,39 +192,37 @@ export class DiskStorage implements MemberStorage {
       if (latest === undefined) return;
       if (content !== undefined && this.mayRejoin) await this.#endRejoin();
       const file = { ...latest, format: this.#format };
-      const bytes = new TextEncoder().encode(`${JSON.stringify(IDENTITY.encode(file), null, 2)}\n`);
-      await writeAtomically(this.#files, this.#options.directory, { name: FILE, bytes });
+      await this.#memberFiles.write(file);
       this.#file = file;
     });
     this.#writing = written.catch(() => {});
     return written;
   }
 
-  /** Removes the files of a log that is not needed any more. */
-  async #removeAll(folder: string): Promise<void> {
-    for (const at of [`${folder}/snap`, folder]) {
-      const names = await this.#files.list(at).catch(() => []);
-      for (const name of names) await this.#files.remove(`${at}/${name}`).catch(() => {});
+  /** Deletes a log on proof, and otherwise sets it aside. @returns Where it is kept, if it is. */
+  async #discard(folder: string, verdict: Proof | Doubt): Promise<string | undefined> {
+    const path = `${this.#options.directory}/${folder}`;
+    if (isProof(verdict)) {
+      return void await deleteDurable(verdict, async () => {
+        for (const at of [`${path}/snap`, path]) await removeFiles(this.#files, at);
+      });
+    }
+    if ((await this.#filesIn(path)).length === 0) return undefined;
+    return await this.#aside.keep("raft", verdict.doubt, (to) => this.#move(path, to));
+  }
+
+  /** The paths of a log's segments and snapshots, below its folder. */
+  async #filesIn(path: string): Promise<readonly string[]> {
+    const snapshots = await namesIn(this.#files, `${path}/snap`);
+    return [
+      ...snapshots.map((name) => `snap/${name}`),
+      ...(await namesIn(this.#files, path)).filter((name) => name !== "snap"),
+    ];
+  }
+
+  async #move(path: string, to: string): Promise<void> {
+    for (const name of await this.#filesIn(path)) {
+      await this.#files.rename(`${path}/${name}`, `${to}/${name.replace("/", "-")}`);
     }
   }
-}
-
-function read(bytes: Uint8Array, path: string): MemberFile {
-  let file: Partial<MemberFile> | undefined;
-  try {
-    file = IDENTITY.decode(JSON.parse(new TextDecoder().decode(bytes)));
-  } catch {
-    // Reported below.
-  }
-  if (file?.format !== undefined && !(file.format >= 1 && file.format <= MAX_PROTOCOL)) {
-    throw new Error(
-      `Cannot read ${path} as its format must be at most ${MAX_PROTOCOL}: current value is ${file.format}, of a later version`,
-    );
-  }
-  if (typeof file?.incarnation !== "number" || typeof file.name !== "string") {
-    throw new Error(
-      `Cannot read ${path} as it is damaged: delete the directory to start a new cluster`,
-    );
-  }
-  return file as MemberFile;
 }

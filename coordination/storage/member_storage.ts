@@ -1,4 +1,5 @@
 import { MemoryLogStore, MemorySnapshotStore } from "../../raft/mod.ts";
+import type { Doubt, Proof } from "../core/deletion.ts";
 import type { State } from "../core/state.ts";
 import type { LogStore, SnapshotStore } from "../../raft/mod.ts";
 
@@ -7,11 +8,23 @@ export interface MemberIdentity {
   readonly name: string;
   readonly clusterName: string;
   readonly incarnation: number;
+  /** The first incarnation that used this storage, if that was an earlier one. */
+  readonly origin?: number;
   /** The cluster that it belongs to, and its name in that Raft group. */
   readonly cluster?: string;
   readonly raftId?: string;
   /** The cluster that evicted it. */
   readonly formerCluster?: string;
+}
+
+/** What the last dump of the state shows about the Raft log that was on the disk then. */
+export interface StateDump {
+  readonly cluster: string;
+  /** The log reached at least this far. */
+  readonly index: number;
+  readonly memberCount: number;
+  /** The log's folder, for messages. */
+  readonly logPath: string;
 }
 
 /** Stores a member's identity and Raft log. */
@@ -25,6 +38,8 @@ export interface MemberStorage {
    * @throws {Error} When it is locked, belongs to another member, or is marked as superseded.
    */
   open(): Promise<MemberIdentity | undefined>;
+  /** The file that {@link open} has repaired from its copy, if any. */
+  readonly repaired?: string | undefined;
   /** Saves the identity. */
   save(identity: MemberIdentity): Promise<void>;
   /** Makes {@link open} fail with this cause until an operator has decided what becomes of the data. */
@@ -37,10 +52,20 @@ export interface MemberStorage {
   readonly closedProcessId?: string | undefined;
   /** Locks out releases below a protocol level, which would misread the log. */
   requireLevel?(level: number): Promise<void>;
-  /** Replaces the Raft stores with empty ones. */
-  fresh(identity: MemberIdentity): Promise<RaftStores>;
-  /** Writes a human-readable state, which is never read back. */
+  /**
+   * Saves an identity without a cluster, and deletes its closed Raft stores or sets them aside.
+   *
+   * @returns Their folder, if they were set aside.
+   */
+  retire?(identity: MemberIdentity, verdict: Proof | Doubt): Promise<string | undefined>;
+  /** Like {@link retire}, for stores that cannot be used. They are kept for diagnosis. */
+  retireDamaged?(identity: MemberIdentity, why: string, proof: Proof): Promise<string>;
+  /** Replaces the Raft stores with empty ones. Without a proof, what is left of the former ones is set aside. */
+  fresh(identity: MemberIdentity, verdict?: Proof | Doubt): Promise<RaftStores>;
+  /** Writes a human-readable state. The Raft log must have all its commands on the disk. */
   dumpState(state: State): Promise<void>;
+  /** `undefined` if that file is missing or damaged. */
+  lastDump?(): Promise<StateDump | undefined>;
   /** Reopens the latest Raft stores after they were closed. */
   reopen(): RaftStores;
   /**

@@ -12,9 +12,12 @@ export function filesOn(disk: SimDisk): FileSystem {
     makeDirectory: () => Promise.resolve(),
     list: (directory) =>
       Promise.resolve(
-        disk.names.filter((name) => name.startsWith(`${directory}/`))
-          .map((name) => name.slice(directory.length + 1))
-          .filter((name) => !name.includes("/")),
+        [
+          ...new Set(
+            disk.names.filter((name) => name.startsWith(`${directory}/`))
+              .map((name) => name.slice(directory.length + 1).split("/", 1)[0]!),
+          ),
+        ],
       ),
     async open(path, mode): Promise<OpenFile> {
       const exists = disk.read(path) !== undefined;

@@ -177,6 +177,7 @@ export class ClusterWorld {
   /** Why the cluster or a workload has not converged. */
   unsettled(): string | undefined {
     const isExpected = (reason: string) =>
+      (this.disks !== undefined && reason.includes("has set aside")) ||
       this.workloads.some(({ expectedReasons }) => expectedReasons?.test(reason));
     return unsettled([...this.living.values()], isExpected) ??
       this.workloads.map((one) => one.unsettled?.()).find((violation) => violation !== undefined);

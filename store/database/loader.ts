@@ -6,6 +6,7 @@ import { replicaCounts } from "../../coordination/core/persistence/loads.ts";
 import { decodeHeader } from "../core/database/header.ts";
 import { Load } from "../core/database/load.ts";
 import { replicaId } from "../server/assignments.ts";
+import { UNFINISHED } from "../server/replicas.ts";
 import type { DatabaseAccess } from "./host.ts";
 import { RetryLoop } from "./retry_loop.ts";
 
@@ -122,6 +123,7 @@ export class DatabaseLoader {
     }
     const { inSync, storeGeneration, persistedGeneration } = assignments.state
       .partitions[partition]!;
+    replicas.drop(partition, UNFINISHED);
     replicas.apply(["make", partition, replicaId(inSync[0]!), storeGeneration!, false]);
     const { replica } = replicas.get(partition)!;
     const load = new Load(replica, head, header, persistedGeneration!);
@@ -133,7 +135,7 @@ export class DatabaseLoader {
       this.loop.sinceMs = context.clock.now();
       if (!budget.admitsLoad(0)) {
         this.oversizeBytes.set(partition, replica.pinnedBytes);
-        return void replicas.apply(["drop", partition]);
+        return void replicas.drop(partition, UNFINISHED);
       }
       if (skipped && (await this.#write([load], [skipped])).length === 0) return undefined;
       cursor = page.cursor;

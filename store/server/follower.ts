@@ -1,13 +1,24 @@
-import type { ReplicaQuery, ReplicaReport } from "../../coordination/controller/replica_query.ts";
-import type {
-  MemberId,
-  PartitionRecord,
-  Replica as ReplicaRecord,
+import {
+  LOWEST_EPOCH,
+  type ReplicaQuery,
+  type ReplicaReport,
+} from "../../coordination/controller/replica_query.ts";
+import {
+  type MemberId,
+  nameOf,
+  type PartitionRecord,
+  type Replica as ReplicaRecord,
 } from "../../coordination/core/state.ts";
-import type { ReplicaRequest, ReplicaResponse, SnapshotStart } from "../core/messages.ts";
+import {
+  compareSnapshots,
+  type ReplicaRequest,
+  type ReplicaResponse,
+  type SnapshotStart,
+} from "../core/messages.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
-import { type Assignments, replicaId } from "./assignments.ts";
+import { type Assignments, parseReplicaId, replicaId } from "./assignments.ts";
 import type { Proposals } from "./proposals.ts";
+import { judgeReplica } from "./replica_proofs.ts";
 import type { Replicas } from "./replicas.ts";
 
 /** Options of {@link Follower}. */
@@ -37,14 +48,12 @@ export class Follower {
     const { replicas } = this.#options;
     const record = this.#record(partition);
     const { storeGeneration, inSync, lagging, recovering, leader } = record;
-    if (replicas.get(partition)?.storedSince !== storeGeneration) {
-      replicas.apply(["drop", partition]);
-    }
+    if (replicas.get(partition)?.storedSince !== storeGeneration) this.#drop(partition);
     const own = this.#own(inSync);
     if (storeGeneration !== undefined && recovering === undefined) {
       if (own !== undefined) this.#ensure(partition, own, record);
       // While the partition has no leader, an old replica may be the best that is left.
-      else if (leader !== undefined && !this.#own(lagging)) replicas.apply(["drop", partition]);
+      else if (leader !== undefined && !this.#own(lagging)) this.#drop(partition);
     }
     const local = replicas.get(partition);
     if (local === undefined) return;
@@ -62,6 +71,7 @@ export class Follower {
     if (request.type === "chunk") return replica.step(request);
     if (request.inSync && !replica.isComplete) return this.#missing(partition);
     const response = replica.step(request);
+    if (response.type === "diverged") local.hasDiverged = true;
     replicas.trimLog(local);
     if (response.type !== "ack" || request.inSync) return response;
     return {
@@ -76,6 +86,7 @@ export class Follower {
       const local = this.#options.replicas.get(partition);
       local?.replica.fence(epoch);
       if (local?.replica.isComplete !== true) return [];
+      if (epoch > LOWEST_EPOCH) local.reportedIndex = local.replica.log.lastIndex;
       const last = local.replica.log.markAt(local.replica.log.lastIndex);
       return {
         partition,
@@ -94,7 +105,9 @@ export class Follower {
     const local = replicas.get(partition);
     if (local?.id === id && local.replica.isComplete) return;
     if (record.loading) return;
-    if (local?.replica.isComplete === true && own.addedVersion <= recoveryVersion) {
+    if (local?.replica.isComplete === true && isInherited(own, parseReplicaId(local.id))) {
+      replicas.apply(["rename", partition, id, local.recoveryVersion ?? recoveryVersion]);
+    } else if (local?.replica.isComplete === true && own.addedVersion <= recoveryVersion) {
       replicas.apply(["rename", partition, id, recoveryVersion]);
     } // A replica that was assigned before the first write is complete while it is empty.
     else if (local === undefined && own.addedVersion < storeGeneration) {
@@ -126,10 +139,16 @@ export class Follower {
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
     if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {
+      this.#drop(partition, start);
       replicas.apply(["make", partition, start.to, storeGeneration!, false, recoveryVersion]);
     }
     const target = replicas.get(partition)!;
-    const response = target.replica.step(start);
+    const step = () => target.replica.step(start);
+    const empties = compareSnapshots(start.snapshot, target.replica.snapshot) > 0;
+    const response = empties
+      ? replicas.erase(partition, this.#judge(partition, start), step)
+      : step();
+    if (empties) Object.assign(target, { hasDiverged: false, asideIndex: undefined });
     // This member's state may lag, and still list the emptied replica as in sync.
     target.isInSync &&= target.replica.isComplete;
     return response;
@@ -153,6 +172,14 @@ export class Follower {
       ((isMissing || awaitsShare === true) && budget.hasFullPeer);
   }
 
+  #drop(partition: number, start?: SnapshotStart): void {
+    this.#options.replicas.drop(partition, this.#judge(partition, start));
+  }
+
+  #judge(partition: number, start: SnapshotStart | undefined): Parameters<Replicas["drop"]>[1] {
+    return (local) => judgeReplica(this.#options.assignments.state, partition, local, start);
+  }
+
   #missing(partition: number): ReplicaResponse {
     return { type: "missing", version: this.#record(partition).version };
   }
@@ -171,4 +198,10 @@ export class Follower {
     const own = this.#options.member();
     return replicas.find(({ member }) => member === own);
   }
+}
+
+/** Whether a new incarnation of this member has taken the replica over with the directory. */
+function isInherited(assigned: ReplicaRecord, stored: ReplicaRecord): boolean {
+  return assigned.addedVersion === stored.addedVersion &&
+    nameOf(assigned.member) === nameOf(stored.member);
 }

@@ -11,7 +11,8 @@ import type { Replicas } from "./replicas.ts";
 export class InheritedEpochs {
   readonly #context: MemberContext;
   readonly #replicas: Replicas;
-  #cluster = "";
+  /** The cluster and the incarnation for which {@link InheritedEpochs.update} has last looked. */
+  #membership = "";
   #highest = 0;
 
   constructor(context: MemberContext, replicas: Replicas) {
@@ -26,8 +27,9 @@ export class InheritedEpochs {
 
   /** Applies a state, after the replicas that it does not need have been dropped. */
   update(state: State): void {
-    if (state.cluster === this.#cluster || !hasFeature(state, "versionSkips")) return;
-    this.#cluster = state.cluster;
+    const membership = `${state.cluster} ${this.#context.local.member}`;
+    if (membership === this.#membership || !hasFeature(state, "versionSkips")) return;
+    this.#membership = membership;
     this.#highest = Math.max(0, ...this.#replicas.all.values().map(({ replica }) => replica.epoch));
     if (this.arePassedIn(state)) return;
     // A partition counts its fencing tokens up from its epoch.

@@ -6,6 +6,12 @@ import {
   type Profile,
   type State,
 } from "../../coordination/core/state.ts";
+import type { Proof } from "../../coordination/core/deletion.ts";
+import { Aside } from "../../coordination/storage/aside.ts";
+import type { Damage } from "../../coordination/storage/damage.ts";
+import { DamagedFileError, type Folder } from "../wal/folder.ts";
+import { moveJournal } from "../wal/journal_copy.ts";
+import { AsideReports } from "./aside_reports.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
 import { Replicas } from "./replicas.ts";
 import { loadModule } from "../../kit/load_module.ts";
@@ -25,15 +31,22 @@ export interface PersistenceOptions
   readonly hasVolatileData: boolean;
   /** Commits a change of this member's profile. */
   readonly announce: (profile: Partial<Profile>) => Promise<unknown>;
+  /** Shows in health, for a time, the folders that are set aside without proof. */
+  readonly reportAside: (folders: string, forMs: number) => void;
 }
 
 /** Opens and closes the write-ahead log of a member, and tells the cluster about its disk. */
 export class Persistence {
   readonly replicas: Replicas = new Replicas();
+  /** Set while the log cannot be replayed. The member has no replicas then, and must open no session. */
+  damage: Damage | undefined;
   readonly #options: PersistenceOptions;
   #committed: MemberRecord | undefined;
   #isAnnouncing = false;
   #opened: Promise<void> | undefined;
+  #asideReports: AsideReports | undefined;
+  /** The incarnation and the cluster of the latest state. */
+  #membership = "";
   #lock: AsyncDisposable | undefined;
 
   constructor(options: PersistenceOptions) {
@@ -48,7 +61,7 @@ export class Persistence {
     return { durable: !hasVolatileData && lineage !== "", disk: hasDiskFailed ? "fails" : "works" };
   }
 
-  /** Replays the log. @throws {Error} When it is damaged, or another process has locked it. */
+  /** Replays the log. @throws {Error} When it cannot be read, or another process has locked it. */
   open(): Promise<void> {
     return this.#opened ??= this.#open();
   }
@@ -58,10 +71,21 @@ export class Persistence {
     this.#adopt(lineageOf(state.cluster));
     this.#committed = memberOf(state, member);
     this.#announce();
+    // A Raft log is set aside only when the membership changes.
+    if (this.#membership !== (this.#membership = `${member} ${state.cluster}`)) {
+      this.#asideReports?.check();
+    }
+  }
+
+  /** Resolves once a copy of all replicas is set aside. */
+  async setAside(why: string): Promise<void> {
+    this.replicas.setAside(why);
+    await this.replicas.journal?.synced();
   }
 
   async close(): Promise<void> {
     await this.#opened?.catch(() => {});
+    this.#asideReports?.close();
     try {
       await this.replicas.journal?.close();
     } finally {
@@ -83,32 +107,63 @@ export class Persistence {
   }
 
   #adopt(lineage: string): void {
-    const { lineage: previous, all: { size }, journal } = this.replicas;
-    if (lineage === previous) return;
-    this.replicas.apply(["cluster", lineage]);
-    if (journal === undefined || size === 0) return;
-    journal.archive(`former-${previous.replace(/\W/g, "")}-`);
-    this.#options.logger.error(
-      "the data on the disk is another cluster's, and is not used: its files are kept as data/former-*",
-      { cluster: previous },
-    );
+    const { replicas } = this;
+    if (lineage === replicas.lineage) return;
+    const doubt = `the data belongs to another cluster, ${replicas.lineage}`;
+    for (const partition of replicas.all.keys()) replicas.drop(partition, () => ({ doubt }));
+    replicas.apply(["cluster", lineage]);
   }
 
   async #open(): Promise<void> {
-    const { dir, clock } = this.#options;
+    const { dir, clock, reportAside } = this.#options;
     if (dir === undefined) return;
-    const options = { ...this.#options, content: this.replicas, changed: () => this.#announce() };
-    if (typeof dir !== "string") {
-      return this.replicas.attach(
-        await Journal.open({ ...options, ...SIMULATED_LOG, files: dir(clock) }),
-      );
+    const folder = typeof dir === "string"
+      ? await this.#lockFolder(`${dir}/data`)
+      : { ...SIMULATED_LOG, files: dir(clock) };
+    const aside = new Aside(folder.files, typeof dir === "string" ? `${dir}/aside` : "aside");
+    this.#asideReports = new AsideReports(aside, clock, reportAside);
+    try {
+      await this.#replay(folder, aside);
+    } catch (error) {
+      if (!(error instanceof DamagedFileError)) throw error;
+      this.replicas.reset();
+      const { message } = error;
+      const setAside = async (proof: Proof) => {
+        const path = await aside.keepDamaged(
+          "data",
+          message,
+          proof,
+          (to) => moveJournal(folder, to),
+        );
+        await this.#replay(folder, aside);
+        this.damage = undefined;
+        return path;
+      };
+      this.damage = { message, losesReplicas: true, setAside };
     }
-    const { openJournal } = await loadModule(
-      "store/wal/machine",
-      () => import("../wal/machine.ts"),
-    );
-    const { journal, lock } = await openJournal(`${dir}/data`, options);
+  }
+
+  async #lockFolder(directory: string): Promise<Folder> {
+    const { lockFolder } = await loadModule("store/wal/machine", () => import("../wal/machine.ts"));
+    const { files, lock } = await lockFolder(directory);
     this.#lock = lock;
-    this.replicas.attach(journal);
+    return { files, directory };
+  }
+
+  async #replay(folder: Folder, aside: Aside): Promise<void> {
+    const changed = () => this.#announce();
+    const journal = await Journal.open({
+      ...this.#options,
+      ...folder,
+      content: this.replicas,
+      changed,
+    });
+    this.replicas.attach(journal, (why) =>
+      journal.setAside(aside, why, (path) => {
+        this.#options.logger.error(
+          `a copy of this member's data is set aside in ${path}, as ${why}`,
+        );
+        this.#asideReports!.check();
+      }));
   }
 }

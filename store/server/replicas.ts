@@ -3,6 +3,13 @@
  *
  * @module
  */
+import {
+  deleteDurable,
+  type Doubt,
+  isProof,
+  type Proof,
+} from "../../coordination/core/deletion.ts";
+import { assert } from "../../kit/pure/assert.ts";
 import type { ReplicaId } from "../core/messages.ts";
 import type { WalRecord } from "../core/records.ts";
 import { Replica } from "../core/replica.ts";
@@ -23,6 +30,12 @@ export interface LocalReplica {
   isInSync: boolean;
   /** Whether a lagging replica may ask for the changes that it missed. */
   hasLaggingPeer: boolean;
+  /** Whether it has commits that its latest leader's log contradicts. */
+  hasDiverged?: boolean;
+  /** Where its log ended when a recovery last compared it with the others. */
+  reportedIndex?: number;
+  /** Where its log ended when it was last set aside. */
+  asideIndex?: number;
 }
 
 /** Committed changes that are retained for lagging replicas, over all partitions. */
@@ -32,6 +45,11 @@ const RETAINED_BYTES_WITH_DISK = 512 * 1024 * 1024;
 /** While no replica lags, only those that a replica may not know to be committed when it restarts from its disk, or that a database may lose in a failover. */
 const RETAINED_CHANGES = 2_048;
 const CHUNK_BYTES = 64 * 1024;
+
+/** The judge of a replica that is known to be an unfinished copy, and so needs no proof. */
+export const UNFINISHED = (): Doubt => ({
+  doubt: "a complete replica was taken for an unfinished copy",
+});
 
 /** All replicas of one member. */
 export class Replicas implements JournalContent {
@@ -43,6 +61,8 @@ export class Replicas implements JournalContent {
   /** The member's memory budget. Retained changes use only what the data leaves of it. */
   maxBytes: number = Infinity;
   #hash = keyHash("");
+  #copyJournal: (why: string) => void = () => {};
+  #isErasing = false;
 
   get hasDiskFailed(): boolean {
     return this.journal?.hasFailed === true;
@@ -61,14 +81,56 @@ export class Replicas implements JournalContent {
     return this.all.get(partition);
   }
 
-  /** Writes to a journal, whose records were replayed, from now on. */
-  attach(journal: Journal): void {
+  /**
+   * Writes to a journal, whose records were replayed, from now on.
+   *
+   * @param copyJournal Sets its files aside, before it writes any later record.
+   */
+  attach(journal: Journal, copyJournal: (why: string) => void): void {
     this.journal = journal;
+    this.#copyJournal = copyJournal;
     for (const [partition, { replica }] of this.all) {
       replica.markLoaded();
       if (replica.isComplete) this.#persist(partition, replica);
-      else this.apply(["drop", partition]);
+      else this.drop(partition, UNFINISHED);
     }
+  }
+
+  /** Sets a copy of all replicas aside, unless none has data that is not there yet. */
+  setAside(why: string): void {
+    if (this.journal === undefined || !this.all.values().some(needsProof)) return;
+    this.#copyJournal(why);
+    for (const local of this.all.values()) local.asideIndex = local.replica.log.lastIndex;
+  }
+
+  /**
+   * Runs `act`, which drops or empties a partition's replica. One that is on the disk, and for which
+   * `judge` has no proof, is set aside first.
+   */
+  erase<T>(partition: number, judge: (local: LocalReplica) => Proof | Doubt, act: () => T): T {
+    const local = this.all.get(partition);
+    if (this.journal === undefined || local === undefined) return act();
+    let verdict = needsProof(local) ? judge(local) : trivialProof(local);
+    if (!isProof(verdict)) {
+      this.setAside(verdict.doubt);
+      verdict = trivialProof(local);
+    }
+    this.#isErasing = true;
+    try {
+      return deleteDurable(verdict, act);
+    } finally {
+      this.#isErasing = false;
+    }
+  }
+
+  /** Drops a partition's replica, if there is one, by {@link erase}. */
+  drop(partition: number, judge: (local: LocalReplica) => Proof | Doubt): void {
+    this.erase(partition, judge, () => this.apply(["drop", partition]));
+  }
+
+  /** Forgets a replay that has failed. */
+  reset(): void {
+    this.apply(["cluster", ""]);
   }
 
   /** Performs a record, for the first time or in a replay. */
@@ -146,6 +208,7 @@ export class Replicas implements JournalContent {
   #drop(partition: number): boolean {
     const replica = this.all.get(partition)?.replica;
     if (replica === undefined) return false;
+    assert(this.journal === undefined || this.#isErasing, "a durable replica is dropped on proof");
     replica.persist = undefined;
     replica.clear();
     return this.all.delete(partition);
@@ -157,4 +220,21 @@ export class Replicas implements JournalContent {
       replica.persist = (record) => journal.add([partition, record], record[0] !== "done");
     }
   }
+}
+
+/** The entries and uncommitted changes that a replica could give back. */
+function entryCount({ isComplete, entries, log }: Replica): number {
+  if (!isComplete) return 0;
+  return entries.size +
+    log.after(log.commitIndex, Infinity).filter(({ writes }) => writes.length > 0).length;
+}
+
+function needsProof({ replica, asideIndex }: LocalReplica): boolean {
+  return asideIndex !== replica.log.lastIndex && entryCount(replica) > 0;
+}
+
+function trivialProof({ replica, asideIndex }: LocalReplica): Proof {
+  return asideIndex === replica.log.lastIndex
+    ? { reason: "setAside" }
+    : { reason: "empty", entries: entryCount(replica) };
 }

@@ -33,9 +33,7 @@ export class DamagedFileError extends Error {
   readonly how: string;
 
   constructor(directory: string, file: string, how: string) {
-    super(
-      `Cannot read the data as ${directory}/${file} ${how}: move ${directory} away and start again, and this member gets its partitions from the others`,
-    );
+    super(`Cannot read the data as ${directory}/${file} ${how}`);
     this.file = file;
     this.how = how;
   }
@@ -84,17 +82,23 @@ export async function recover(
   return { number: last, offset, format, bytes };
 }
 
-/** Removes temporary files and those that a snapshot replaces. With `prefix` they are renamed instead, and never read again. */
+/** The names of the finished files: snapshots first, and each kind in order. */
+export async function journalFiles({ files, directory }: Folder): Promise<readonly string[]> {
+  return (await files.list(directory)).map((name) => NAME.exec(name))
+    .filter((match) => match !== null && match[3] === undefined)
+    .sort((a, b) => b![1]!.length - a![1]!.length || Number(a![2]) - Number(b![2]))
+    .map((match) => match![0]);
+}
+
+/** Removes temporary files and those that a snapshot replaces. */
 export async function removeObsolete(
   { files, directory }: Folder,
   snapshot: number,
-  prefix?: string,
 ): Promise<void> {
   for (const name of await files.list(directory)) {
     const [, , number, unfinished] = NAME.exec(name) ?? [];
     if (unfinished === undefined && !(Number(number) < snapshot)) continue;
-    if (prefix === undefined) await files.remove(`${directory}/${name}`);
-    else await files.rename(`${directory}/${name}`, `${directory}/${prefix}${name}`);
+    await files.remove(`${directory}/${name}`);
   }
 }
 

@@ -4,12 +4,14 @@
  * @module
  */
 import { abortable } from "@std/async";
+import type { Aside } from "../../coordination/storage/aside.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { WalRecord } from "../core/records.ts";
 import { type Body, BodyEncoder } from "./batch_body.ts";
 import { LATEST_FORMAT } from "./batches.ts";
 import { recover, type Recovered, removeObsolete } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
+import { copyJournal } from "./journal_copy.ts";
 import { writeSnapshot } from "./snapshot.ts";
 import type { Faults } from "../../kit/faults.ts";
 
@@ -41,6 +43,8 @@ interface Batch {
   body: Body;
   /** Whether it is the first of a new log. */
   rolls: boolean;
+  /** Must succeed before it is written. */
+  prepare?: (() => Promise<void>) | undefined;
   /** The log that it was written to. */
   logNumber: number;
   readonly listeners: (() => void)[];
@@ -59,7 +63,6 @@ export class Journal {
   readonly #options: JournalOptions;
   readonly #log: LogFile;
   readonly #closing = new AbortController();
-  readonly #failed = Promise.withResolvers<void>();
   readonly #batches: Batch[] = [];
   #encoder: BodyEncoder;
   /** The last batch, while it accepts records. */
@@ -73,7 +76,6 @@ export class Journal {
   /** By how much the last snapshot exceeded the estimate. */
   #extraBytes = 0;
   #nextCompactionMs = 0;
-  #archivePrefix: string | undefined;
   #cancelTick: (() => void) | undefined;
   #pendingTicks = 0;
   /** Whether writes fail or hang. No record is dropped: they are retried twice a second. */
@@ -121,20 +123,18 @@ export class Journal {
     if (this.#log.number > 0 || this.#writing !== undefined) this.#roll();
   }
 
-  /** Starts new files with the current content, and keeps the old ones under other names. */
-  archive(prefix: string): void {
-    this.#archivePrefix = prefix;
-    this.#compacting ??= this.#compact().catch(this.#options.fail).finally(() =>
-      this.#compacting = undefined
-    );
+  /** Sets aside a copy of the files with all records so far. No later record is written before it is complete. */
+  setAside(aside: Aside, why: string, done: (folder: string) => void): void {
+    const progressed = () => this.#pendingTicks = 0;
+    this.#endBatch();
+    const batch = this.#batch();
+    batch.prepare = async () =>
+      done(await aside.keep("data", why, (to) => copyJournal(this.#options, to, progressed)));
+    this.#requestSync(batch);
   }
 
   /** Flushes the remaining records, if the disk accepts them. */
   async close(): Promise<void> {
-    // Otherwise the next process would treat the old files as its own, and eventually delete them.
-    if (this.#archivePrefix !== undefined) {
-      await Promise.race([this.#compacting, this.#failed.promise]);
-    }
     this.#closing.abort();
     this.#cancelTick?.();
     await this.#compacting;
@@ -199,6 +199,8 @@ export class Journal {
     try {
       for (const batch of [...this.#batches]) {
         if (this.#log.number === 0) await this.#log.roll();
+        if (batch.prepare !== undefined) await batch.prepare();
+        batch.prepare = undefined;
         if (batch.rolls) await this.#log.roll();
         batch.rolls = false;
         const bytes = await this.#log.append(batch.body);
@@ -227,7 +229,6 @@ export class Journal {
     const { logger, directory, changed } = this.#options;
     if (this.hasFailed) return;
     this.hasFailed = true;
-    this.#failed.resolve();
     logger.error(message, { directory, ...fields });
     changed();
   }
@@ -281,8 +282,7 @@ export class Journal {
       });
       this.#bytes = bytes + this.#log.offset;
       this.#extraBytes = Math.max(0, bytes - content.bytes);
-      await removeObsolete(this.#options, number, this.#archivePrefix);
-      this.#archivePrefix = undefined;
+      await removeObsolete(this.#options, number);
     } catch (error) {
       if (signal.aborted) return;
       this.#nextCompactionMs = clock.now() + COMPACTION_RETRY_MS;

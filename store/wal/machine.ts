@@ -1,18 +1,11 @@
-import { lockDirectory } from "../../kit/lock/directory_lock.ts";
+import type { FileSystem } from "../../kit/files/file_system.ts";
 import { nodeFileSystem as files } from "../../kit/files/node_file_system.ts";
-import { Journal, type JournalOptions } from "./journal.ts";
+import { lockDirectory } from "../../kit/lock/directory_lock.ts";
 
-/** Opens a journal on the real file system. @throws {Error} When another process has locked it, or it is damaged. */
-export async function openJournal(
+/** Prepares a journal's folder on the real file system. @throws {Error} When another process has locked it. */
+export async function lockFolder(
   directory: string,
-  options: Omit<JournalOptions, "files" | "directory">,
-): Promise<{ readonly journal: Journal; readonly lock: AsyncDisposable }> {
+): Promise<{ readonly files: FileSystem; readonly lock: AsyncDisposable }> {
   await files.makeDirectory(directory);
-  const lock = await lockDirectory(directory);
-  try {
-    return { journal: await Journal.open({ ...options, files, directory }), lock };
-  } catch (error) {
-    await lock.close();
-    throw error;
-  }
+  return { files, lock: await lockDirectory(directory) };
 }

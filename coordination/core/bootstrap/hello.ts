@@ -5,6 +5,7 @@
  */
 import type { MemberId, ProtocolRange } from "../state.ts";
 import { isProtocolRange } from "../levels.ts";
+import type { History } from "./forks.ts";
 
 /** Orders states: by bootstrap time, then by Raft term and index. */
 export type Position = readonly [base: number, term: number, index: number];
@@ -25,6 +26,8 @@ export interface ClusterSummary {
    * sender knows them.
    */
   readonly awaited?: readonly MemberId[] | null;
+  /** With persistence, once it has a state of this cluster. Releases up to 0.7.0 send none. */
+  readonly history?: History;
 }
 
 /** A member's description of itself to potential peers. */
@@ -119,6 +122,8 @@ export function readHello(value: unknown): Hello | undefined {
 
 /** Longer lists are malformed. */
 const MAX_LIST_LENGTH = 10_000;
+/** Comparing two lists of gaps takes quadratic time. */
+const MAX_GAPS = 256;
 
 function isList(value: unknown, fits: (one: unknown) => boolean): boolean {
   return Array.isArray(value) && value.length <= MAX_LIST_LENGTH && value.every(fits);
@@ -135,5 +140,15 @@ function isClusterSummary(value: unknown): boolean {
     typeof it.hasLeader === "boolean" && isList(it.voters, isPair) &&
     isList(it.outgoing ?? [], isPair) &&
     isList(it.awaited ?? [], (member) => typeof member === "string") &&
+    (it.history === undefined || isHistory(it.history)) &&
     isList(it.position, Number.isSafeInteger) && (it.position as unknown[]).length === 3;
+}
+
+function isHistory(value: unknown): boolean {
+  const { version, gaps, sessions } = Object(value) as Partial<Record<keyof History, unknown>>;
+  const endsInNumber = (isFirst: (one: unknown) => boolean) => (pair: unknown) =>
+    Array.isArray(pair) && pair.length === 2 && isFirst(pair[0]) && Number.isSafeInteger(pair[1]);
+  return Number.isSafeInteger(version) && isList(gaps, endsInNumber(Number.isSafeInteger)) &&
+    (gaps as unknown[]).length <= MAX_GAPS &&
+    isList(sessions, endsInNumber((member) => typeof member === "string"));
 }

@@ -105,7 +105,11 @@ export class StateDraft {
         lagging.length === record.lagging.length;
       if (!same || record.nextLeader === id) this.setPartition(partition, { inSync, lagging });
     });
-    if (departed === undefined) return;
+    if (departed !== undefined) this.addDeparture(departed);
+  }
+
+  /** Replaces the departure record of a name. */
+  addDeparture(departed: Departed): void {
     const others = this.#before.departed.filter(({ name }) => name !== departed.name);
     this.set({
       departed: Object.freeze([...others, Object.freeze(departed)].slice(-MAX_DEPARTED)),
@@ -122,6 +126,7 @@ export class StateDraft {
     const merged = { ...before, ...changes, version: this.#version };
     const {
       inSync,
+      displaced = [],
       leader,
       nextLeader,
       hasData,
@@ -141,6 +146,8 @@ export class StateDraft {
       version: this.#version,
       inSync: Object.freeze(inSync),
       lagging: Object.freeze(behind),
+      // A leader commits without the displaced replicas.
+      ...(leader === undefined && displaced.length > 0 && { displaced: Object.freeze(displaced) }),
       ...(leader !== undefined && { leader }),
       ...(nextLeader !== undefined && nextLeader !== leader?.member &&
         this.#hasReplica(nextLeader, inSync) &&

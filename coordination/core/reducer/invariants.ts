@@ -10,7 +10,14 @@ import type { Command } from "../commands.ts";
 import { hasFeature } from "../features.ts";
 import { levelOf } from "../levels.ts";
 import { changedPartitions } from "../replicas/changed_partitions.ts";
-import { type MemberId, memberOf, type PartitionRecord, type State } from "../state.ts";
+import {
+  type MemberId,
+  memberOf,
+  nameOf,
+  type PartitionRecord,
+  type Replica,
+  type State,
+} from "../state.ts";
 
 /** One applied command. */
 interface Transition {
@@ -91,9 +98,15 @@ function assertReplicas(
   const { inSync, minInSync = 1 } = after.partitions[partition]!;
   assert(!(minInSync < 1), "a commit needs at least one replica");
   if (previous.hasData !== true || overridden.has(partition)) return;
+  const isInherited = ({ member, addedVersion }: Replica) =>
+    command.type === "join" && command.member === member &&
+    [...previous.inSync, ...previous.displaced ?? []].some((one) =>
+      one.addedVersion === addedVersion && nameOf(one.member) === nameOf(member)
+    );
   assert(
-    inSync.every(({ member }) =>
-      isInSync(previous, member) || isReportOf(command, "markInSync", member)
+    inSync.every((one) =>
+      isInSync(previous, one.member) || isReportOf(command, "markInSync", one.member) ||
+      isInherited(one)
     ),
     "a replica with data becomes in sync only by a report",
   );

@@ -4,7 +4,9 @@
  * @module
  */
 import {
+  alive,
   type End,
+  type Evict,
   gone,
   type Join,
   nameTaken,
@@ -14,17 +16,22 @@ import {
   type Release,
   type SetQuarantine,
 } from "../commands.ts";
+import { hasFeature } from "../features.ts";
+import { displaceEmptied, giveUpDisplaced, passOnReplicas } from "./directories.ts";
 import type { StateDraft } from "./draft.ts";
 import { incarnationOf, nameOf } from "../state.ts";
 import { incompatibility } from "../levels.ts";
 
-/** A new incarnation replaces one that is down. It inherits the name, but no replicas. */
+/** A new incarnation replaces one that is down. It inherits the name, and only the replicas in its own directory. */
 export function join(draft: StateDraft, { member, profile }: Join): Outcome | undefined {
   if (incompatibility(draft.before, profile) !== undefined) return outdated;
   const before = draft.named(nameOf(member));
   if (before?.id === member) return undefined;
   if (before?.session !== undefined) return nameTaken;
   if (before !== undefined && incarnationOf(member) <= incarnationOf(before.id)) return outdated;
+  if (hasFeature(draft.before, "displacedReplicas")) {
+    passOnReplicas(draft, before, { member, profile });
+  }
   if (before !== undefined) draft.removeMember(before.id);
   const { lastSeenMs } = before ?? draft.departed(nameOf(member)) ?? {};
   draft.setMember({
@@ -70,9 +77,31 @@ export function open(draft: StateDraft, command: Open): Outcome {
   if (
     !profile.durable && before.lastProcessId !== undefined && before.lastProcessId !== processId
   ) {
+    if (before.durable && hasFeature(draft.before, "displacedReplicas")) {
+      displaceEmptied(draft, before);
+    }
     resetReplicas(draft, member);
   }
   return { done: true, number };
+}
+
+/** Removes a member that is down. An operator's removal also gives up its displaced replicas. */
+export function evict(draft: StateDraft, command: Evict): Outcome | undefined {
+  const { member: id, reason, uncompared, atMs } = command;
+  const member = draft.member(id);
+  const hadDisplaced = reason === "removed" && giveUpDisplaced(draft, id);
+  const departed = {
+    name: nameOf(id),
+    reason,
+    lastSeenMs: member?.lastSeenMs ?? atMs,
+    ...(hasFeature(draft.before, "departureProofs") &&
+      { incarnation: incarnationOf(id), ...(uncompared && { uncompared }) }),
+  };
+  if (member === undefined) return hadDisplaced ? void draft.addDeparture(departed) : gone;
+  if (member.session !== undefined) return hadDisplaced ? undefined : alive;
+  draft.removeMember(id, departed);
+  lowerMinInSync(draft, reason === "evicted");
+  return undefined;
 }
 
 /**

@@ -74,7 +74,12 @@ function changed(draft: StateDraft, change: PartitionChange): boolean {
       { leader: undefined }),
     ...(minInSync !== undefined && isWanted && { minInSync: Math.min(minInSync, attainable) }),
     ...(recovered === true &&
-      { recovering: undefined, recoveryVersion: draft.version, minInSync: 1 }),
+      {
+        recovering: undefined,
+        displaced: undefined,
+        recoveryVersion: draft.version,
+        minInSync: 1,
+      }),
     ...(empty === true &&
       { storeGeneration: undefined, minInSync: undefined, recoveryVersion: undefined }),
     ...(empty === true && inSync.length === 0 && { hasData: undefined, lagging: [] }), // as if never assigned

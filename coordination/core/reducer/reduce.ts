@@ -5,7 +5,6 @@
  * @module
  */
 import {
-  alive,
   type Assign,
   type BootstrapCommand,
   type Command,
@@ -19,7 +18,7 @@ import { compareNames } from "../../../kit/pure/names.ts";
 import { hasFeature } from "../features.ts";
 import { StateDraft } from "./draft.ts";
 import { assertTransition } from "./invariants.ts";
-import { end, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
+import { end, evict, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
 import { assign } from "./partitions.ts";
 import { configureQueue } from "./queues.ts";
 import { setRestore } from "./restore.ts";
@@ -36,6 +35,8 @@ export interface Reduced {
   readonly outcome: Outcome;
 }
 
+const MAX_GAPS = 32;
+
 /** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
   const { state: executed, outcome } = execute(state, command, index);
@@ -50,6 +51,10 @@ function execute(state: State, command: Command, index: number): Reduced {
     skippedVersions(state, command, state.baseVersion + index);
   const draft = new StateDraft(state, baseVersion + index);
   if (baseVersion !== state.baseVersion) draft.set({ baseVersion });
+  if (baseVersion !== state.baseVersion && command.type === "advance") {
+    const gap = Object.freeze([state.version, draft.version] as const);
+    draft.set({ gaps: Object.freeze([...state.gaps ?? [], gap].slice(-MAX_GAPS)) });
+  }
   const outcome = state.cluster === "" || !permits(state, command)
     ? outdated
     : applied(draft, command);
@@ -121,15 +126,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       });
       return done;
     }
-    case "evict": {
-      const member = draft.member(command.member);
-      if (member === undefined) return gone;
-      if (member.session !== undefined) return alive;
-      const { name, lastSeenMs = command.atMs } = member;
-      draft.removeMember(member.id, { name, reason: command.reason, lastSeenMs });
-      lowerMinInSync(draft, command.reason === "evicted");
-      return done;
-    }
+    case "evict":
+      return evict(draft, command) ?? done;
     case "quarantine":
       return setQuarantine(draft, command) ?? done;
     case "limitZone": {

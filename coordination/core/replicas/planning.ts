@@ -124,7 +124,19 @@ export function planOf(state: State): Plan {
     minReplicas,
     current: state.partitions.map((record) => replicaSetOf(record, eligible)),
   });
-  return withDetours(state, planned, hosts);
+  return withoutDisplaced(state, withDetours(state, planned, hosts));
+}
+
+/** A partition that waits for displaced replicas is not lost, and gets no others. */
+function withoutDisplaced({ partitions }: State, plan: Plan): Plan {
+  if (partitions.every(({ displaced }) => displaced === undefined)) return plan;
+  const isFree = (partition: number) => partitions[partition]!.displaced === undefined;
+  return {
+    ...plan,
+    repairs: plan.repairs.filter(({ partition }) => isFree(partition)),
+    moves: plan.moves.filter(({ partition }) => isFree(partition)),
+    lost: plan.lost.filter(isFree),
+  };
 }
 
 /** Leaders for partitions that have none. A member whose disk fails is the last resort, for reads. */
@@ -192,7 +204,7 @@ export function samePlacement(a: State, b: State): boolean {
     changedPartitions(a.partitions, b.partitions).every((partition) => {
       const [old, now] = [a.partitions[partition]!, b.partitions[partition]!];
       return old.storeGeneration === undefined && old.inSync === now.inSync &&
-        old.lagging === now.lagging &&
+        old.lagging === now.lagging && old.displaced === now.displaced &&
         old.leader === now.leader && old.nextLeader === now.nextLeader;
     });
 }

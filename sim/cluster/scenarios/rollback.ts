@@ -85,7 +85,7 @@ export const scenario: Scenario = {
       what: "A member keeps a restored Raft log that conflicts with the cluster's.",
       patches: [{
         file: "coordination/raft/raft_strategy.ts",
-        search: "if (!hasHalted && !this.holdsLease) return;",
+        search: "if (!this.holdsLease) return;",
         replace: "return;",
       }],
     },

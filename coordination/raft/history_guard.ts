@@ -1,0 +1,89 @@
+/**
+ * Connects {@link judgeFork} to a member. A member whose Raft log is contradicted keeps it until it
+ * has seen a leader of the history that wins.
+ *
+ * @module
+ */
+import { type Fork, judgeFork } from "../core/bootstrap/forks.ts";
+import type { Hello } from "../core/bootstrap/hello.ts";
+import { memberId } from "../core/state.ts";
+import type { StrategyOptions } from "../strategy.ts";
+import type { RaftGroup } from "./group.ts";
+import type { RaftIdentity } from "./identity.ts";
+
+/** Options of {@link HistoryGuard}. */
+export interface HistoryGuardOptions extends Pick<StrategyOptions, "logger" | "fail"> {
+  readonly identity: RaftIdentity;
+  /** Runs a change of membership, unless another is in progress. A later hello repeats the call. */
+  readonly transition: (change: () => Promise<void>) => void;
+  /** Drops the lease, and the contact with the controller. */
+  readonly dropSession: () => void;
+}
+
+const RUNBOOK = 'see "A damaged directory" in the runbook';
+
+/** Keeps a member that has resumed from an older disk from displacing the others. */
+export class HistoryGuard {
+  readonly #options: HistoryGuardOptions;
+  /** The group that was closed because a larger one contradicts it, with cause and remedy. */
+  #suspended: { readonly group: RaftGroup; readonly why: string } | undefined;
+
+  constructor(options: HistoryGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Cause and remedy while the member takes no part in its cluster. It has no session then. */
+  get waiting(): string | undefined {
+    const { group } = this.#options.identity;
+    if (group === undefined) return undefined;
+    if (this.#suspended?.group === group) return this.#suspended.why;
+    return group.isContradicted
+      ? `a leader contradicts this member's Raft log, so one of their directories is an older copy: start the other members, or ${RUNBOOK}`
+      : undefined;
+  }
+
+  /** Takes a peer's hello. @returns Why its claims must be ignored, if they must. */
+  observe({ name, incarnation, cluster: other }: Hello): string | undefined {
+    const { identity, transition } = this.#options;
+    const { group, member } = identity;
+    const own = identity.summary(false);
+    if (group === undefined || other?.id !== group.cluster) return undefined;
+    if (other.history !== undefined && group.isReplaying) return "this member replays its log";
+    const fork = own?.history && other.history && judgeFork(
+      { ...own, member, history: own.history },
+      { ...other, member: memberId(name, incarnation), history: other.history },
+    );
+    if (fork?.wins) {
+      if (group.isContradicted) transition(() => identity.reopen(group));
+    } else if (other.hasLeader && (fork !== undefined || group.isContradicted)) {
+      transition(() => this.#giveIn(group, fork));
+    } else if (fork?.hasForgotten && own!.voters.length < other.voters.length) {
+      this.#suspend(group, name);
+    }
+    if (fork === undefined) return undefined;
+    return `${fork.hasForgotten ? "this member" : name} has continued from an older copy of a ` +
+      `directory, and lacks changes that ${
+        fork.hasForgotten ? name : "this member"
+      } has: ${RUNBOOK}`;
+  }
+
+  async #giveIn(group: RaftGroup, fork: Fork | undefined): Promise<void> {
+    const doubt = fork?.hasForgotten
+      ? "this member had continued from an older copy of its directory"
+      : "a majority has continued without changes that this member's Raft log has";
+    await this.#options.identity.replaceLog(group, { doubt }, fork?.hasForgotten === true);
+  }
+
+  /** Its Raft messages would also keep the others from electing their leader. */
+  #suspend(group: RaftGroup, peer: string): void {
+    if (this.#suspended?.group === group) return;
+    const { dropSession, logger, fail } = this.#options;
+    const why =
+      `this member's directory is older than that of ${peer}, so it serves nothing until ` +
+      `the others have a majority: start them, or ${RUNBOOK}`;
+    this.#suspended = { group, why };
+    logger.error(why);
+    dropSession();
+    group.close().catch(fail);
+  }
+}
