@@ -8,7 +8,7 @@ import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Command, End } from "./commands.ts";
 import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
-import { replacementObstacle } from "./replicas/displaced.ts";
+import { liveHoldersBeside, replacementObstacle } from "./replicas/displaced.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
 import { isEvictable } from "./replicas/recovery.ts";
 import type { ReplicaRetention } from "./replicas/replica_retention.ts";
@@ -31,7 +31,7 @@ import {
 import { dueUpgrade, incompatibility } from "./levels.ts";
 import { isPersistenceDue, replacedMember } from "./persistence/loads.ts";
 import { LeaseExtensions, type LeaseRequest } from "./sessions/lease_extensions.ts";
-import { timingOf } from "./timing.ts";
+import { intervalOf, timingOf } from "./timing.ts";
 
 /** A response that needs no commit. */
 export type Verdict =
@@ -196,9 +196,13 @@ export class ControllerTerm {
     }
     if (known.id === member && known.addr === addr) return undefined;
     if (known.session !== undefined) return this.#nameConflict(known, member, nowMs);
-    const detail = known.id === member
-      ? undefined
-      : replacementObstacle(state, known, requester.profile);
+    if (known.id === member) return undefined;
+    // A peer that has crashed too keeps its session for a moment, and must not count as a holder.
+    const isOverdue = ({ session, leaseMs = this.#leaseMs }: MemberRecord) =>
+      nowMs - (this.#sessions.lastContactMs(session!.number) ?? nowMs) >
+        intervalOf(leaseMs, "overdueMs");
+    if (liveHoldersBeside(state, known).some(isOverdue)) return { type: "wait" };
+    const detail = replacementObstacle(state, known, requester.profile);
     return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };
   }
 

@@ -5,6 +5,7 @@
  * @module
  */
 import { repairClocks } from "./clocks.ts";
+import { giveUpDestroyedDisks } from "./destroyed_disks.ts";
 import { injectFault } from "./faults.ts";
 import type { Scenario, Workload } from "./scenario.ts";
 import { scenario as members } from "./scenarios/members.ts";
@@ -64,6 +65,7 @@ async function runPhases(world: ClusterWorld, faultsMs: number): Promise<void> {
   world.startAll();
   const hasRecovered = () => {
     repairClocks(world.living.values());
+    giveUpDestroyedDisks(world);
     return world.excused || world.unsettled() === undefined;
   };
   if (!await until(world, hasRecovered)) {

@@ -131,12 +131,15 @@ describe("stores on disks", () => {
     assertEquals([await read(c, "nearest"), c.health.ready], [[1], true]);
   });
 
-  it("the last replica reports the loss when its data was deleted", async () => {
-    const { world, disks, join, errors } = await threeMembers({ replicas: 1 });
+  it("the last replica waits for remove() when its data was deleted", async () => {
+    const { world, disks, join, errors, a } = await threeMembers({ replicas: 1 });
     world.crash("c");
     disks.get("c")!.data.empty();
     await join("c");
     await world.advance(8_000);
+    assertEquals([a.health.status, errors], ["critical", []]);
+    await a.remove("c");
+    await world.advance(2_000);
     assert(errors.includes("partitionLost"));
   });
 
@@ -162,7 +165,7 @@ describe("stores on disks", () => {
 });
 
 describe("stores in a directory", needs("net", "read", "write", "env", "sys"), () => {
-  it("survive close(), and another cluster archives them", { timeout: 120_000 }, async () => {
+  it("survive close(), and another cluster sets them aside", { timeout: 120_000 }, async () => {
     const dir = await mkdtemp(`${tmpdir()}/store-`);
     const silent = () => {};
     const logger = { debug: silent, info: silent, warn: silent, error: silent };
@@ -176,8 +179,11 @@ describe("stores in a directory", needs("net", "read", "write", "env", "sys"), (
       await session((cluster) => write(cluster, 1));
       assertEquals(await session(read), [1]);
       await rm(`${dir}/member.json`);
+      assertEquals(await session(read), [1]);
+      for (const name of ["member.json", "member.json.copy"]) await rm(`${dir}/${name}`);
       assertEquals(await session(read), [undefined]);
-      assert((await readdir(`${dir}/data`)).some((name) => /^former-.*log-1$/.test(name)));
+      assertEquals((await readdir(`${dir}/aside`)).sort(), ["data-1", "raft-1"]);
+      assert((await readdir(`${dir}/aside/data-1`)).includes("log-1"));
     } finally {
       await rm(dir, { recursive: true });
     }

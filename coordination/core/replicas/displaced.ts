@@ -33,6 +33,19 @@ export function dependsOn(state: State, record: PartitionRecord, holder: MemberR
     (recovering === true || !inSync.some(({ member }) => isLive(member)));
 }
 
+/** The live members that share an in-sync set with a member that has a disk. */
+export function liveHoldersBeside(
+  state: State,
+  { id, disk }: MemberRecord,
+): readonly MemberRecord[] {
+  if (disk === undefined) return [];
+  const sets = state.partitions.filter(({ hasData, inSync }) =>
+    hasData && inSync.some(({ member }) => member === id)
+  );
+  const ids = new Set(sets.flatMap(({ inSync }) => inSync.map(({ member }) => member)));
+  return state.members.filter((one) => ids.has(one.id) && one.session !== undefined);
+}
+
 /** The ids under which the displaced replicas of a member's name were assigned. */
 export function displacedIds({ partitions }: State, name: string): readonly MemberId[] {
   const ids = partitions.flatMap(({ displaced = [] }) => displaced.map(({ member }) => member));

@@ -11,6 +11,11 @@ export class DataDisk {
   /** The code with which writes (`ENOSPC`) or syncs (`EIO`) fail now. */
   failure: "ENOSPC" | "EIO" | undefined;
 
+  /** The files as they are now, without latency. A process must have opened them before. */
+  get files(): FileSystem {
+    return filesOn(this.#disk!);
+  }
+
   /** Deletes all files. */
   empty(): void {
     this.#disk = undefined;
