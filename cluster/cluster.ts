@@ -401,7 +401,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     await this.#lifecycle.waiting(drain(this.#lifecycle.running("drain a member"), member, signal));
   }
 
-  /** Removes a permanently failed member, without waiting for `evictAfterMs`. @throws {ClusterError} `alive`, `gone` */
+  /**
+   * Removes a permanently failed member, without waiting for `evictAfterMs`. If a member of that name
+   * has started without its directory, it gives up the data in that directory, and the member stays.
+   *
+   * @throws {ClusterError} `alive`, `gone`
+   */
   async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
     this.#assertConsensus("remove a member");
     await this.#lifecycle.waiting(
