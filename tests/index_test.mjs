@@ -113,6 +113,7 @@ import "../coordination/postgres/ascii_test.ts";
 import "../coordination/postgres/timeouts_test.ts";
 import "../coordination/raft/controller_client_test.ts";
 import "../coordination/raft/log_checks_test.ts";
+import "../coordination/raft/log_damage_test.ts";
 import "../coordination/raft/raft_controller_test.ts";
 import "../coordination/raft/voter_changes_test.ts";
 import "../coordination/seeds/seed_list_test.ts";

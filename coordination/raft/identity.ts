@@ -22,6 +22,7 @@ import { type Doubt, isProof, type Proof } from "../core/deletion.ts";
 import { type Damage, warnIfRepaired } from "../storage/damage.ts";
 import { faultOfEnd, faultOfError, type LogFault } from "./log_damage.ts";
 import { raftId } from "./raft_id.ts";
+import { StateDumps } from "./state_dumps.ts";
 import type { MemberIdentity, MemberStorage } from "../storage/member_storage.ts";
 import { commonLevel, levelOf } from "../core/levels.ts";
 import { forkOf, forkSuffix, type LogEnd } from "../core/generation.ts";
@@ -50,8 +51,6 @@ export interface RaftIdentityOptions extends StrategyOptions {
   readonly queryReplicas: QueryReplicas;
 }
 
-/** Minimum interval between writes of `state.json`. */
-const DUMP_INTERVAL_MS = 1_000;
 const EMPTY: Proof = { reason: "empty", entries: 0 };
 
 /** One member's identity and current Raft group. */
@@ -71,12 +70,12 @@ export class RaftIdentity {
    * may crash first.
    */
   #former: { readonly id: string; readonly position: Position; restore(): void } | undefined;
-  #cancelDump: (() => void) | undefined;
-  #dumping: Promise<void> = Promise.resolve();
+  readonly #dumps: StateDumps;
   #closed = false;
 
   constructor(options: RaftIdentityOptions) {
     this.#options = options;
+    this.#dumps = new StateDumps({ ...options, group: () => this.#group });
     this.#incarnation = Math.floor(options.wallMs());
   }
 
@@ -161,7 +160,7 @@ export class RaftIdentity {
     resume: () => Promise<void>,
   ): void {
     const setAside = async (proof: Proof) => {
-      this.advanceIncarnation(this.#incarnation);
+      this.#incarnation = this.#incarnationAbove(this.#incarnation);
       const folder = await this.#options.stores.retireDamaged!(this.#identity, message, proof);
       this.damage = undefined;
       return folder;
@@ -186,6 +185,9 @@ export class RaftIdentity {
     gone: readonly MemberId[],
     isForced: boolean,
   ): Promise<void> {
+    if (this.damage !== undefined) {
+      throw new Error(`${this.damage.message}: run recover() on a member whose log is intact`);
+    }
     const peerLevel = commonLevel(peers);
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
@@ -230,9 +232,13 @@ export class RaftIdentity {
     this.#options.logger.info("joined a cluster", { cluster });
   }
 
-  /** Chooses an incarnation above the given one, which used the same name. */
+  /** Chooses an incarnation above the given one, unless the member may still resume a damaged log. */
   advanceIncarnation(incarnation: number): void {
-    this.#incarnation = Math.max(Math.floor(this.#options.wallMs()), incarnation + 1);
+    if (this.damage === undefined) this.#incarnation = this.#incarnationAbove(incarnation);
+  }
+
+  #incarnationAbove(incarnation: number): number {
+    return Math.max(Math.floor(this.#options.wallMs()), incarnation + 1);
   }
 
   /** After an eviction, starts a new incarnation that rejoins the same cluster. */
@@ -274,13 +280,12 @@ export class RaftIdentity {
     const group = this.#group;
     this.#group = undefined;
     this.#options.groupChanged();
-    await Promise.all([group?.close(), this.#dumping]);
+    await Promise.all([group?.close(), this.#dumps.idle]);
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    if (this.#cancelDump !== undefined) this.#dump();
-    await this.#dumping;
+    await this.#dumps.close();
     await this.#group?.close();
     await this.#options.stores.close();
   }
@@ -330,7 +335,7 @@ export class RaftIdentity {
         changed: (state) => {
           if (state.cluster === cluster) this.#former = undefined;
           this.#options.changed(state);
-          this.#scheduleDump();
+          this.#dumps.schedule();
           stores.requireLevel?.(levelOf(state)).catch((error) =>
             logger.warn("member.json was not written", { error })
           );
@@ -352,26 +357,6 @@ export class RaftIdentity {
       if (group.isContradicted && stores.durable) return this.#options.contradicted();
       this.#options.halted(group.failure ?? detail);
     });
-  }
-
-  /** With persistence, schedules a human-readable dump of the state. */
-  #scheduleDump(): void {
-    const { stores, clock } = this.#options;
-    if (!stores.durable || this.#closed) return;
-    this.#cancelDump ??= clock.setTimer(DUMP_INTERVAL_MS, () => this.#dump());
-  }
-
-  /** The next start takes a log that ends before the dump for damaged. */
-  #dump(): void {
-    const { stores, logger } = this.#options;
-    this.#cancelDump?.();
-    this.#cancelDump = undefined;
-    if (this.#group === undefined) return;
-    const { state, node: { status: { durableIndex, appliedIndex } } } = this.#group;
-    if (durableIndex < appliedIndex) return this.#scheduleDump();
-    this.#dumping = this.#dumping.then(() => stores.dumpState(state)).catch((error) =>
-      logger.warn("state.json was not written", { error })
-    );
   }
 }
 
