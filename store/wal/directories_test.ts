@@ -62,6 +62,30 @@ describe("members that start with empty directories", () => {
     });
   }
 
+  it("get the data of a durable provider back, without an import over it", async () => {
+    const calls = [];
+    const provide = {
+      durable: true,
+      export: () => [],
+      import: () => calls.push("import"),
+      remove: () => calls.push("remove"),
+    };
+    const { world, disks, join } = withDisks({ replicas: 1 });
+    const [voter] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
+    await join("a", { provide });
+    await world.advance(5_000);
+    const real = disks.get("a");
+    calls.length = 0;
+    for (const disk of [undefined, real]) {
+      world.crash("a");
+      if (disk === undefined) disks.delete("a");
+      else disks.set("a", disk);
+      await join("a", { provide });
+      await world.advance(10_000);
+      assertEquals([voter.health.status, calls], [disk ? "healthy" : "critical", []]);
+    }
+  });
+
   it("serve again once remove() has given up each directory", async () => {
     const { world, goBack, voter, errors } = await mistaken();
     await voter.remove("a");

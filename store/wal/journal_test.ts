@@ -6,8 +6,10 @@ import { filesOn } from "../../raft/wal/_harness_files.ts";
 import { drawnCrash, SimDisk } from "../../sim/disk/disk.ts";
 import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { Aside } from "../../coordination/storage/aside.ts";
 import { Replicas } from "../server/replicas.ts";
 import { encodeBatch, encodeHeader } from "./batches.ts";
+import { recover } from "./folder.ts";
 import { Journal } from "./journal.ts";
 
 const randomOf = (seed: number) => new Streams(seed).named("disk");
@@ -34,7 +36,10 @@ async function open(disk: SimDisk, format = 2) {
     slackBytes: 2_000,
     aheadBytes: 64,
   });
-  replicas.attach(journal);
+  replicas.attach(
+    journal,
+    (why) => journal.setAside(new Aside(filesOn(disk), "aside"), why, silent),
+  );
   if (format === 2) journal.upgrade();
   if (replicas.all.size === 0) replicas.apply(["make", 0, "a#1", 1, true]);
   const { replica } = replicas.get(0)!;
@@ -50,7 +55,7 @@ async function open(disk: SimDisk, format = 2) {
     await journal.synced();
     replica.commit(position);
   };
-  return { time, journal, replica, errors, write };
+  return { time, journal, replicas, replica, errors, write };
 }
 
 async function assertRecovers(disk: SimDisk, committed: number, what: string): Promise<void> {
@@ -88,6 +93,40 @@ describe("Journal", () => {
     for (const [seed, [moment, committed]] of moments.entries()) {
       moment.crash(drawnCrash(randomOf(seed)));
       await assertRecovers(moment, committed, `step ${seed}`);
+    }
+  });
+
+  it("has a dropped replica in its files or set aside after a power failure at any operation", async () => {
+    const lastIndexIn = async (disk, directory) => {
+      const replicas = new Replicas();
+      await recover({ files: filesOn(disk), directory }, (record) => replicas.apply(record));
+      return replicas.get(0)?.replica.log.lastIndex;
+    };
+    // The drop comes at each step of a compaction in turn.
+    for (let dropAt = 0; dropAt < 12; dropAt++) {
+      const disk = new SimDisk(randomOf(1));
+      const { time, replicas, replica, journal, write } = await open(disk);
+      const moments = [];
+      let steps = -1, committed;
+      disk.fault = ({ file = "" }) => {
+        if (steps >= 0 || file.includes("snapshot")) steps++;
+        if (committed !== undefined) moments.push(disk.fork());
+        if (steps !== dropAt) return undefined;
+        committed = replica.log.commitIndex;
+        queueMicrotask(() => replicas.drop(0, () => ({ doubt: "a test" })));
+      };
+      for (let i = 0; i < 200 && committed === undefined; i++) {
+        if (steps < 0) await write();
+        await time.advance(200);
+        if (steps >= 0 && committed === undefined) journal.add(["drop", 1]);
+      }
+      await time.advance(1_000);
+      assertEquals(await lastIndexIn(disk.fork(), "data"), undefined);
+      for (const [seed, moment] of [...moments, disk.fork()].entries()) {
+        moment.crash(drawnCrash(randomOf(seed)));
+        const [folder] = await new Aside(filesOn(moment), "aside").kept();
+        assert(await lastIndexIn(moment, folder ?? "data") >= committed, `${dropAt}, step ${seed}`);
+      }
     }
   });
 

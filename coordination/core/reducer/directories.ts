@@ -37,7 +37,13 @@ export function passOnReplicas(
     if (found === undefined || !profile.durable) {
       // A directory that has lost part of its data must prove by a report what it still has.
       const unlinked = displaced.map((one) => isInDirectory(one) ? withoutOrigin(one) : one);
-      return draft.setPartition(partition, { displaced: unlinked });
+      // A transfer of the application's data would start empty once its last source is gone.
+      const hasNoSource = record.storeGeneration === undefined &&
+        record.inSync.every((one) => one === own);
+      return draft.setPartition(partition, {
+        displaced: unlinked,
+        ...(hasNoSource && { lagging: [] }),
+      });
     }
     draft.setPartition(partition, {
       inSync: [...record.inSync, Object.freeze({ member, addedVersion: found.addedVersion })],

@@ -5,7 +5,13 @@ import { confirmHeld } from "../../controller/damage_confirmation.ts";
 import { recoverReplicas } from "../../controller/replica_recovery.ts";
 import { Log, profile } from "../_harness.ts";
 import { departureOf, memberOf } from "../state.ts";
-import { describeDisplaced, displacedIds, replacementObstacle } from "./displaced.ts";
+import {
+  dependsOn,
+  describeDisplaced,
+  displacedIds,
+  liveHoldersBeside,
+  replacementObstacle,
+} from "./displaced.ts";
 import { planOf } from "./planning.ts";
 
 const DISK = { disk: "works", durable: true, protocols: [1, 8] };
@@ -116,6 +122,51 @@ describe("a new incarnation", () => {
     log.join("a~2", { ...DISK, origin: 1 });
     remove(log, "b~1");
     assertEquals([holders(log), departureOf(log.state, "b").incarnation], [[[], []], undefined]);
+  });
+});
+
+describe("a partition", () => {
+  const replicas = (names) => [...names].map((name) => ({ member: `${name}~1`, addedVersion: 1 }));
+
+  it("depends on a disk for its stores, and for the application's data if that is durable", () => {
+    const { state } = stored("ab", "a");
+    const depends = (changes, holder = {}) =>
+      dependsOn(state, { inSync: replicas("a"), ...changes }, { ...state.members[0], ...holder });
+    assertEquals([
+      depends({ storeGeneration: 1 }, { durable: false }),
+      depends({ hasData: true }),
+      depends({ storeGeneration: 1, inSync: replicas("ab"), recovering: true }),
+    ], [true, true, true]);
+    assertEquals([
+      depends({}),
+      depends({ hasData: true }, { durable: false }),
+      depends({ storeGeneration: 1 }, { disk: undefined }),
+    ], [false, false, false]);
+  });
+
+  it("names the live members that share its data with a disk", () => {
+    const { state } = stored("abcdef", "ac");
+    const partitions = [
+      { hasData: true, inSync: replicas("abc") },
+      { inSync: replicas("ad") },
+      { hasData: true, inSync: replicas("e") },
+    ];
+    const beside = (holder) =>
+      liveHoldersBeside({ ...state, partitions }, holder).map(({ name }) => name);
+    assertEquals([beside(state.members[0]), beside({ id: "a~1" })], [["b"], []]);
+  });
+
+  it("ends the transfers of the application's data when their last source is displaced", () => {
+    const log = stored("ab", "a");
+    const partitions = [{
+      version: 1,
+      hasData: true,
+      inSync: replicas("a"),
+      lagging: replicas("b"),
+    }];
+    log.state = { ...log.state, partitions };
+    log.join("a~2", EMPTY);
+    assertEquals([holders(log), record(log).lagging], [[[], ["a~1"]], []]);
   });
 });
 
