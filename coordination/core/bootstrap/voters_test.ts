@@ -69,17 +69,17 @@ describe("the voters", () => {
 });
 
 /**
- * The voters after all changes, where the first member leads. Each letter is a voter that (s)tays, is
+ * The voters after all changes, where the first member leads by default. Each letter is a voter that (s)tays, lags (b)ehind, is
  * (c)losed, (l)eaves, is (d)own, is (g)one or (r)etired by an eviction; in upper case, a learner.
  */
-function afterDepartures(letters) {
+function afterDepartures(letters, leader = "0") {
   const peers = [...letters].map((letter, id) => {
     const is = (kinds) => kinds.includes(letter.toLowerCase());
     return {
       id: `${id}`,
       votes: letter > "Z",
-      stays: is("s"),
-      ready: true,
+      stays: is("sb"),
+      ready: !is("b"),
       leaving: is("clr"),
       keepsVote: is("c"),
       gone: is("gr"),
@@ -87,7 +87,7 @@ function afterDepartures(letters) {
     };
   });
   for (let steps = 0; steps < 20; steps++) {
-    const change = nextVoterChange(peers.filter(({ votes, gone }) => votes || !gone), "0");
+    const change = nextVoterChange(peers.filter(({ votes, gone }) => votes || !gone), leader);
     if (change === undefined) {
       return peers.map(({ votes, id }) => votes ? letters[id] : "-").join("");
     }
@@ -108,7 +108,14 @@ describe("a voter that has closed", () => {
     check({ ssc: "ssc", scc: "scc", ssscc: "ssscc", sscS: "ss-S", sccS: "s-cS", sscD: "ssc-" }));
 
   it("loses it when it is evicted", () =>
-    check({ ssr: "s--", ssssr: "sss--", sssrc: "sss--", ssrS: "ss-S", ssg: "ssg" }));
+    check({
+      ssr: "s--",
+      ssssr: "sss--",
+      sssrc: "sss--",
+      ssrS: "ss-S",
+      ssg: "ssg",
+      sssgg: "sss--",
+    }));
 
   it("loses it if the count is even, or another voter is gone", () =>
     check({ sc: "s-", scg: "s--", ssscg: "sss--", ssdcg: "ss-c-" }));
@@ -117,6 +124,13 @@ describe("a voter that has closed", () => {
 
   it("outlasts another's departure, if those that stay are a majority", () =>
     check({ scl: "s--", ssccl: "ssc--", scccl: "s----", ssl: "s--" }));
+
+  it("waits for a spare that lags, as does one that leaves", () =>
+    check({ sscB: "ssc-", sslB: "ssl-" }));
+
+  it("leaves the only vote with the leader", () => {
+    assertEquals(["0", "1"].map((leader) => afterDepartures("ssr", leader)), ["s--", "-s-"]);
+  });
 
   it("is not demoted while it leads", () => check({ css: "css", cS: "cS" }));
 });
