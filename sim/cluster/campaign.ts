@@ -1,4 +1,5 @@
 import { type ClusterRunOptions, type ClusterRunResult, runCluster } from "./run.ts";
+import type { Scenario } from "./scenario.ts";
 
 /** A seed that violated an invariant. */
 export interface BrokenSeed {
@@ -69,17 +70,35 @@ export function mergeClusterCampaigns(all: readonly ClusterCampaign[]): ClusterC
   };
 }
 
-/** The smallest share of completed operations that a campaign is meant to check. */
-const MIN_CHECKED_SHARE = 0.95;
+/** The smallest share of completed operations that a campaign must check, unless its scenario states another. */
+const MIN_CHECKED_PERCENT = 95;
+/** In a shorter campaign, one seed with a documented loss can decide the share. */
+const MIN_JUDGED_SEEDS = 100;
 
-/** Reports the fraction of completed operations that were checked, if any workload counts them. */
-export function describeCoverage({ counts }: ClusterCampaign): string | undefined {
+/** The share of a campaign's completed operations that were checked. */
+export interface Coverage {
+  readonly text: string;
+  /** Whether it fails the campaign. */
+  readonly isTooLow: boolean;
+}
+
+/** Compares the checked operations with the scenario's target, if any workload counts them. */
+export function coverageOf(
+  { seeds, counts }: ClusterCampaign,
+  { checkedTarget }: Pick<Scenario, "checkedTarget">,
+): Coverage | undefined {
   const [operations = 0] = counts["operations"] ?? [];
   const [checked = 0] = counts["checked"] ?? [];
   if (operations === 0) return undefined;
+  const targetPercent = checkedTarget?.percent ?? MIN_CHECKED_PERCENT;
   const percent = (Math.floor(1_000 * checked / operations) / 10).toFixed(1);
-  const warning = checked < MIN_CHECKED_SHARE * operations
-    ? `, BELOW the target of ${100 * MIN_CHECKED_SHARE} %`
-    : "";
-  return `checked ${checked} of ${operations} operations (${percent} %)${warning}`;
+  const isBelow = 100 * checked < targetPercent * operations;
+  const isTooLow = isBelow && seeds >= MIN_JUDGED_SEEDS;
+  const lines = [
+    `${isTooLow ? "FAIL " : ""}checked ${checked} of ${operations} operations (${percent} %)${
+      isBelow ? `, BELOW the target of ${targetPercent} %` : ""
+    }`,
+    ...checkedTarget ? [`  the target is ${targetPercent} %, as ${checkedTarget.reason}`] : [],
+  ];
+  return { text: lines.join("\n"), isTooLow };
 }

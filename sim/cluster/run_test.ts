@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { describeCoverage, runClusters } from "./campaign.ts";
+import { coverageOf, runClusters } from "./campaign.ts";
 import { runCluster } from "./run.ts";
 
 async function logged(seed: number) {
@@ -53,16 +53,29 @@ describe("runClusters()", () => {
   });
 });
 
-describe("describeCoverage()", () => {
-  it("reports the fraction of checked operations and warns below 95 %", () => {
-    const line = (checked: number) =>
-      describeCoverage({
-        seeds: 1,
-        broken: [],
-        tookMs: 0,
-        counts: { operations: [200, 1], checked: [checked, 1] },
-      });
-    assertEquals(line(190), "checked 190 of 200 operations (95.0 %)");
-    assertEquals(line(189), "checked 189 of 200 operations (94.5 %), BELOW the target of 95 %");
+describe("coverageOf()", () => {
+  const coverage = (checked, seeds, scenario = {}) =>
+    coverageOf(
+      { seeds, broken: [], tookMs: 0, counts: { operations: [200, 1], checked: [checked, 1] } },
+      scenario,
+    );
+
+  it("fails a campaign of 100 seeds that checks less than 95 %, and warns in a shorter one", () => {
+    const below = "checked 189 of 200 operations (94.5 %), BELOW the target of 95 %";
+    assertEquals(coverage(190, 100), {
+      text: "checked 190 of 200 operations (95.0 %)",
+      isTooLow: false,
+    });
+    assertEquals(coverage(189, 100), { text: `FAIL ${below}`, isTooLow: true });
+    assertEquals(coverage(189, 99), { text: below, isTooLow: false });
+  });
+
+  it("uses a scenario's own target, and gives its reason", () => {
+    const scenario = { checkedTarget: { percent: 80, reason: "clocks are wrong" } };
+    assertEquals(coverage(160, 100, scenario), {
+      text: "checked 160 of 200 operations (80.0 %)\n  the target is 80 %, as clocks are wrong",
+      isTooLow: false,
+    });
+    assertEquals(coverage(159, 100, scenario).isTooLow, true);
   });
 });

@@ -57,6 +57,8 @@ export interface Scenario {
   readonly diskChance?: number;
   /** The duration of the random faults, in virtual milliseconds. @default {12000} */
   readonly faultsMs?: number;
+  /** The share of its operations that a campaign must check, where that is below 95 %. */
+  readonly checkedTarget?: { readonly percent: number; readonly reason: string };
   /** Creates the coordination strategy of one process. @default {Raft} */
   strategy?(options: StrategyOptions, process: Process, world: ClusterWorld): Strategy | undefined;
   /** Paths in patches are relative to the repository's root. */

@@ -8,11 +8,12 @@
  *
  * `--scenario NAME` selects the workload, a file in `sim/cluster/scenarios/`.
  *
- * Exit codes: 0 success, 1 a violation or an undetected planted bug, 2 usage error.
+ * Exit codes: 0 success, 1 a violation, an undetected planted bug, or too few checked operations in
+ * 100 seeds or more, 2 usage error.
  */
 import { parseArgs } from "node:util";
 import process from "node:process";
-import { describeCoverage, mergeClusterCampaigns } from "../../sim/cluster/campaign.ts";
+import { coverageOf, mergeClusterCampaigns } from "../../sim/cluster/campaign.ts";
 import { DEFAULT_SCENARIO, scenarioNamed } from "../../sim/cluster/scenario.ts";
 import { firstSeedOf } from "./bug_seeds.ts";
 import { clusterBugOf, clusterJobs, clusterRunner, type Job } from "./jobs.ts";
@@ -89,8 +90,8 @@ async function campaign(): Promise<number> {
   for (const [what, [times, inSeeds]] of Object.entries(counts).sort()) {
     console.log(`${what.padEnd(12)} ${String(times).padStart(8)} times in ${inSeeds} seeds`);
   }
-  const coverage = describeCoverage(all);
-  if (coverage !== undefined) console.log(coverage);
+  const coverage = coverageOf(all, scenario);
+  if (coverage !== undefined) console.log(coverage.text);
   const cpuMs = results.reduce((sum, one) => sum + one.cpuMs, 0);
   const seconds = (ms: number) => (ms / 1_000).toFixed(0);
   console.log(
@@ -98,7 +99,7 @@ async function campaign(): Promise<number> {
       `${(tookMs / 3_600_000).toFixed(1)} virtual hours, ${seconds(cpuMs)} s of CPU, in ` +
       `${seconds(performance.now() - began)} s)`,
   );
-  return broken.length === 0 ? 0 : 1;
+  return broken.length === 0 && !coverage?.isTooLow ? 0 : 1;
 }
 
 /** Runs seeds until each bug is detected, then prints a table. */

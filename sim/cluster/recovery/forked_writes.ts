@@ -3,7 +3,7 @@ import type { MemberId, State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import { Losses } from "../losses.ts";
-import { partitionOf, type Process, replicaOf, sleep, TIMES } from "../process.ts";
+import { partitionOf, PARTITIONS, type Process, replicaOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { SiteLoss } from "./site_loss.ts";
@@ -23,7 +23,8 @@ export class ForkedWrites implements Workload {
   readonly #holders = new Set<MemberId>();
   /** The incarnations for whose replicas the successor has waited. */
   readonly #awaited = new Set<MemberId>();
-  #lossCount = 0;
+  /** By partition. */
+  readonly #lossCounts: number[] = new Array(PARTITIONS).fill(0);
   #serial = 0;
   #isOver = false;
 
@@ -37,7 +38,7 @@ export class ForkedWrites implements Workload {
     const { name, addr, strategy } = process;
     if (this.#isCutOff(process)) return;
     for (const partition of this.#losses.committed(state)) {
-      this.#lossCount++;
+      this.#lossCounts[partition]!++;
       for (const key of this.#owed) if (partitionOf(key) === partition) this.#owed.delete(key);
     }
     if (
@@ -62,21 +63,22 @@ export class ForkedWrites implements Workload {
     this.#isOver = true;
     await this.#world.wait(2 * TIMES.leaseMs);
     const owed = [...this.#owed];
-    this.#world.count("owed", owed.length);
     for (const { cluster, name } of this.#world.living.values()) {
       const values = await Promise.all(owed.map((key) => cluster.store(STORE).get(key)));
       const lost = owed.find((_, i) => values[i] !== true);
       if (lost !== undefined) return `the acknowledged write ${lost} is lost on ${name}`;
     }
+    this.#world.count("checked", owed.length);
     return undefined;
   }
 
   async #write(process: Process, key: string): Promise<void> {
-    const world = this.#world, lossCount = this.#lossCount;
+    const world = this.#world, lossCount = this.#lossCounts[partitionOf(key)];
     const wasGivenUp = world.isGivenUp(process);
     await process.cluster.store(STORE).set(key, true);
+    world.count("operations");
     if (!this.#isCutOff(process)) {
-      if (lossCount === this.#lossCount) this.#owed.add(key);
+      if (lossCount === this.#lossCounts[partitionOf(key)]) this.#owed.add(key);
     } else if (wasGivenUp) {
       world.count("forked");
       for (const holder of world.living.values()) {

@@ -7,6 +7,10 @@ import { ExpiryChecks } from "../time/expiry_checks.ts";
 /** Wrong clocks, steps and suspends of all machines, together with restarts, deploys and partitions. */
 export const scenario: Scenario = {
   diskChance: 0.5,
+  checkedTarget: {
+    percent: 80,
+    reason: "it takes the majority of right clocks away on purpose, and leaders may then be wrong",
+  },
   workloads(world) {
     const clocks = new ClockFaults(world);
     return [clocks, new ClockDrills(world, clocks), new ExpiryChecks(world, clocks)];

@@ -54,6 +54,11 @@ const bugs: readonly ClusterBug[] = [
 export const scenario: Scenario = {
   diskChance: 1,
   faultsMs: 20_000,
+  checkedTarget: {
+    percent: 75,
+    reason:
+      "recover() gives up the lost site's writes, and its survivors are no majority of clocks",
+  },
   workloads(world) {
     const site = new SiteLoss(world);
     const clocks = world.chance(0.5) ? new ClockFaults(world) : undefined;

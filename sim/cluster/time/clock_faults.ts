@@ -19,7 +19,7 @@ export class ClockFaults implements Workload {
   readonly #world: ClusterWorld;
   readonly #random: Prng;
   /** By address, since a machine's clock outlasts its processes. */
-  readonly #errorsMs = new Map<string, number>();
+  readonly #steps = new Map<string, { readonly atMs: number; readonly errorMs: number }[]>();
 
   constructor(world: ClusterWorld) {
     this.#world = world;
@@ -35,7 +35,14 @@ export class ClockFaults implements Workload {
 
   /** How far a machine's clock is ahead. */
   errorMsOf({ addr }: Slot): number {
-    return this.#errorsMs.get(addr) ?? 0;
+    return this.#steps.get(addr)?.at(-1)?.errorMs ?? 0;
+  }
+
+  /** The successive errors of a machine's clock, from a virtual time until now. */
+  errorsMsSince({ addr }: Slot, sinceMs: number): readonly number[] {
+    const steps = [{ atMs: -Infinity, errorMs: 0 }, ...this.#steps.get(addr) ?? []];
+    return steps.slice(steps.findLastIndex(({ atMs }) => atMs < sinceMs))
+      .map(({ errorMs }) => errorMs);
   }
 
   attach(process: Process): void {
@@ -52,7 +59,8 @@ export class ClockFaults implements Workload {
     if (process !== undefined && world.time.nowMs <= process.pausedUntilMs + 1) return;
     world.report(`offsets the clock of ${slot.name} by ${errorMs}`);
     if (process && errorMs < this.errorMsOf(slot)) process.clockSetBackMs = world.time.nowMs;
-    this.#errorsMs.set(slot.addr, errorMs);
+    const step = { atMs: world.time.nowMs, errorMs };
+    this.#steps.set(slot.addr, [...this.#steps.get(slot.addr) ?? [], step]);
   }
 
   /** Suspends all machines. They resume together, or one by one. */

@@ -1,11 +1,23 @@
 import { memberNamed, type State } from "../../../coordination/core/state.ts";
-import { type Process, TIMES } from "../process.ts";
-import type { ClusterWorld } from "../world.ts";
+import { PARTITIONS, type Process, TIMES } from "../process.ts";
+import type { ClusterWorld, Slot } from "../world.ts";
 import type { ClockFaults } from "./clock_faults.ts";
 
 const INTERVAL_MS = 20;
 /** A member needs this long to reconnect, or to compare its clock. */
 const SETTLE_MS = 2 * TIMES.leaseMs;
+
+/** Bounds on the difference between a member's time and the true one. */
+export interface TimeError {
+  readonly aheadMs: number;
+  readonly behindMs: number;
+}
+
+/** A period in which a member held a lease, and may have been wrong. */
+interface Lapse extends TimeError {
+  readonly fromMs: number;
+  toMs: number;
+}
 
 interface Knowledge {
   /** The last time at which it did not reach a majority of right clocks. */
@@ -15,12 +27,16 @@ interface Knowledge {
   /** `ClockFaults.sleptMs` at its start, or when it last had that majority for long enough. */
   sleptMs: number;
   status: "new" | "informed" | "misled";
+  /** The time of `sleptMs`. */
+  sinceMs: number;
+  wasInformed: boolean;
+  readonly lapses: Lapse[];
 }
 
-/** Finds the periods in which a member may be wrong about the time. It does not look at the members' votes. */
+/** Finds the periods in which a member may be wrong about the time, and by how much. It does not look at the members' votes. */
 export class TimeGuarantee {
-  /** The last virtual time at which such a member held a lease. */
-  lapsedMs: number = -Infinity;
+  /** By partition. */
+  readonly #leaderLapses: readonly Lapse[][] = Array.from({ length: PARTITIONS }, () => []);
   readonly #world: ClusterWorld;
   readonly #clocks: ClockFaults;
   readonly #knowledge = new WeakMap<Process, Knowledge>();
@@ -39,6 +55,16 @@ export class TimeGuarantee {
   committed({ cluster, members, version }: State): void {
     if (members.length < 3 || this.#grownVersions.has(cluster)) return;
     this.#grownVersions.set(cluster, version);
+  }
+
+  /** How wrong the leaders of a partition may have been in a period of virtual time. */
+  errorOfLeaders(partition: number, fromMs: number, toMs: number = Infinity): TimeError {
+    return worstOf(this.#leaderLapses[partition]!, fromMs, toMs);
+  }
+
+  /** How wrong a member may have been since a virtual time. */
+  errorOf(process: Process, sinceMs: number): TimeError {
+    return worstOf(this.#knowledge.get(process)?.lapses ?? [], sinceMs, Infinity);
   }
 
   /** Judges the members whose state or lease is new, as either may last for less than a tick. */
@@ -67,7 +93,15 @@ export class TimeGuarantee {
     const { state, sim, strategy, addr } = process;
     const { sleptMs } = this.#clocks;
     const known = this.#knowledge.get(process) ??
-      { minorityMs: nowMs, unleasedMs: nowMs, sleptMs, status: "new" };
+      {
+        minorityMs: nowMs,
+        unleasedMs: nowMs,
+        sleptMs,
+        status: "new",
+        sinceMs: nowMs,
+        wasInformed: false,
+        lapses: [],
+      };
     this.#knowledge.set(process, known);
     if (state === undefined || !sim.awake || !strategy?.holdsLease) {
       known.minorityMs = nowMs;
@@ -86,7 +120,9 @@ export class TimeGuarantee {
     const hadThree = state.version >= (this.#grownVersions.get(state.cluster) ?? Infinity);
     const hasData = state.partitions.some(({ storeGeneration }) => storeGeneration !== undefined);
     if (right <= half || !hadThree || !hasData) known.minorityMs = nowMs;
-    if (nowMs - known.minorityMs > SETTLE_MS) Object.assign(known, { sleptMs, status: "informed" });
+    if (nowMs - known.minorityMs > SETTLE_MS) {
+      Object.assign(known, { sleptMs, sinceMs: nowMs, status: "informed", wasInformed: true });
+    }
 
     const isEarliestRight = right > 0 && errorsMs.every((ms) => ms > 0);
     // The only member cannot tell a step forward from a suspend.
@@ -102,6 +138,49 @@ export class TimeGuarantee {
       this.#world.report(`exempts ${process.name}, which reaches ${right} right clocks`);
       known.status = "misled";
     }
-    if (known.status === "misled") this.lapsedMs = nowMs;
+    if (known.status !== "misled") return;
+    const error = this.#boundOf(process, known);
+    record(known.lapses, error, nowMs);
+    state.partitions.forEach(({ leader }, partition) => {
+      if (leader?.member === strategy.member) record(this.#leaderLapses[partition]!, error, nowMs);
+    });
   }
+
+  /**
+   * Without a majority, a member keeps the last majority's time, which misses a suspend, or takes the
+   * earliest clock. It gets ahead only by its own clock, or by several that are ahead.
+   */
+  #boundOf(process: Process, { sinceMs, sleptMs, wasInformed }: Knowledge): TimeError {
+    const errorsOf = (slot: Slot) => this.#clocks.errorsMsSince(slot, sinceMs - SETTLE_MS);
+    const all = this.#world.slots.map(errorsOf), own = errorsOf(process);
+    const decisiveMs = (sign: number, minClocks: number) => {
+      const wrong = all.map((errorsMs) => Math.max(...errorsMs.map((ms) => sign * ms)))
+        .filter((ms) => ms > 0);
+      return wrong.length < minClocks ? 0 : Math.max(...wrong);
+    };
+    const steppedMs = own.slice(1).reduce((sum, ms, i) => sum + Math.max(0, ms - own[i]!), 0);
+    return {
+      behindMs: decisiveMs(-1, wasInformed ? 2 : 1) + this.#clocks.sleptMs - sleptMs,
+      aheadMs: Math.max(decisiveMs(1, 2), wasInformed ? 0 : own[0]!) + steppedMs,
+    };
+  }
+}
+
+function record(lapses: Lapse[], error: TimeError, nowMs: number): void {
+  const last = lapses.at(-1);
+  const continues = last?.aheadMs === error.aheadMs && last.behindMs === error.behindMs &&
+    nowMs - last.toMs < 2 * INTERVAL_MS;
+  if (continues) last.toMs = nowMs;
+  else lapses.push({ ...error, fromMs: nowMs, toMs: nowMs });
+}
+
+/** A lapse can begin and end between two judgements. */
+function worstOf(lapses: readonly Lapse[], fromMs: number, toMs: number): TimeError {
+  const during = lapses.filter((one) =>
+    one.fromMs - INTERVAL_MS <= toMs && one.toMs + INTERVAL_MS >= fromMs
+  );
+  return {
+    aheadMs: Math.max(0, ...during.map(({ aheadMs }) => aheadMs)),
+    behindMs: Math.max(0, ...during.map(({ behindMs }) => behindMs)),
+  };
 }
