@@ -59,9 +59,9 @@ export const member = {
     });
     return (await Promise.all(reads)).flat();
   },
-  /** Writes just enough for a data snapshot, so that the next log starts nearly empty. */
-  async growDataLog() {
-    for (let i = 0; i < 34; i++) await own.cluster.store("padding").set("", PADDING);
+  /** Brings the next data snapshot nearer, and leaves no more data. */
+  async growDataLog(megabytes: number) {
+    for (let i = 0; i < megabytes; i++) await own.cluster.store("padding").set("", PADDING);
     await own.cluster.store("padding").delete("");
   },
   /** Brings the next Raft snapshot 64 entries nearer. */

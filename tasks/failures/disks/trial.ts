@@ -12,9 +12,12 @@ export const STOPS = ["clean", "kill"] as const;
 export const ORDERS = ["first", "last"] as const;
 
 const LAST_ROUND = 4;
+/** Just too little for a data snapshot. */
+const SNAPSHOT_MEGABYTES = 33;
 const BOOT_GAP_MS = 1_000;
 /** A trial that needs an eviction fails. */
-const TIMEOUT_MS = 60_000;
+const TRIAL_MS = 60_000;
+const PREPARATION_MS = 180_000;
 
 /** One cluster's addresses, and a folder for its directories. Copies keep both, so its trials run in turn. */
 export interface Lane {
@@ -26,19 +29,21 @@ export interface Lane {
 
 /** Leaves `stopped/` with the last round, and `older/` with the first and earlier snapshots. */
 export function prepare(lane: Lane): Promise<void> {
-  return run(lane, async (site, live) => {
+  return run(lane, PREPARATION_MS, async (site, live, notes) => {
     const members = await Promise.all(NAMES.map((name) => site.spawn(name)));
     const writer = members[0]!;
     await Promise.all(NAMES.map((name) => site.join(name)));
     await site.replicated();
     for (let round = 1; round <= LAST_ROUND; round++) {
+      notes.push(`began round ${round}`);
       await members[round % members.length]!.call("write", round);
       if (round > 2) continue;
       await renew(live, "raft-snapshot", () => writer.call("growRaftLog"));
-      let grown: Promise<void> | undefined;
+      // The last megabytes come slowly, so that the next log starts nearly empty.
+      await writer.call("growDataLog", SNAPSHOT_MEGABYTES);
       await renew(live, "data-snapshot", async () => {
-        await (grown ??= writer.call("growDataLog"));
-        await delay(100);
+        await writer.call("growDataLog", 1);
+        await delay(1_500);
       });
       if (round === 1) copyPaused(members, live, join(lane.root, "older"));
     }
@@ -52,7 +57,7 @@ export function prepare(lane: Lane): Promise<void> {
 
 /** Runs one trial on a prepared lane, and describes its damage and outcome. */
 export function tryHarm(lane: Lane, one: Harm, random: Prng): Promise<string> {
-  return run(lane, async (site, live, notes) => {
+  return run(lane, TRIAL_MS, async (site, live, notes) => {
     const damaged = NAMES[Math.floor(random() * NAMES.length)]!;
     const intact = NAMES.filter((name) => name !== damaged);
     cpSync(join(lane.root, "stopped"), live, { recursive: true });
@@ -104,14 +109,15 @@ function copyPaused(members: readonly Member[], from: string, to: string): void 
 /** Gives `body` fresh processes and a deadline. A failure includes its notes, and the members' health and logs. */
 async function run<T>(
   { root, addrs }: Lane,
+  timeoutMs: number,
   body: (site: Site, live: string, notes: string[]) => Promise<T>,
 ): Promise<T> {
   const live = join(root, "live"), notes: string[] = [];
   rmSync(live, { recursive: true, force: true });
   await using site = new Site(live, addrs);
   const ended = new AbortController();
-  const timedOut = delay(TIMEOUT_MS, undefined, ended).then(() => {
-    throw new Error(`no result in ${TIMEOUT_MS / 1_000} s`);
+  const timedOut = delay(timeoutMs, undefined, ended).then(() => {
+    throw new Error(`no result in ${timeoutMs / 1_000} s`);
   });
   try {
     return await Promise.race([body(site, live, notes), timedOut]);
