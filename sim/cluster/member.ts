@@ -32,6 +32,8 @@ export function memberIn(
   { slot, sim, random, process }: MemberInOptions,
 ): Cluster {
   const { name, addr, weight } = slot;
+  const openDisk = world.workloads.find((one) => one.disk)?.disk?.(slot, sim, random) ??
+    diskOf(world, addr)?.data.opener(random);
   const place: SimulatedHost = {
     name,
     addr,
@@ -42,7 +44,7 @@ export function memberIn(
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
     trustsClients: true,
-    openDisk: diskOf(world, addr)?.data.opener(random),
+    openDisk,
     thread: world.workloads.find((one) => one.thread)?.thread?.(sim, random),
     onFault: (error) => {
       const isExpected = error instanceof SupersededError &&
@@ -52,7 +54,7 @@ export function memberIn(
     during: (promise) => promise, // the simulation advances time itself
   };
   const simulated = coordination("simulated", {
-    durable: world.disks !== undefined,
+    durable: openDisk !== undefined,
     load: () =>
       Promise.resolve((baseOptions) =>
         process().strategy = strategyOf(world, process(), baseOptions)

@@ -6,7 +6,7 @@
 import type { State } from "../../coordination/core/state.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
 import type { Strategy, StrategyOptions } from "../../coordination/strategy.ts";
-import type { Prng } from "../../kit/pure/prng.ts";
+import type { Prng, Streams } from "../../kit/pure/prng.ts";
 import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
@@ -19,6 +19,10 @@ export interface Workload {
   options?(process: () => Process, random: Prng, slot: Slot): Partial<ClusterOptions>;
   /** Gives a member `thread: true`. `sim` is then its engine. */
   thread?(sim: SimProcess, random: Prng): SimulatedHost["thread"];
+  /** Gives a member's process a disk of the workload's own, in place of one of the world's. */
+  disk?(slot: Slot, sim: SimProcess, random: Prng): SimulatedHost["openDisk"];
+  /** Whether a process runs a history of its own, to which the cluster's invariants do not apply. */
+  isApart?(process: Process): boolean;
   /** Gives the members the leases of those that are mounted on Deno. */
   readonly hasSlowHops?: boolean;
   /** Called before a member starts. */
@@ -53,6 +57,8 @@ export interface Scenario {
   workloads(world: ClusterWorld): readonly Workload[];
   /** The smallest number of machines, up to 10. @default {3} */
   readonly minMembers?: number;
+  /** Draws the number of machines, up to 10. @default {mostly 3 to 6} */
+  members?(streams: Streams): number;
   /** The fraction of seeds in which members have disks. @default {0.35} */
   readonly diskChance?: number;
   /** The duration of the random faults, in virtual milliseconds. @default {12000} */

@@ -57,7 +57,8 @@ export class ClusterWorld {
       const maxMs = 1 + 49 * this.random();
       this.network.latencyMs = () => maxMs * (0.1 + 0.9 * latency());
     } else this.network.latencyMs = () => 0.25; // messages sent together arrive together
-    const size = this.chance(0.05) ? 10 : Math.max(scenario.minMembers ?? 0, 3 + this.int(4));
+    const size = scenario.members?.(this.streams) ??
+      (this.chance(0.05) ? 10 : Math.max(scenario.minMembers ?? 0, 3 + this.int(4)));
     const withIdle = this.chance(0.2);
     this.slots = Array.from({ length: size }, (_, i) => ({
       name: "abcdefghij"[i]!,
@@ -66,7 +67,8 @@ export class ClusterWorld {
     }));
     this.disks = this.chance(scenario.diskChance ?? 0.35) ? new Map() : undefined;
     this.#checker = new Checker({
-      living: () => [...this.living.values()].filter((one) => !this.isGivenUp(one)),
+      living: () =>
+        [...this.living.values()].filter((one) => !this.isGivenUp(one) && !this.#isApart(one)),
       seeds: this.seeds,
     });
     this.workloads = scenario.workloads(this);
@@ -97,7 +99,7 @@ export class ClusterWorld {
 
   /** A member observed a state. */
   committed(process: Process, state: State): void {
-    if (state.cluster === this.givenUp) {
+    if (state.cluster === this.givenUp || this.#isApart(process)) {
       process.state = state;
       return;
     }
@@ -118,6 +120,10 @@ export class ClusterWorld {
 
   isGivenUp(process: Process): boolean {
     return this.givenUp !== undefined && generationOf(process) === this.givenUp;
+  }
+
+  #isApart(process: Process): boolean {
+    return this.workloads.some((one) => one.isApart?.(process));
   }
 
   /** Breaks the link to a site. An empty one repairs it. */

@@ -1,0 +1,115 @@
+import type { ClusterOptions } from "../../../cluster/options.ts";
+import type { SimulatedHost } from "../../../coordination/coordination.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { SimProcess } from "../../../coordination/memory/process.ts";
+import { RaftStrategy } from "../../../coordination/raft/raft_strategy.ts";
+import { DiskStorage } from "../../../coordination/storage/disk_storage.ts";
+import type { Strategy, StrategyOptions } from "../../../coordination/strategy.ts";
+import type { FileSystem } from "../../../kit/files/file_system.ts";
+import type { ProcessTable } from "../../../kit/lock/process_table.ts";
+import type { Prng } from "../../../kit/pure/prng.ts";
+import { DatabaseModel } from "../database/model.ts";
+import { EtcdModel } from "../etcd_model.ts";
+import { type Process, TIMES } from "../process.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld, Slot } from "../world.ts";
+import { Volume } from "./volume.ts";
+
+const keys = keysOf("", "simulated");
+
+/** Runs the shipped `DiskStorage` and data journal of each member on one simulated disk. */
+export class Machines implements Workload {
+  readonly #world: ClusterWorld;
+  readonly #volumes: ReadonlyMap<string, Volume>;
+  readonly #mounts = new WeakMap<SimProcess, FileSystem>();
+  readonly #etcd: EtcdModel;
+  readonly #database: DatabaseModel;
+  readonly #snapshotEntries: number;
+  readonly #segmentBytes: number;
+  #pids = 0;
+  #locks = 0;
+  readonly usesRaft: boolean;
+  /** Whether members that start now have `persist` in place of `dir`. */
+  persists: boolean = false;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#volumes = new Map(
+      world.slots.map(({ name }) => [name, new Volume(world.streams.named(`disk ${name}`))]),
+    );
+    this.#etcd = new EtcdModel(world.time, world.random);
+    this.#database = new DatabaseModel(world.time, world.random);
+    this.usesRaft = world.slots.length > 1 && world.chance(0.7);
+    // Without compaction, a log still begins where its member was the only voter.
+    this.#snapshotEntries = world.chance(0.5) ? 32 : 1_024;
+    this.#segmentBytes = world.chance(0.5) ? 4_096 : 65_536;
+  }
+
+  volumeOf({ name }: Pick<Slot, "name">): Volume {
+    return this.#volumes.get(name)!;
+  }
+
+  options(): Partial<ClusterOptions> {
+    return { weight: 1, ...this.persists && { minReplicas: 1 } };
+  }
+
+  disk(slot: Slot, sim: SimProcess, random: Prng): SimulatedHost["openDisk"] {
+    // Restores rely on a wall clock that has not gone back, and each process's has its own rate.
+    sim.setWall(new SimProcess(this.#world.time).wallMs() - sim.wallMs());
+    if (this.persists) return undefined;
+    const files = this.volumeOf(slot).mount(sim, random() < 0.6 ? 0.25 : 15 * random());
+    this.#mounts.set(sim, files);
+    return () => files;
+  }
+
+  strategy(options: StrategyOptions, { addr, sim }: Process): Strategy {
+    const { leaseMs } = TIMES;
+    const stores = this.#storage(options, sim);
+    if (this.usesRaft) {
+      const snapshotEntries = this.#snapshotEntries;
+      return new RaftStrategy({ ...options, leaseMs, snapshotEntries, stores: stores! });
+    }
+    return new ExternalStrategy({
+      ...options,
+      leaseMs,
+      keyValue: etcdKeyValue(this.#etcd.client(addr, sim)),
+      keys,
+      stores,
+      storage: stores === undefined ? this.#database.client(sim) : undefined,
+    });
+  }
+
+  #storage({ name, clusterName }: StrategyOptions, sim: SimProcess): DiskStorage | undefined {
+    const files = this.#mounts.get(sim);
+    if (files === undefined) return undefined;
+    const { time, streams } = this.#world;
+    const pid = ++this.#pids;
+    const random = streams.named(`storage ${pid}`);
+    return new DiskStorage({
+      directory: ".",
+      name,
+      clusterName,
+      files,
+      log: {
+        segmentBytes: this.#segmentBytes,
+        reserveBytes: 512,
+        now: sim.clock.now,
+        processes: this.#processTable(pid),
+        environment: {
+          defer: (act) => time.defer(() => sim.run(act)),
+          setTimer: sim.clock.setTimer,
+          randomBytes: (length) => Uint8Array.from({ length }, () => 256 * random()),
+        },
+      },
+    });
+  }
+
+  /** A machine runs one process at a time. */
+  #processTable(pid: number): ProcessTable {
+    return {
+      self: () => Promise.resolve({ pid, began: "", boot: "", nonce: `${1e6 + ++this.#locks}` }),
+      runs: (owner) => Promise.resolve(owner.pid === pid),
+      pause: () => Promise.resolve(),
+    };
+  }
+}

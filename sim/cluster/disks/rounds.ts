@@ -1,0 +1,48 @@
+import { Violation } from "../progress_checks.ts";
+import type { Workload } from "../scenario.ts";
+import { deploy, restartAll, restartOne, startEmpty, switchToPersist } from "./drills.ts";
+import { pick } from "./harms.ts";
+import type { Site } from "./site.ts";
+
+const ROUNDS = 2;
+const DRILLS = [restartOne, restartAll, restartAll, restartAll, deploy, startEmpty];
+/** A lone member has no replica that could repair a harmed disk. */
+const LONE_DRILLS = [switchToPersist, switchToPersist, startEmpty];
+
+/** Runs drills one after another. Each begins with all replicas in sync, so at most one disk is harmed at a time. */
+export function rounds(site: Site): Workload {
+  return {
+    finishMs: 600_000,
+    async finish() {
+      try {
+        for (let round = 0; round < ROUNDS && !site.machines.persists; round++) await play(site);
+      } catch (error) {
+        if (error instanceof Violation) return error.message;
+        throw error;
+      }
+      return undefined;
+    },
+  };
+}
+
+async function play(site: Site): Promise<void> {
+  const { world, clients, checks, older, pods } = site;
+  const wasExcused = world.excused;
+  for (let copies = 0; copies < 2; copies++) {
+    site.copyAll();
+    await clients.writeAll(checks.all[0]!);
+    await world.wait(1_500 * world.random() ** 2);
+  }
+  await site.settle("before a drill");
+  const drill = pick(world.slots.length > 1 ? DRILLS : LONE_DRILLS, world.random);
+  world.report(`drill-${drill.name} with ${site.machines.usesRaft ? "Raft" : "a database"}`);
+  await drill(site);
+  await site.settle(`from ${drill.name}`);
+  if (world.excused && !wasExcused) {
+    if (!older.mayForgetCommits) throw new Violation("the cluster has split or forgotten a commit");
+    world.report("forgets a commit, as the older directory formed a majority with lagging voters");
+  }
+  older.healed();
+  pods.acceptedErrors.clear();
+  await site.audit();
+}

@@ -1,0 +1,116 @@
+import { nameOf } from "../../../coordination/core/state.ts";
+import type { SimDisk } from "../../disk/disk.ts";
+import { type Process, REPLICAS, summaryOf } from "../process.ts";
+import { ProgressChecks, Violation } from "../progress_checks.ts";
+import type { Workload } from "../scenario.ts";
+import type { ClusterWorld, Slot } from "../world.ts";
+import { DiskClients, STORE } from "./clients.ts";
+import { harm, pick } from "./harms.ts";
+import { Machines } from "./machines.ts";
+import { OlderDirectory } from "./older_directory.ts";
+import { Pods } from "./pods.ts";
+import { storedValues } from "./stored_values.ts";
+
+/** A start that fails for damage must name the file. */
+const DAMAGE = /member\.json|data\/(log|snapshot)-\d|log-\d/;
+
+/** The parts of one run, and the steps that its drills share. */
+export class Site implements Workload {
+  readonly world: ClusterWorld;
+  readonly machines: Machines;
+  readonly pods: Pods;
+  readonly older: OlderDirectory;
+  readonly clients: DiskClients;
+  readonly checks: ProgressChecks;
+  readonly expectedReasons: RegExp = /set aside/;
+  /** Earlier copies of each member's directory, oldest first. */
+  readonly #copies = new Map<string, SimDisk[]>();
+  /** The member that bootstrapped the cluster, or was its first controller. */
+  #first: Slot | undefined;
+
+  constructor(world: ClusterWorld) {
+    this.world = world;
+    this.machines = new Machines(world);
+    this.pods = new Pods(world, this.machines);
+    this.older = new OlderDirectory(world);
+    this.clients = new DiskClients(world, this.older);
+    this.checks = new ProgressChecks(world);
+    for (const { name } of world.slots) this.#copies.set(name, []);
+  }
+
+  /** Keeps the last copy from the time when the first member was the only voter. */
+  committed(_: unknown, process: Process): void {
+    this.#first ??= process;
+    const copies = this.#copies.get(process.name)!;
+    if (process === this.#first && summaryOf(process)?.voters.length === 1 && copies.length <= 1) {
+      copies[0] = this.machines.volumeOf(process).copy();
+    }
+  }
+
+  copyAll(): void {
+    for (const slot of this.world.slots) {
+      this.#copies.get(slot.name)!.push(this.machines.volumeOf(slot).copy());
+    }
+  }
+
+  drawVictim(): Slot {
+    const { slots, random } = this.world;
+    const first = slots.find(({ name }) => name === this.#first?.name)!;
+    return random() < 0.4 ? first : pick(slots, random);
+  }
+
+  /** Harms the disk of a stopped member, unless the stops have left it a partition's only in-sync replica. */
+  harm({ name }: Slot): void {
+    const { world, older } = this;
+    const isOnlyReplica = older.state.partitions.some(({ inSync }) =>
+      inSync.every(({ member }) => nameOf(member) === name)
+    );
+    if (isOnlyReplica) return world.report(`spares ${name}`);
+    const done = harm(this.machines.volumeOf({ name }), this.#copies.get(name)!, world.random);
+    world.report(`${done.text} on ${name}`);
+    older.harmed(name, done);
+    world.restored();
+    this.pods.acceptedErrors.set(name, DAMAGE);
+  }
+
+  /** Waits until all members run, and each partition has all its replicas in sync. */
+  async settle(when: string): Promise<void> {
+    const { world, checks } = this;
+    const replicas = Math.min(REPLICAS, world.slots.length);
+    const isSettled = (): boolean =>
+      world.living.size === world.slots.length && world.unsettled() === undefined &&
+      checks.all.every(({ state }) =>
+        state?.partitions.every(({ inSync }) => inSync.length >= replicas)
+      );
+    for (const endMs = world.time.nowMs + 60_000; !isSettled(); await world.wait(250)) {
+      if (world.time.nowMs < endMs) continue;
+      const down = world.slots.find(({ addr }) => !world.living.has(addr));
+      const why = down ? `${down.name} does not start` : world.unsettled() ?? "a replica lags";
+      throw new Violation(`no recovery ${when}: ${why}`);
+    }
+  }
+
+  /** Checks that no acknowledged write is destroyed. An operator then deletes what was set aside. */
+  async audit(): Promise<void> {
+    const { world, checks, clients: { ledger } } = this;
+    const due = ledger.due();
+    const entries = checks.all[0]!.cluster.store<string>(STORE).list();
+    const served = new Map(await Array.fromAsync(entries));
+    const volumes = world.slots.map((slot) => this.machines.volumeOf(slot));
+    const stored = await Promise.all(volumes.map(({ disk }) => storedValues(disk)));
+    const { violation, setAside } = ledger.audit(due, served, new Set(stored.flat()));
+    if (violation !== undefined) throw new Violation(violation);
+    if (setAside > 0) world.count("only-in-files", setAside);
+    for (const volume of volumes) {
+      const paths = volume.filesIn("aside/");
+      for (const kind of new Set(paths.map((path) => path.split(/[/-]/)[2]))) {
+        world.report(`aside-${kind} is deleted`);
+      }
+      for (const path of paths) volume.disk.lose(path);
+    }
+    await checks.until(
+      () => checks.all.every(({ cluster }) => cluster.health.status === "healthy"),
+      "a member stays degraded after its folders under aside/ were deleted",
+    );
+  }
+}

@@ -1,0 +1,19 @@
+import { Machines } from "../disks/machines.ts";
+import { rounds } from "../disks/rounds.ts";
+import { Site } from "../disks/site.ts";
+import type { Scenario } from "../scenario.ts";
+
+const SIZES = [1, 3, 3, 3, 3, 3, 3, 3, 4, 5, 5];
+
+/** One member's real files are damaged, emptied or rewound, together with restarts, boot orders and deploys. */
+export const scenario: Scenario = {
+  members: (streams) => SIZES[Math.floor(SIZES.length * streams.named("members")())]!,
+  diskChance: 0,
+  faultsMs: 0,
+  workloads(world) {
+    const site = new Site(world);
+    return [site.machines, site.pods, site.older, site, rounds(site), site.clients];
+  },
+  strategy: (options, process, { workloads }) =>
+    workloads.find((one) => one instanceof Machines)!.strategy(options, process),
+};
