@@ -53,9 +53,16 @@ export class HistoryGuard {
       { ...own, member, history: own.history },
       { ...other, member: memberId(name, incarnation), history: other.history },
     );
-    if (fork?.wins) {
+    // The leader that contradicts this log has a later term. A peer without that term has not heard
+    // of it, and still follows the former leader.
+    const isSameSide = fork === undefined && other.hasLeader &&
+      other.position[1] <= group.position[1];
+    // A smaller group that has just resumed from an older copy has yet to commit the gap that shows it.
+    const isUndecided = fork === undefined && other.voters.length < own!.voters.length &&
+      (other.history?.version ?? Infinity) < group.state.version;
+    if (fork?.wins || isSameSide) {
       if (group.isContradicted) transition(() => identity.reopen(group));
-    } else if (other.hasLeader && (fork !== undefined || group.isContradicted)) {
+    } else if (other.hasLeader && (fork !== undefined || group.isContradicted) && !isUndecided) {
       transition(() => this.#giveIn(group, fork));
     } else if (fork?.hasForgotten && own!.voters.length < other.voters.length) {
       this.#suspend(group, name);
