@@ -1,3 +1,4 @@
+import { diskBugs } from "../disks/bugs.ts";
 import { Machines } from "../disks/machines.ts";
 import { rounds } from "../disks/rounds.ts";
 import { Site } from "../disks/site.ts";
@@ -16,4 +17,5 @@ export const scenario: Scenario = {
   },
   strategy: (options, process, { workloads }) =>
     workloads.find((one) => one instanceof Machines)!.strategy(options, process),
+  bugs: diskBugs,
 };

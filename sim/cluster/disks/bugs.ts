@@ -1,0 +1,46 @@
+import { bug, type ClusterBug } from "../../planted/cluster.ts";
+
+/** Ways in which one bad disk, or one wrong start, destroys or hides the data of good disks. */
+export const diskBugs: readonly ClusterBug[] = [
+  {
+    ...bug("namesake-drops-replicas", "A start on empty directories gives up the real ones.", [
+      "coordination/core/replicas/displaced.ts",
+      "return isOnDisk && inSync.some(",
+      "return false && inSync.some(",
+    ]),
+    trips: "is lost",
+  },
+  {
+    ...bug("persist-replaces-directory", "A lone member switches to `persist` without its data.", [
+      "coordination/core/replicas/displaced.ts",
+      "if (profile.persists && profile.disk === undefined && state.persistence === undefined) {",
+      "if (false) {",
+    ]),
+    trips: "switch",
+  },
+  bug("older-log-wins", "An intact majority gives in to a Raft log that has lost its end.", [
+    "coordination/core/bootstrap/forks.ts",
+    "wins: hasForgotten === prevails",
+    "wins: hasForgotten",
+  ]),
+  {
+    ...bug(
+      "loaded-replica-serves",
+      "A data log that has lost its end serves without a comparison.",
+      [
+        "store/core/replica.ts",
+        "this.isUncompared = true;",
+        "",
+      ],
+    ),
+    trips: "not linearizable",
+  },
+  {
+    ...bug("nothing-set-aside", "A replica is deleted without proof, and without a copy.", [
+      "store/server/replicas.ts",
+      "this.#copyJournal(why);",
+      "",
+    ]),
+    trips: "in no member's files",
+  },
+];
