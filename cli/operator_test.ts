@@ -7,6 +7,7 @@ import { after, before, describe, it } from "node:test";
 import { bullmqBackend } from "../adapters/bullmq.ts";
 import { Cluster } from "../cluster/mod.ts";
 import { queue } from "../messaging/mod.ts";
+import { raft } from "../mod.ts";
 import { exclusive, objects, once } from "../objects/mod.ts";
 import { needs } from "../tests/_needs.ts";
 import { http2 } from "../transport/http2.ts";
@@ -212,6 +213,17 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertEquals(a.members.find(({ name }) => name === b.self.name).weight, 0);
     const metrics = await (await a.metricsRoutes().request("/metrics")).text();
     assert(metrics.includes("clusterkit_") && !/"\/(drain|remove)"/.test(metrics));
+  });
+
+  it("remove says that a member whose directory it gives up keeps running", SLOW, async () => {
+    const options = { secret: "s", coordination: raft({ dir: `${cwd}/a` }) };
+    const before = await join(options);
+    await before.store("s").set("key", 1);
+    await before.close();
+    await rm(`${cwd}/a/data`, { recursive: true });
+    await using a = await join(options);
+    assertStringIncludes((await run(0, a, ["remove", "a"])).out, "former directory of a");
+    assertEquals(await a.store("s").get("key"), undefined);
   });
 
   it("are refused by a cluster without a secret, which shows no details either", SLOW, async () => {

@@ -1,9 +1,10 @@
 import type { Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
+import { Remote } from "../remote.ts";
 import { print, printable, printJson } from "../terminal.ts";
 
-/** `remove MEMBER`. The cluster refuses if that member is live. */
+/** `remove MEMBER`. The cluster refuses if that member is live, unless partitions wait for its former directory. */
 export async function remove(invocation: Invocation): Promise<Outcome> {
   const member = invocation.argument;
   await (await Operator.of(invocation)).result({
@@ -12,6 +13,15 @@ export async function remove(invocation: Invocation): Promise<Outcome> {
     body: { member },
   });
   if (invocation.has("json")) printJson({ removed: member });
-  else print([printable(`Removed ${member}. The other members replace its replicas.`)]);
+  else if (await isRunning(invocation, member)) {
+    print([printable(`Gave up the former directory of ${member}, which keeps running.`)]);
+  } else print([printable(`Removed ${member}. The other members replace its replicas.`)]);
   return "done";
+}
+
+/** The removal has succeeded, so a failure here must not fail the command. */
+async function isRunning(invocation: Invocation, name: string): Promise<boolean> {
+  const remote = new Remote(invocation);
+  const status = await remote.clusterStatus().catch(() => undefined).finally(() => remote.close());
+  return status?.members.some((one) => one.name === name && one.state !== "down") ?? false;
 }
