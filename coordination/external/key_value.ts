@@ -75,6 +75,8 @@ export interface KeyValue {
    */
   swap(swap: Swap, signal: AbortSignal): Promise<boolean>;
   mirror(options: MirrorOptions): Mirror;
+  /** The names of up to `limit` other clusters that are stored in the same place. */
+  otherClusters?(limit: number): Promise<readonly string[]>;
   /** Call latencies, by operation. */
   readonly operations: ReadonlyMap<string, Durations>;
   /** Releases its connections. */

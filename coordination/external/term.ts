@@ -16,6 +16,9 @@ import { changesOf, shareUnchanged } from "./document.ts";
 import { DocumentWriter, MIN_INTERVAL_MS } from "./document_writer.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 
+/** Bounds the query and the warning about other clusters. */
+const MAX_NAMED_CLUSTERS = 5;
+
 /** Options of {@link Term}. */
 export interface TermOptions
   extends ExternalStrategyOptions, Pick<ControllerOptions, "queryReplicas"> {
@@ -150,7 +153,10 @@ export class Term {
         cluster,
       });
     } else logger.info(stored ? "is the controller now" : "bootstrapped a cluster", { cluster });
-    if (stored === undefined && lost === undefined) void this.#reportOrphans(cluster);
+    if (stored === undefined && lost === undefined) {
+      void this.#reportOrphans(cluster);
+      void this.#reportOtherClusters();
+    }
     const document = { ...first, state: shareUnchanged(first.state) };
     this.#written(document);
     this.#controller.begin();
@@ -162,6 +168,21 @@ export class Term {
     if (!await storage?.hasOtherLineage?.(lineageOf(cluster)).catch(() => false)) return;
     logger.error(
       `${keyValue.service.name} has data of an earlier cluster of this name, but has lost its state below ${keys.prefix}, so this cluster starts empty: stop all members and restore both tables, or delete the old data`,
+    );
+  }
+
+  /** A changed or mistyped `clusterName` would otherwise look like a loss of all data. */
+  async #reportOtherClusters(): Promise<void> {
+    const { keyValue, clusterName, logger } = this.#options;
+    const names = await keyValue.otherClusters?.(MAX_NAMED_CLUSTERS + 1).catch(() => []) ?? [];
+    if (names.length === 0) return;
+    const named = names.slice(0, MAX_NAMED_CLUSTERS).map((name) => JSON.stringify(name)).join(", ");
+    const more = names.length > MAX_NAMED_CLUSTERS ? " and more" : "";
+    logger.warn(
+      `the cluster ${
+        JSON.stringify(clusterName)
+      } is new and starts empty, but its table also holds ${named}${more}. ` +
+        "If you meant one of those, correct 'clusterName'. To rename a cluster, back it up under its old name and restore it under the new one",
     );
   }
 

@@ -130,6 +130,15 @@ export class PostgresKeyValue implements KeyValue {
     return sameValue(valueOf(rows?.[0]), swap.value);
   }
 
+  async otherClusters(limit: number): Promise<readonly string[]> {
+    const { signal } = new AbortController();
+    const rows = await this.#query("get", (sql) => sql.firstKeys(limit + 1), signal) ?? [];
+    return rows.map(({ key }) => key!.split("/")[1]!)
+      .filter((name) => `/${name}/` !== this.#options.prefix)
+      .slice(0, limit)
+      .map(decodeURIComponent);
+  }
+
   mirror(options: MirrorOptions): Mirror {
     const { prefix, heartbeatKey } = options;
     return new PollingMirror({

@@ -106,6 +106,23 @@ export class Statements {
     ]];
   }
 
+  /**
+   * Returns the first `key` of up to `limit` clusters, in order. It skips from one prefix to the next
+   * in the index, so its cost does not depend on the size of the table.
+   */
+  firstKeys(limit: number): readonly Statement[] {
+    return [[
+      `WITH RECURSIVE found (key, number) AS (
+        SELECT min(key), 1 FROM ${this.#table} WHERE key >= '/' AND key < '0'
+        UNION ALL
+        SELECT (SELECT min(next.key) FROM ${this.#table} AS next
+          WHERE next.key >= '/' || split_part(found.key, '/', 2) || '0' AND next.key < '0'), number + 1
+        FROM found WHERE found.key IS NOT NULL AND number < $1::int)
+      SELECT key FROM found WHERE key IS NOT NULL`,
+      limit,
+    ]];
+  }
+
   /** Returns the heartbeat's `value`, and the `sum` of the other stamps. */
   poll(prefix: string, heartbeatKey: string): readonly Statement[] {
     return [[

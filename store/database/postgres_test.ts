@@ -52,7 +52,6 @@ describe("postgres({ persist })", () => {
     for (
       const [options, text] of [
         [{ persist: "yes" }, "'persist'"],
-        [{ dir: "data" }, "'dir'"],
         [{ table: "a".repeat(59) }, "58"],
         [{ pool: { ...pool, options: { max: 2 } } }, "at least 3"],
       ]
@@ -368,6 +367,35 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     await reports(b, /is damaged/);
     await sql("UPDATE DATA SET value = substr(value, 2) WHERE epoch > 0");
     assertEquals(await b.store("s").get("k"), 1);
+  });
+
+  it("a lone member switches from 'dir' to 'persist' by way of both", async ({ join }) => {
+    const dir = await mkdtemp(`${tmpdir()}/ck-persist-`);
+    await using _ = { [Symbol.asyncDispose]: () => rm(dir, { recursive: true }) };
+    const before = await join("a", {}, { dir, persist: false });
+    await fill(before.store("s"), 50);
+    await before.close();
+    await assertRejects(() => join("a"), ClusterError, "both 'dir' and 'persist'");
+    const both = await join("a", {}, { dir });
+    await settled([both]);
+    await both.close();
+    await using after = await join("a");
+    assertEquals(await size(after.store("s")), 50);
+  });
+
+  it("a new cluster names the others in its table, once", async ({ join, members }) => {
+    const warnings = () => members.log.filter((line) => line.includes("starts empty"));
+    const start = async (clusterName, warning) => {
+      await using _ = await join("a", { clusterName });
+      if (warning !== undefined) await members.logged(warning);
+    };
+    await start("shop/é");
+    assertEquals(warnings(), []);
+    await start("shop", /"shop" is new and starts empty, but its table also holds "shop\/é"\. /);
+    await start("shop");
+    assertEquals(warnings().length, 1);
+    await Promise.all([..."bcde"].map((name) => start(name)));
+    await start("f", /"f" is new .* holds "b", "c", "d", "e", "shop\/é" and more\. /);
   });
 
   it("backups move data from memory to PostgreSQL, and on to a directory", async ({ join }) => {
