@@ -10,6 +10,10 @@ import { scenario as postgres } from "./postgres.ts";
 
 /** BullMQ's backend on members and clients: in memory, on disks or in a model of PostgreSQL, and sometimes with threads. */
 export const scenario: Scenario = {
+  checkedTarget: {
+    percent: 70,
+    reason: "all its jobs are in one partition, whose loss can take every unfinished one",
+  },
   workloads(world) {
     const database = !world.disks && world.chance(0.35) ? new DatabaseFaults(world) : undefined;
     const disks = new DiskFaults(world, false);
