@@ -171,7 +171,7 @@ describe("alert rules and dashboards", { skip }, () => {
   });
 
   it("have an entry in the runbook", () => {
-    const entries = text("operating/runbook.md").match(/(?<=^### )\w+/gm)!;
+    const entries = text("operating/runbook.md").match(/(?<=^### )\w+$/gm)!;
     assertEquals([...entries], [...text(rules).match(/(?<=alert: )\w+/g)!]);
   });
 
