@@ -41,8 +41,7 @@ export interface PostgresOptions {
   /**
    * Stores the data of stores, queues, objects, jobs and locks in the table `<table>_data`, so that it
    * survives the loss of all members. Writes wait for the database, and memory serves all reads.
-   * `minReplicas` then defaults to 1. It cannot be switched off again. Combine it with `dir` only
-   * while you switch from one to the other.
+   * `minReplicas` then defaults to 1. It excludes `dir`, and cannot be switched off again.
    *
    * @default {false}
    */
@@ -128,6 +127,9 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
   for (const [name, value] of Object.entries({ persist, pinSecret })) {
     if (typeof value === "boolean") continue;
     throw new TypeError(misuse(ACTION, `'${name}' must be true or false`, value));
+  }
+  if (persist && dir !== undefined) {
+    throw new TypeError(misuse(ACTION, "'dir' and CK_DIR must be unset with 'persist'", dir));
   }
   if (persist && table.split(".").at(-1)!.length > 58) {
     throw new TypeError(

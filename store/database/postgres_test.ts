@@ -369,16 +369,20 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     assertEquals(await b.store("s").get("k"), 1);
   });
 
-  it("a lone member switches from 'dir' to 'persist' by way of both", async ({ join }) => {
+  it("a lone member switches from 'dir' to 'persist' by way of a second member", async ({ join }) => {
     const dir = await mkdtemp(`${tmpdir()}/ck-persist-`);
     await using _ = { [Symbol.asyncDispose]: () => rm(dir, { recursive: true }) };
     const before = await join("a", {}, { dir, persist: false });
     await fill(before.store("s"), 50);
     await before.close();
-    await assertRejects(() => join("a"), ClusterError, "both 'dir' and 'persist'");
-    const both = await join("a", {}, { dir });
-    await settled([both]);
-    await both.close();
+    await assertRejects(() => join("a"), ClusterError, "with 'dir' again");
+    const again = await join("a", {}, { dir, persist: false });
+    const b = await join("b");
+    await b.drain("a");
+    await again.close();
+    await b.remove("a");
+    await settled([b]);
+    await b.close();
     await using after = await join("a");
     assertEquals(await size(after.store("s")), 50);
   });

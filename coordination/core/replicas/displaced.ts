@@ -64,7 +64,7 @@ export function replacementObstacle(
   const cause = `some partitions are only in the directory of ${holder.name}`;
   // Persistence is permanent, and would then refuse this member's earlier configuration.
   if (profile.persists && profile.disk === undefined && state.persistence === undefined) {
-    return `${cause}: start it with both 'dir' and 'persist', and remove 'dir' once the cluster is healthy. ` +
+    return `${cause}: start it with 'dir' again, and drain it to another member before you switch to 'persist'. ` +
       "If that directory is lost, start without 'persist' and call remove()";
   }
   // Without a record of displaced replicas, the last in-sync one must stay listed.

@@ -106,7 +106,7 @@ describe("a new incarnation", () => {
   it("is refused where the partition could not wait", () => {
     const obstacle = (log, changes) =>
       replacementObstacle(log.state, memberOf(log.state, "a~1"), profile("a:1", changes));
-    assertMatch(obstacle(stored("ab", "ab"), { persists: true }), /both 'dir' and 'persist'/);
+    assertMatch(obstacle(stored("ab", "ab"), { persists: true }), /with 'dir' again, and drain it/);
     assertMatch(obstacle(stored("a", "a", 7), EMPTY), /call remove\("a"\)/);
     assertEquals([
       obstacle(stored("ab", "a"), { persists: true }),
