@@ -135,8 +135,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "living-member-removed",
     what: "A member can be evicted while it has a session.",
     patches: [{
-      file: "coordination/core/reducer/reduce.ts",
-      search: "if (member.session !== undefined) return alive;",
+      file: "coordination/core/reducer/members.ts",
+      search: "if (member.session !== undefined) return hadDisplaced ? undefined : alive;",
       replace: "",
     }],
   },
