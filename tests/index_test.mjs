@@ -112,6 +112,7 @@ import "../coordination/placement/shares_test.ts";
 import "../coordination/postgres/ascii_test.ts";
 import "../coordination/postgres/timeouts_test.ts";
 import "../coordination/raft/controller_client_test.ts";
+import "../coordination/raft/history_guard_test.ts";
 import "../coordination/raft/log_checks_test.ts";
 import "../coordination/raft/log_damage_test.ts";
 import "../coordination/raft/raft_controller_test.ts";

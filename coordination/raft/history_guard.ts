@@ -7,12 +7,14 @@
 import { type Fork, judgeFork } from "../core/bootstrap/forks.ts";
 import type { Hello } from "../core/bootstrap/hello.ts";
 import { memberId } from "../core/state.ts";
+import type { Timing } from "../core/timing.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftGroup } from "./group.ts";
 import type { RaftIdentity } from "./identity.ts";
 
 /** Options of {@link HistoryGuard}. */
-export interface HistoryGuardOptions extends Pick<StrategyOptions, "logger" | "fail"> {
+export interface HistoryGuardOptions extends Pick<StrategyOptions, "clock" | "logger" | "fail"> {
+  readonly timing: Timing;
   readonly identity: RaftIdentity;
   /** Runs a change of membership, unless another is in progress. A later hello repeats the call. */
   readonly transition: (change: () => Promise<void>) => void;
@@ -27,6 +29,8 @@ export class HistoryGuard {
   readonly #options: HistoryGuardOptions;
   /** The group that was closed because a larger one contradicts it, with cause and remedy. */
   #suspended: { readonly group: RaftGroup; readonly why: string } | undefined;
+  /** When a hello first found each group halted. */
+  readonly #contradictedMs = new WeakMap<RaftGroup, number>();
 
   constructor(options: HistoryGuardOptions) {
     this.#options = options;
@@ -66,12 +70,21 @@ export class HistoryGuard {
       transition(() => this.#giveIn(group, fork));
     } else if (fork?.hasForgotten && own!.voters.length < other.voters.length) {
       this.#suspend(group, name);
-    }
+    } else if (this.#hasWaitedInVain(group)) transition(() => identity.reopen(group));
     if (fork === undefined) return undefined;
     return `${fork.hasForgotten ? "this member" : name} has continued from an older copy of a ` +
       `directory, and lacks changes that ${
         fork.hasForgotten ? name : "this member"
       } has: ${RUNBOOK}`;
+  }
+
+  /** The leader that contradicted this member may be gone, and the others need its vote. */
+  #hasWaitedInVain(group: RaftGroup): boolean {
+    if (!group.isContradicted) return false;
+    const { clock, timing } = this.#options;
+    const sinceMs = this.#contradictedMs.get(group) ?? clock.now();
+    this.#contradictedMs.set(group, sinceMs);
+    return clock.now() - sinceMs >= timing.recoveryMs;
   }
 
   async #giveIn(group: RaftGroup, fork: Fork | undefined): Promise<void> {

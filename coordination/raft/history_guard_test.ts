@@ -1,0 +1,73 @@
+// @ts-nocheck: test code
+import { assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "node:test";
+import { timingOf } from "../core/timing.ts";
+import { HistoryGuard } from "./history_guard.ts";
+
+const summary = (voters, version, { gaps = [], term = 5, hasLeader = false } = {}) => ({
+  id: "7f.1",
+  voters: [...voters].map((name) => [`${name}~1`, `${name}:1`]),
+  position: [0, term, 9],
+  hasLeader,
+  history: { version, gaps, sessions: [] },
+});
+const INTACT = summary("abc", 50);
+const older = (voters, more) => summary(voters, 1_005, { gaps: [[10, 1_000]], term: 9, ...more });
+
+/** The guard of "b". `see` returns what a hello of "a" makes it do. */
+function guarding(own, isContradicted) {
+  const acts = [], clock = { nowMs: 0, now: () => clock.nowMs };
+  const act = (what) => Promise.resolve(void acts.push(what));
+  const group = {
+    ...{ cluster: own.id, position: own.position, state: own.history, isContradicted },
+    close: () => act("suspends"),
+  };
+  const guard = new HistoryGuard({
+    identity: {
+      ...{ group, member: "b~1", summary: () => own, reopen: () => act("reopens") },
+      replaceLog: (_, __, hasForked) => act(hasForked ? "gives up all" : "gives up its log"),
+    },
+    ...{ clock, timing: timingOf(1_000), logger: { error() {} }, dropSession() {} },
+    transition: (change) => change(),
+  });
+  const see = (cluster) => (guard.observe({ name: "a", incarnation: 1, cluster }), acts.splice(0));
+  return { guard, see, clock };
+}
+
+describe("a member whose Raft log a leader contradicts", () => {
+  const leading = { hasLeader: true, term: 9 };
+  for (
+    const [peer, cluster, acts] of [
+      ["an older sole voter", older("a", leading), ["reopens"]],
+      ["that voter before its gap", summary("a", 10, leading), []],
+      ["a follower of the former leader", summary("abc", 50, { hasLeader: true }), ["reopens"]],
+      ["an older majority without a leader", older("abc"), []],
+      ["an older majority", older("abc", leading), ["gives up its log"]],
+      ["a majority that shows no gap", summary("abc", 60, leading), ["gives up its log"]],
+    ]
+  ) {
+    it(`${acts[0] ?? "waits"} when it meets ${peer}`, () => {
+      assertEquals(guarding(INTACT, true).see(cluster), acts);
+    });
+  }
+
+  it("reopens it once no leader has shown up for four leases", () => {
+    const { guard, see, clock } = guarding(INTACT, true);
+    assertMatch(guard.waiting, /a leader contradicts/);
+    const acts = [100, 4_099, 4_100].map((nowMs) => (clock.nowMs = nowMs, see(INTACT)));
+    assertEquals(acts, [[], [], ["reopens"]]);
+  });
+});
+
+describe("a member that has continued from an older copy", () => {
+  it("suspends itself once, and gives in only to a leader", () => {
+    const { guard, see } = guarding(older("b"), false);
+    assertEquals([guard.waiting, see(INTACT), see(INTACT)], [undefined, ["suspends"], []]);
+    assertMatch(guard.waiting, /older than that of a/);
+    assertEquals(see({ ...INTACT, hasLeader: true }), ["gives up all"]);
+  });
+
+  it("keeps serving beside one member of a group that is no larger", () => {
+    assertEquals(guarding(older("bde"), false).see(INTACT), []);
+  });
+});
