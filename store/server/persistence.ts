@@ -43,6 +43,8 @@ export class Persistence {
   readonly #options: PersistenceOptions;
   #committed: MemberRecord | undefined;
   #isAnnouncing = false;
+  /** Whether the log on the disk names a cluster, so that a later start without one has lost data. */
+  #namesCluster = false;
   #opened: Promise<void> | undefined;
   #asideReports: AsideReports | undefined;
   /** The incarnation and the cluster of the latest state. */
@@ -57,8 +59,8 @@ export class Persistence {
   get profile(): Pick<Profile, "durable" | "disk"> {
     const { dir, hasVolatileData } = this.#options;
     if (dir === undefined) return { durable: false };
-    const { lineage, hasDiskFailed } = this.replicas;
-    return { durable: !hasVolatileData && lineage !== "", disk: hasDiskFailed ? "fails" : "works" };
+    const disk = this.replicas.hasDiskFailed ? "fails" : "works";
+    return { durable: !hasVolatileData && this.#namesCluster, disk };
   }
 
   /** Replays the log. @throws {Error} When it cannot be read, or another process has locked it. */
@@ -102,7 +104,8 @@ export class Persistence {
     this.#isAnnouncing = true;
     this.#options.announce(profile).then(() => {
       this.#isAnnouncing = false;
-      if (this.profile.disk !== profile.disk) this.#announce();
+      const { disk, durable } = this.profile;
+      if (disk !== profile.disk || durable !== profile.durable) this.#announce();
     }, () => {/* The member has closed. */}).catch(this.#options.fail);
   }
 
@@ -112,6 +115,10 @@ export class Persistence {
     const doubt = `the data belongs to another cluster, ${replicas.lineage}`;
     for (const partition of replicas.all.keys()) replicas.drop(partition, () => ({ doubt }));
     replicas.apply(["cluster", lineage]);
+    replicas.journal?.afterSync(() => {
+      this.#namesCluster = true;
+      this.#announce();
+    });
   }
 
   async #open(): Promise<void> {
@@ -158,6 +165,7 @@ export class Persistence {
       content: this.replicas,
       changed,
     });
+    this.#namesCluster = this.replicas.lineage !== "";
     this.replicas.attach(journal, (why) =>
       journal.setAside(aside, why, (path) => {
         this.#options.logger.error(
