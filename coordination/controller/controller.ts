@@ -304,12 +304,15 @@ export class Controller {
   /** Ends a session on request, and removes the member unless it will return. */
   async #depart({ member, session, returns }: DepartRequest): Promise<ControllerResponse> {
     const { clock, wallMs, state } = this.#options;
+    const term = this.#term!;
     const ended = await this.#propose(
-      this.#term!.depart(state(), { member, session, atMs: wallMs() }, clock.now()),
+      term.depart(state(), { member, session, atMs: wallMs() }, clock.now()),
     );
     if (ended === undefined) return this.#redirect();
     if (returns) return { type: "outcome", outcome: ended };
-    const outcome = await this.#propose({ type: "evict", member, reason: "left", atMs: wallMs() });
+    const outcome = await this.#propose(
+      term.evict(state(), { member, reason: "left", atMs: wallMs() }),
+    );
     return outcome === undefined ? this.#redirect() : { type: "outcome", outcome };
   }
 

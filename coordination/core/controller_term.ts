@@ -5,7 +5,7 @@
  */
 import { assert } from "../../kit/pure/assert.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
-import type { Command, End } from "./commands.ts";
+import type { Command, End, Evict } from "./commands.ts";
 import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
 import { liveHoldersBeside, replacementObstacle } from "./replicas/displaced.ts";
@@ -256,7 +256,9 @@ export class ControllerTerm {
       return this.#end(state, { member: live.get(session)!.id, session, atMs }, nowMs);
     }
     if (revoked !== undefined) return revoked;
-    if (gone !== undefined) return this.#evict(state, gone, wallMs);
+    if (gone !== undefined) {
+      return this.evict(state, { member: gone, reason: "evicted", atMs: wallMs });
+    }
     const level = dueUpgrade(state);
     if (level !== undefined && level <= maxLevel) return { type: "upgrade", level };
     if (isPersistenceDue(state)) return { type: "persist" };
@@ -266,10 +268,11 @@ export class ControllerTerm {
       this.#limitZone(state, nowMs) ?? this.#rebalancer.next(state, nowMs, wallMs);
   }
 
-  #evict(state: State, member: MemberId, atMs: number): Command {
+  /** The command that removes a member that is down. It says whether the replicas that remain are in doubt. */
+  evict(state: State, what: Pick<Evict, "member" | "reason" | "atMs">): Evict {
     const uncompared = hasFeature(state, "departureProofs") &&
       state.members.some(({ session }) => session && this.#uncompared.has(session));
-    return { type: "evict", member, reason: "evicted", atMs, ...(uncompared && { uncompared }) };
+    return { type: "evict", ...what, ...(uncompared && { uncompared }) };
   }
 
   #limitZone(state: State, nowMs: number): Command | undefined {

@@ -92,6 +92,7 @@ export class Follower {
         partition,
         replicaId: local.id,
         last: [last.epoch, last.position],
+        ...(local.replica.isUncompared && { isUncompared: true as const }),
         hasAppData: this.#isHandedOff(partition),
         recoveryVersion: local.recoveryVersion,
       };

@@ -21,6 +21,8 @@ export interface LogReport {
   /** `member#addedVersion`. */
   readonly replicaId: string;
   readonly last: LogEnd;
+  /** It was loaded from a disk, and not compared with another since. Releases up to 0.7.0 never say so. */
+  readonly isUncompared?: true;
 }
 
 /** A request for a member's reports. Each must be passed to {@link ReplicaRetention.settled}. */
@@ -36,6 +38,7 @@ interface Witness {
   readonly replicaId: string;
   /** `undefined` before the first response; `null` if the member lacks the replica. */
   last: LogEnd | null | undefined;
+  isUncompared?: boolean;
   queries: number;
   dueMs: number;
 }
@@ -122,6 +125,7 @@ export class ReplicaRetention {
         removal.target = last;
       }
       witness.last = last;
+      witness.isUncompared = report?.isUncompared === true;
     }
     this.#inFlight.delete(member);
   }
@@ -170,8 +174,13 @@ function isConfirmed(removal: Removal): boolean {
  * Of two logs that end in the same epoch, the longer contains the shorter. A later epoch proves
  * nothing, since a leader with a restored disk starts one too.
  */
-function hasConfirmed({ record, surplus, target }: Removal, { member, last }: Witness): boolean {
+function hasConfirmed(
+  { record, surplus, target, witnesses }: Removal,
+  { member, last, isUncompared }: Witness,
+): boolean {
   const isSurplus = member.id === surplus;
+  // A log that has lost its end shows that only beside another.
+  if (isUncompared && witnesses.length === 1) return false;
   // The application's own data has no log: a response shows that its process still runs.
   if (record.storeGeneration === undefined) return isSurplus || last !== undefined;
   if (last === null) return isSurplus;

@@ -27,6 +27,7 @@ function pending(initial = stateOf()) {
         partition: 0,
         replicaId: `${query.member}#${+!!last}`,
         last: last ?? [5, 7],
+        ...(ends.uncompared?.includes(query.member) && { isUncompared: true }),
       };
       retention.settled(query, last === undefined ? undefined : [report], 0);
     }
@@ -67,6 +68,9 @@ describe("ReplicaRetention", () => {
       [false, "the other logs are shorter", { c: [5, 8] }],
       [false, "another log ends in an earlier epoch", { b: [4, 9] }],
       [false, "it has not accepted the others' epoch", { a: [6, 8], b: [6, 8] }],
+      [true, "two loaded logs agree", { uncompared: "ab" }, stateOf({}, { c: DOWN })],
+      [true, "one compared log is left", {}, stateOf({}, { b: DOWN, c: DOWN })],
+      [false, "one loaded log is left", { uncompared: "a" }, stateOf({}, { b: DOWN, c: DOWN })],
       [false, "all others are down", {}, stateOf({}, { a: DOWN, b: DOWN })],
       [false, "the partition is in recovery", {}, stateOf({ recovering: true })],
     ]
