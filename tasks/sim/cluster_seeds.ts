@@ -18,7 +18,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   network: [8210058, 8210164, 9203235, 9203239, 880643122],
   overload: [16, 11001019, 11008035],
   postgres: [424416, 424621],
-  recovery: [112, 270468711, 741527830],
+  recovery: [112, 880001, 270468711, 741527830],
   rollback: [149, 215, 241, 413767, 414633, 1018980698],
   store: [9906097],
   threads: [41, 9112098, 382448681],

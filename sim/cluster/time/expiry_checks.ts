@@ -147,6 +147,7 @@ export class ExpiryChecks implements Workload {
     const guarantee = this.#guarantee, partition = partitionOf(entry.key);
     const [readMs, readTrueMs] = [this.#world.time.nowMs, this.#clocks.trueMs];
     const isPresent = await store.get(entry.key, source) !== undefined;
+    guarantee.afterInstant(); // its leader may have got the lease in this instant
     const { earliestMs, latestMs, unknown } = this.#expiryOf(entry);
     if (readTrueMs > latestMs) {
       const behindMs = Math.max(
