@@ -99,7 +99,8 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
     return tests(runtime, different.filter((file) => !omitted.has(file)), options);
   };
   const last = `--release ${RELEASES.at(-1)!.name} --allow-shallow`;
-  const build = task("background", `released build ${last}`, ONLINE);
+  // Its commands have a timeout, which idle time alone may not meet.
+  const build = task("realtime", `released build ${last}`, ONLINE);
   return {
     failures: [
       task("realtime", "etcd:failures"),
