@@ -25,7 +25,7 @@ describe("the protocol level", () => {
       "uses protocol version 8, and this member supports at most 1",
     );
     assertThrows(
-      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 8 }),
+      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 9 }),
       RangeError,
       "maxProtocol",
     );

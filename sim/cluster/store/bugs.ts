@@ -67,7 +67,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     "emptied-disk-trusted",
     "A member whose data was deleted claims to have it.",
     "server/persistence",
-    ' && lineage !== ""',
+    " && this.#namesCluster",
     "",
   ),
   bug(
