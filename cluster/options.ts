@@ -86,7 +86,7 @@ export interface ClusterOptions extends MemberOptions {
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
-   * @default {7}
+   * @default {8}
    */
   readonly maxProtocol?: number;
   /**
