@@ -73,6 +73,8 @@ const END_MESSAGE = "Another member leads this partition, or will";
 export class Leaderships {
   /** Delays a voluntary handoff for a bounded time, in which all tiers keep working. */
   prepareHandoff: ((partition: number) => void | Promise<void>) | undefined;
+  /** Reports that a handoff was cancelled while {@link prepareHandoff} delayed it. */
+  cancelHandoff: ((partition: number) => void | Promise<void>) | undefined;
   readonly #options: LeadershipsOptions;
   readonly #led = new Map<number, Leadership>();
   /** Tokens that were given up and whose release is not committed yet. */
@@ -163,7 +165,7 @@ export class Leaderships {
       if (own === undefined || given?.epoch === own) return;
       if (nextLeader !== undefined) this.#requestHandoff(partition, own);
       else if (!this.#led.has(partition)) this.#hold(partition, own);
-      else before!.preparing = undefined; // any handoff was cancelled
+      else this.#cancelPreparing(partition, before!);
     });
     this.#watch();
   }
@@ -263,6 +265,13 @@ export class Leaderships {
   /** The call rejects if the application's thread has ended, which leaves nothing to wait for. */
   #prepare(partition: number): Promise<void> | undefined {
     return this.prepareHandoff?.(partition)?.catch(() => {});
+  }
+
+  /** A handoff whose tiers have begun to stop goes on. */
+  #cancelPreparing(partition: number, leadership: Leadership): void {
+    if (leadership.preparing === undefined || leadership.cancelWindDown !== undefined) return;
+    leadership.preparing = undefined;
+    this.cancelHandoff?.(partition)?.catch(() => {});
   }
 
   #handOffAfter(partition: number, leadership: Leadership, preparing: Promise<void>): void {

@@ -88,7 +88,9 @@ export class Host {
     shutdown.add("quiet", {
       stop: () => {
         busyPartitions = owner.ownedPartitions.size;
-        owner.ownedPartitions.forEach(({ handlers }) => handlers.whenQuiet(() => busyPartitions--));
+        owner.ownedPartitions.forEach(({ hold }) =>
+          hold.whenQuiet("shutdown", () => busyPartitions--)
+        );
       },
       isRunning: () => busyPartitions > 0,
     });

@@ -13,6 +13,8 @@ export const REQUEST_TIMEOUT_MS = 10_000;
 export function maxWaitMs({ failoverMs }: { readonly failoverMs: number }): number {
   return Math.max(REQUEST_TIMEOUT_MS, failoverMs);
 }
+/** How long a move holds new events at a time, so that the running handlers can end. */
+export const MAX_HOLD_MS = 2_000;
 /** How long a handoff waits for handlers, `stop` and commits together. */
 export const DRAIN_TIMEOUT_MS = 5_000;
 /** A shutdown keeps this much of its time for that drain, and for the handoff. Its data is copied meanwhile. */
@@ -28,6 +30,10 @@ export const TICK_MS = 250;
 
 /** Limits a gateway's queue for one partition, and the requests in progress in one object. */
 export const MAX_REQUESTS = 1_000;
+/** Limits the requests that a move holds for one object. They do not count toward {@link MAX_REQUESTS}. */
+export const MAX_HELD_REQUESTS = 10_000;
+/** Limits the requests that all moves of a member hold together. */
+export const MAX_HELD_BYTES: number = 64 * MIB;
 /** However little memory a member has, it runs this many busy objects before it refuses another. */
 export const MIN_OBJECTS_BEFORE_REFUSAL = 50_000;
 /** Limits the arguments of a call, its result, and a socket message. */

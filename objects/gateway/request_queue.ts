@@ -8,6 +8,8 @@ const MAX_WAITING_BYTES = 16 * MIB;
 export class RequestQueue {
   readonly #clock: Clock;
   readonly #requests = new Set<PendingRequest>();
+  /** Those that an owner has returned. Its limits apply to them, not those of this queue. */
+  readonly #returned = new Set<PendingRequest>();
   #bytes = 0;
 
   constructor(clock: Clock) {
@@ -18,24 +20,30 @@ export class RequestQueue {
     return this.#requests.size;
   }
 
+  /** The number of requests that an owner has returned. */
+  get backlog(): number {
+    return this.#returned.size;
+  }
+
   /** Adds a new request. Returns `false` if the queue is full. */
   add(pending: PendingRequest): boolean {
-    if (this.size >= MAX_REQUESTS || this.#bytes + pending.bytes > MAX_WAITING_BYTES) {
-      return false;
-    }
-    this.requeue(pending);
+    const count = this.size - this.backlog;
+    if (count >= MAX_REQUESTS || this.#bytes + pending.bytes > MAX_WAITING_BYTES) return false;
+    this.#insert(pending);
+    this.#bytes += pending.bytes;
     return true;
   }
 
   /** Adds a request that was admitted earlier, regardless of the limits. */
   requeue(pending: PendingRequest): void {
-    pending.queuedAtMs ??= this.#clock.now();
-    this.#requests.add(pending);
-    this.#bytes += pending.bytes;
+    this.#insert(pending);
+    this.#returned.add(pending);
   }
 
   delete(pending: PendingRequest): void {
-    if (this.#requests.delete(pending)) this.#bytes -= pending.bytes;
+    if (this.#requests.delete(pending) && !this.#returned.delete(pending)) {
+      this.#bytes -= pending.bytes;
+    }
   }
 
   /** Removes and returns the matching requests, in submission order. */
@@ -43,5 +51,10 @@ export class RequestQueue {
     const taken = [...this.#requests].filter(predicate).sort((a, b) => a.order - b.order);
     for (const pending of taken) this.delete(pending);
     return taken;
+  }
+
+  #insert(pending: PendingRequest): void {
+    pending.queuedAtMs ??= this.#clock.now();
+    this.#requests.add(pending);
   }
 }

@@ -120,7 +120,9 @@ export class Route implements RouteListener, SocketRoute {
       link.send({ type: "socket", socket: id, kind, key, resends, data });
     }
     const { partition } = this;
-    link.send({ type: "attach", partition, attempt: ++this.#attempt, token: leader.epoch });
+    const attempt = ++this.#attempt;
+    const backlog = `${this.waiting.backlog || ""}`;
+    link.send({ type: "attach", partition, attempt, token: leader.epoch, backlog });
   }
 
   receive(

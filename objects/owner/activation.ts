@@ -2,7 +2,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { detached } from "../../kit/context.ts";
 import { guardedAbortController } from "../../kit/guard.ts";
 import { misuse } from "../../kit/pure/options.ts";
-import { chains } from "../chain.ts";
+import { type Chain, chains } from "../chain.ts";
 import { type Failure, labelOf } from "../failures.ts";
 import type { Handlers, ObjectSocket } from "../types.ts";
 import { bufferResponseOf } from "../wire/errors.ts";
@@ -198,9 +198,8 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
     this.retain();
     this.abort();
     const slot = this.#slot;
-    const chainStartMs = Math.min(this.#partition.drainStartMs, this.#services.clock.now());
     this.#call(
-      { chainStartMs },
+      { chainStartMs: undefined },
       () => this.handlers.stop?.(reason),
       () => this.release(),
       (error) => {
@@ -231,7 +230,7 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
       for (const socket of this.#slot.sockets ?? []) socket.dropHandle();
       this.abort();
     });
-    this.#partition.handlers.remove(this.#running);
+    this.#partition.hold.handlers.abandon(this.#running);
     if (failure !== undefined) this.#services.wakeups.retry(this.#slot);
     else if (this.#pool.isReplaced) this.#services.wakeups.add(this.#slot);
   }
@@ -258,15 +257,17 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
     threw: (error: unknown) => unknown,
   ): void {
     const sinceMs = this.#services.clock.now();
-    const chain: Pick<ObjectEvent, "chainStartMs"> = { chainStartMs: chainStartMs ?? sinceMs };
-    let isCounted = false;
+    const { hold } = this.#partition;
+    // A move waits for all code that it lets run, so it must not hold the calls of that code.
+    const chain: Chain = { chainStartMs: Math.min(chainStartMs ?? sinceMs, hold.startMs) };
+    let generation: number | undefined;
     const finish = (notify: (value: unknown) => unknown, value: unknown) => {
       chain.chainStartMs = undefined;
       this.#services.reportIfBlocked(this.#slot, sinceMs);
       notify(value);
-      if (!isCounted || this.isGone) return;
+      if (generation === undefined || this.isGone) return;
       this.#running--;
-      this.#partition.handlers.remove(1);
+      hold.handlers.remove(generation);
     };
     const failed = (error: unknown) => {
       const buffering = bufferResponseOf(error);
@@ -280,10 +281,9 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
         result = chains.run(chain, code);
         if (isPromise(result)) {
           // No move waits for `make`, since the queued events can go to the next owner.
-          isCounted = !this.isStarting && !this.isGone;
-          if (isCounted) {
+          if (!this.isStarting && !this.isGone) {
             this.#running++;
-            this.#partition.handlers.add();
+            generation = hold.handlers.add();
           }
           this.#services.reportIfBlocked(this.#slot, sinceMs);
           return void Promise.resolve(result).then((value) => finish(returned, value), failed)

@@ -26,6 +26,8 @@ export interface AttachmentHost extends Pick<PartitionScope, "phase"> {
 export class AttachedGateways {
   readonly #owned: AttachmentHost;
   readonly #attempts = new Map<AttachedGateway, number>();
+  /** For each gateway, how many of its next requests the previous owner has returned. */
+  readonly #backlogs = new WeakMap<AttachedGateway, number>();
 
   constructor(owned: AttachmentHost) {
     this.#owned = owned;
@@ -43,10 +45,22 @@ export class AttachedGateways {
     return this.#attempts.keys().some(({ hello }) => hello?.member === name);
   }
 
-  attach(gateway: AttachedGateway, attempt: number, sockets: readonly Message<"socket">[]): void {
+  /** Counts a gateway's request. Returns whether the previous owner has returned it. */
+  takeFromBacklog(gateway: AttachedGateway): boolean {
+    const backlog = this.#backlogs.get(gateway) ?? 0;
+    if (backlog > 0) this.#backlogs.set(gateway, backlog - 1);
+    return backlog > 0;
+  }
+
+  attach(
+    gateway: AttachedGateway,
+    { attempt, backlog }: Message<"attach">,
+    sockets: readonly Message<"socket">[],
+  ): void {
     const owned = this.#owned;
     const { partition, phase } = owned;
     this.#attempts.set(gateway, attempt);
+    this.#backlogs.set(gateway, Number(backlog));
     if (phase !== "starting") {
       gateway.link.send({ type: phase === "serving" ? "ready" : "leaving", partition, attempt });
     }

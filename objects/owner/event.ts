@@ -37,6 +37,8 @@ export interface ObjectEvent extends Chain {
   readonly isRequest: boolean;
   /** Whether a handler waits for it. */
   readonly isNested?: boolean;
+  /** The approximate size of a gateway's request. Other events have none. */
+  readonly bytes?: number;
   /** Calls the handler. */
   run(activation: ActiveObject): unknown;
   /** The handler has returned; returns the value for `complete`. What this throws counts as thrown by the handler. */

@@ -46,7 +46,7 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
         const owned = ownedPartitions.get(message.partition);
         const event = eventOf(this, message, () => owned!.slot(message));
         if (!owned?.admits(this, event)) return event.refuse("moving");
-        return owned.slot(message).dispatch(event);
+        return owned.slot(message).dispatch(event, owned.gateways.takeFromBacklog(this));
       }
       case "message":
       case "closed":
@@ -68,7 +68,7 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
         const owned = ownedPartitions.get(partition);
         const sockets = this.#announced.splice(0);
         if (owned?.token === token && owned.checkLease()) {
-          owned.gateways.attach(this, attempt, sockets);
+          owned.gateways.attach(this, message, sockets);
         } else this.link.send({ type: "notMine", partition, attempt });
         return;
       }

@@ -9,7 +9,7 @@ import {
   AttachedGateways,
   type AttachmentHost,
 } from "./attached_gateways.ts";
-import { RunningHandlers } from "./running_handlers.ts";
+import { Hold } from "./hold.ts";
 import { Slot } from "./slot.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { ActivationPools } from "./activation_pool.ts";
@@ -20,11 +20,6 @@ import type { Engine, Returned } from "../../coordination/engine.ts";
 import { OwnedData } from "./owned_data.ts";
 import { startLoad } from "../../jobs/engine/loads.ts";
 import { runStep } from "../../kit/faults.ts";
-
-/** The age of a request does not count its time on the network. */
-const AGE_SLACK_MS = 100;
-/** A quiet partition serves again after this long if its handoff was cancelled, or waits for a hook. */
-const HOLD_MS = 250;
 
 /** What the owned partitions of a member share. */
 export interface OwnedPartitionOptions {
@@ -45,18 +40,17 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   readonly token: number;
   readonly gateways: AttachedGateways = new AttachedGateways(this);
   readonly alarms: Alarms;
-  readonly handlers: RunningHandlers;
+  readonly hold: Hold;
   phase: PartitionScope["phase"] = "starting";
   data: OwnedData | undefined;
   /** Objects with a running handler or an uncommitted change. */
   #busy = 0;
-  drainStartMs: number = Infinity;
+  #drainStartMs = Infinity;
   readonly #options: OwnedPartitionOptions;
   readonly #services: OwnerServices;
   readonly #slots = new Map<string, Slot>();
   readonly #ended = new AbortController();
   #isOpeningData = false;
-  #cancelHold: (() => void) | undefined;
   /** The calls of older chains wait for the next owner. */
   #minChainStartMs = -Infinity;
   #recheck: (() => void) | undefined;
@@ -67,11 +61,10 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     this.partition = partition;
     this.token = token;
     this.alarms = new Alarms(options.services, (object) => this.slot(object));
-    this.handlers = new RunningHandlers(options.services);
-  }
-
-  get holdsEvents(): boolean {
-    return this.#cancelHold !== undefined;
+    this.hold = new Hold(options.services, () => {
+      for (const slot of this.#slots.values()) slot.admitHeld();
+      this.#advance();
+    });
   }
 
   get hasDeactivated(): boolean {
@@ -118,7 +111,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     if (!this.gateways.has(gateway)) return false;
     return this.phase === "serving" ||
       (this.phase === "draining" && chainStartMs >= this.#minChainStartMs &&
-        chainStartMs <= this.drainStartMs + AGE_SLACK_MS);
+        chainStartMs <= this.hold.startMs);
   }
 
   slot(object: ObjectId): Slot {
@@ -155,12 +148,12 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   }
 
   /**
-   * Serves until the partition is quiet, within a bound. It then holds new events back, as a caller
-   * in a loop would start its next slow call before the handoff has begun.
+   * Waits until the partition is quiet, within a bound. It then starts no event, as a caller in a
+   * loop would start its next slow call before the handoff has begun.
    */
   prepareHandoff(): Returned<void> {
-    if (this.handlers.isQuiet) return this.#hold();
-    return new Promise((resolve) => this.handlers.whenQuiet(() => resolve(this.#hold())));
+    if (this.hold.handlers.isQuiet) return this.hold.whenQuiet("handoff", () => {});
+    return new Promise((resolve) => this.hold.whenQuiet("handoff", resolve));
   }
 
   /** Starts draining, as the leadership is being handed off or has ended. */
@@ -169,9 +162,10 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     if (this.phase === "starting") this.#end(true);
     else {
       this.phase = "draining";
-      this.drainStartMs = this.#services.clock.now();
+      this.#drainStartMs = this.#services.clock.now();
       // An older chain is a slow handler elsewhere, not a `stop`, and its call may be as slow.
-      if (this.holdsEvents) this.#minChainStartMs = this.drainStartMs - DRAIN_TIMEOUT_MS;
+      if (this.hold.isFrozen) this.#minChainStartMs = this.#drainStartMs - DRAIN_TIMEOUT_MS;
+      this.hold.close();
       this.alarms.stop();
       this.gateways.notify("leaving");
       for (const slot of this.#slots.values()) {
@@ -179,9 +173,10 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
           "moving",
           ({ event }) => !event.isNested || event.chainStartMs! < this.#minChainStartMs,
         );
+        slot.refuseHeld();
         slot.activation?.abort();
       }
-      this.#endHold();
+      this.#advance();
     }
     this.recheck();
   }
@@ -206,21 +201,8 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     this.#recheck?.();
   }
 
-  #hold(): void {
-    if (this.phase !== "serving" || !this.handlers.isQuiet) return;
-    this.#cancelHold?.();
-    this.#cancelHold = this.#services.clock.setTimer(HOLD_MS, () => this.#endHold());
-  }
-
-  #endHold(): void {
-    if (this.#cancelHold === undefined) return;
-    this.#cancelHold();
-    this.#cancelHold = undefined;
-    this.#advance();
-  }
-
   async #drain(): Promise<void> {
-    const remainingMs = () => this.drainStartMs + DRAIN_TIMEOUT_MS - this.#services.clock.now();
+    const remainingMs = () => this.#drainStartMs + DRAIN_TIMEOUT_MS - this.#services.clock.now();
     for (;;) {
       // Reserves the last second for stopping the other objects, in case a handler hangs.
       const hasLive = this.activations.some(({ phase }) => phase === "live");
@@ -246,10 +228,11 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
   #end(isClean: boolean): void {
     this.phase = "ended";
     this.#ended.abort();
-    this.#cancelHold?.();
+    this.hold.close();
     this.alarms.stop();
     for (const slot of this.slots) {
       slot.refuse("moving", () => true);
+      slot.refuseHeld();
       slot.activation?.end(isClean ? undefined : "ownerLost");
       for (const socket of slot.sockets ?? []) socket.detach();
     }

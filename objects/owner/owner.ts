@@ -48,9 +48,10 @@ export class Owner implements ConnectionOwner {
       isClosing: () => this.#isClosing,
     };
     context.leaderships.add((partition, held) => this.#lead(partition, held), "objects");
-    context.connect(OBJECT_HANDOFFS)
-      .guard((partition) => this.ownedPartitions.get(partition)?.prepareHandoff())
-      .catch(() => {}); // the engine has ended
+    context.connect(OBJECT_HANDOFFS).guard(
+      (partition) => this.ownedPartitions.get(partition)?.prepareHandoff(),
+      (partition) => this.ownedPartitions.get(partition)?.hold.cancelHandoff(),
+    ).catch(() => {}); // the engine has ended
   }
 
   get #isClosing(): boolean {

@@ -6,6 +6,7 @@
 import { detached } from "../../kit/context.ts";
 import { guardedAbortController } from "../../kit/guard.ts";
 import { inSpan } from "../../kit/tracing.ts";
+import { MAX_HOP_MS } from "../chain.ts";
 import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
@@ -51,7 +52,17 @@ abstract class RequestEvent<Incoming extends RequestMessage> {
     this.services = gateway.services;
     this.request = request;
     this.isNested = request.ageMs > 0;
-    this.chainStartMs = this.isNested ? this.services.clock.now() - request.ageMs : undefined;
+    this.chainStartMs = this.isNested
+      ? this.services.clock.now() - request.ageMs - MAX_HOP_MS
+      : undefined;
+  }
+
+  get bytes(): number {
+    const request: RequestMessage = this.request;
+    const parts = request.type === "call"
+      ? [request.method, ...request.args]
+      : [request.url, ...request.headers, request.type === "fetch" ? request.body : ""];
+    return parts.reduce((sum, { length }) => sum + length, 0);
   }
 
   threw(error: unknown): void {

@@ -5,7 +5,7 @@
  */
 import type { Alarms } from "./alarms.ts";
 import type { EventSink } from "./event.ts";
-import type { RunningHandlers } from "./running_handlers.ts";
+import type { Hold } from "./hold.ts";
 import type { OwnerServices } from "./services.ts";
 import type { ObjectId } from "./slot_id.ts";
 import type { StoredEntries } from "../engine/data.ts";
@@ -15,12 +15,8 @@ import type { OwnedData } from "./owned_data.ts";
 export interface PartitionScope {
   readonly token: number;
   readonly phase: "starting" | "serving" | "draining" | "ended";
-  /** `Infinity` until the partition drains. */
-  readonly drainStartMs: number;
   readonly alarms: Alarms;
-  readonly handlers: RunningHandlers;
-  /** Whether events must stay queued, since a handoff is about to begin. */
-  readonly holdsEvents: boolean;
+  readonly hold: Hold;
   /** Set once the data can be read and written. */
   readonly data: OwnedData | undefined;
   /** Requests {@link data}. A partition whose objects never do stays empty, and moves without a transfer. */

@@ -46,6 +46,8 @@ export class OwnerServices {
   /** Everything that has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
+  /** The memory of the requests that moves hold. */
+  heldBytes: number = 0;
   /** The number of the latest `WriteBarrier`. */
   lastWriter: number = 0;
   readonly #context: Context;

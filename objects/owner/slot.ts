@@ -1,8 +1,15 @@
 import type { LogFields } from "../../kit/logger.ts";
 import type { Failure } from "../failures.ts";
-import { DRAIN_TIMEOUT_MS, MAX_REQUESTS, maxWaitMs } from "../limits.ts";
+import {
+  DRAIN_TIMEOUT_MS,
+  MAX_HELD_REQUESTS,
+  MAX_REQUESTS,
+  maxWaitMs,
+  REQUEST_TIMEOUT_MS,
+} from "../limits.ts";
 import type { ObjectEvent } from "./event.ts";
 import { Activation, type ActivationSlot } from "./activation.ts";
+import { HeldEvents } from "./held_events.ts";
 import type { ObjectId } from "./slot_id.ts";
 import type { OwnedSocket, SocketSlot } from "./socket.ts";
 import type { ActivationPools } from "./activation_pool.ts";
@@ -36,6 +43,9 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   uncommittedWrites: number = 0;
   readonly #pools: ActivationPools;
   #queue: QueuedEvent[] = [];
+  #held: HeldEvents | undefined;
+  /** Events that were held raise the limit of requests for a while, since they arrive all at once. */
+  #backlog: { readonly count: number; readonly untilMs: number } | undefined;
   #failure: { readonly error: unknown; readonly untilMs: number } | undefined;
   /** Set while an idle activation stops. */
   #stopDeadlineMs: number | undefined;
@@ -62,18 +72,60 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       this.partition.phase === "serving";
   }
 
-  dispatch(event: ObjectEvent): void {
+  /** @param wasHeld Whether the previous owner has held it. */
+  dispatch(event: ObjectEvent, wasHeld = false): void {
     if (!this.partition.checkLease()) return event.refuse("moving");
-    if (
-      event.isRequest && this.#queue.length + (this.activation?.pendingEvents ?? 0) >= MAX_REQUESTS
-    ) {
-      return event.refuse("overloaded");
+    if (this.partition.hold.holds(event)) {
+      if (!(this.#held ??= new HeldEvents(this.services)).add(event)) event.refuse("overloaded");
+      return;
+    }
+    if (this.#held && event.isNested) this.#enqueueHeld(this.#held.takeChain(event.chainStartMs!));
+    if (wasHeld) this.#addBacklog(1);
+    if (event.isRequest && this.#isFull) {
+      event.refuse("overloaded");
+      return this.advance();
     }
     if (this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused && this.#takeTurn()) {
       return this.activation!.run(event);
     }
     this.#queue.push({ event, sinceMs: this.services.clock.now() });
     this.advance();
+  }
+
+  /** Queues the held events. They run when the slot advances. */
+  admitHeld(): void {
+    this.#enqueueHeld(this.#takeHeld());
+  }
+
+  /** Leaves the held events to the next owner. */
+  refuseHeld(): void {
+    for (const event of this.#takeHeld()) event.refuse("moving");
+  }
+
+  #takeHeld(): readonly ObjectEvent[] {
+    const events = this.#held?.takeAll() ?? [];
+    this.#held = undefined;
+    return events;
+  }
+
+  #enqueueHeld(events: readonly ObjectEvent[]): void {
+    for (const event of events) this.#queue.push({ event, sinceMs: this.services.clock.now() });
+    if (events.length > 0) this.#addBacklog(events.length);
+  }
+
+  #addBacklog(count: number): void {
+    const total = Math.min(this.#backlogCount + count, MAX_HELD_REQUESTS);
+    this.#backlog = { count: total, untilMs: this.services.clock.now() + REQUEST_TIMEOUT_MS };
+  }
+
+  get #backlogCount(): number {
+    const backlog = this.#backlog;
+    return backlog && this.services.clock.now() < backlog.untilMs ? backlog.count : 0;
+  }
+
+  get #isFull(): boolean {
+    const excess = this.#queue.length + (this.activation?.pendingEvents ?? 0) - MAX_REQUESTS;
+    return excess >= 0 && excess >= this.#backlogCount;
   }
 
   retry(event: ObjectEvent): void {
@@ -124,7 +176,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       return void ticking.add(this);
     }
     ticking.delete(this);
-    if (!this.activation && !this.sockets?.size && this.uncommittedWrites === 0) {
+    if (!this.activation && !this.#held && !this.sockets?.size && this.uncommittedWrites === 0) {
       this.partition.removeSlot(this);
     }
   }
@@ -189,7 +241,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   /** Returns whether user code may run now. Otherwise the slot advances later. */
   #takeTurn(): boolean {
     const { pacer } = this.services;
-    if (this.#awaitsTurn || this.partition.holdsEvents) return false;
+    if (this.#awaitsTurn || this.partition.hold.isFrozen) return false;
     if (pacer.hasTime) return true;
     this.#awaitsTurn = true;
     this.partition.retain(); // a handoff waits for the queued events of nested calls

@@ -124,7 +124,7 @@ export class OwnedSocket {
    * Dispatches a client's message, and acknowledges it once it is handled and its writes are
    * committed.
    */
-  receive(message: Message<"message" | "closed">): void {
+  receive(message: Message<"message" | "closed">, chainStartMs?: number): void {
     const slot = this.#slot;
     if (this.#partition.phase !== "serving") return; // the gateway keeps it for the next owner
     const acknowledge = () => {
@@ -132,7 +132,7 @@ export class OwnedSocket {
       if (message.type === "closed") this.detach();
     };
     const event = {
-      chainStartMs: undefined,
+      chainStartMs,
       isRequest: false,
       run: (activation: ActiveObject) => this.#handle(activation, message),
       // After a crash only a socket that stays open needs its data.
@@ -159,7 +159,9 @@ export class OwnedSocket {
     this.#markClosed();
     this.gateway.link.send({ type: "lose", socket: this.id });
     if (this.#partition.phase === "starting") return this.detach();
-    this.receive({ type: "closed", socket: this.id, sequence: 0, code, reason: "" });
+    // No gateway would send this event to the next owner, so it passes a hold.
+    const chainStartMs = Math.min(this.#services.clock.now(), this.#partition.hold.startMs);
+    this.receive({ type: "closed", socket: this.id, sequence: 0, code, reason: "" }, chainStartMs);
   }
 
   /** Removes the socket without notifying the object or the gateway. */

@@ -41,7 +41,8 @@ export const MESSAGES = {
   // Attaching a gateway to a partition.
   /** One for each open socket of the partition, before `attach`. */
   socket: { socket: "number", kind: "text", key: "text", resends: "flag", data: "text" },
-  attach: { ...ROUTE, token: "number" },
+  /** `backlog`: the number of requests that the previous owner has returned. They are sent first. */
+  attach: { ...ROUTE, token: "number", backlog: "trailingText" },
   notMine: ROUTE,
   ready: ROUTE,
   leaving: ROUTE,

@@ -72,9 +72,9 @@ export const objectBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("move-cuts-calls", "A voluntary move does not wait for running handlers.", [
-      "objects/owner/running_handlers.ts",
-      "nowMs < deadlineMs",
-      "nowMs < startMs",
+      "objects/owner/hold.ts",
+      "clock.now() + drainTimeoutMs",
+      "clock.now()",
     ]),
     trips: "slow call",
   },
