@@ -264,6 +264,7 @@ import "../objects/owner/activation_limit_test.ts";
 import "../objects/owner/gateway_connection_test.ts";
 import "../objects/owner/owned_data_test.ts";
 import "../objects/owner/socket_query_test.ts";
+import "../objects/tests/busy_moves_test.ts";
 import "../objects/tests/context_test.ts";
 import "../objects/tests/errors_test.ts";
 import "../objects/tests/full_member_test.ts";

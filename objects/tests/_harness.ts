@@ -3,6 +3,7 @@ import type { MemberRuntime } from "../../cluster/member_runtime.ts";
 import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
 import type { JoinOptions } from "../../cluster/join.ts";
 import { Cluster, ClusterError, memory } from "../../cluster/mod.ts";
+import type { MemberId } from "../../coordination/core/state.ts";
 import type { Host } from "../host.ts";
 import { objects } from "../objects.ts";
 import { objectsPart } from "../part.ts";
@@ -108,6 +109,17 @@ export class TestCluster<T extends object> {
   during<R>(promise: Promise<R>): Promise<R> {
     return internalsOf(this.gateway.cluster, "test").waiting(promise);
   }
+}
+
+/** Proposes a handoff of `k` through the gateway, or cancels it with `null`. */
+export function setSuccessor(
+  { gateway: { runtime, cluster } }: { readonly gateway: Pick<TestMember, "runtime" | "cluster"> },
+  nextLeader: MemberId | null,
+): Promise<unknown> {
+  const partition = cluster.partition("k");
+  const expectedVersion = runtime.state.partitions[partition]!.version;
+  const changes = [{ partition, expectedVersion, nextLeader }];
+  return runtime.propose({ type: "assign", changes, atMs: 0 });
 }
 
 /** 0, 1, … */

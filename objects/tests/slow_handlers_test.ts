@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { Machines } from "../../cluster/acceptance/_harness.ts";
 import { pause, untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { exclusive, objects } from "../mod.ts";
-import { assertFails, never, range, TestCluster } from "./_harness.ts";
+import { assertFails, never, range, setSuccessor, TestCluster } from "./_harness.ts";
 
 /** Objects whose `ask` waits for a slow service, and returns where it ran unless it was aborted. */
 async function chats(count = 3) {
@@ -39,14 +39,6 @@ async function chats(count = 3) {
     return env.nowMs - startMs;
   };
   return { env, fired, timed };
-}
-
-/** Proposes or cancels a handoff of `k`. */
-function setSuccessor({ gateway: { runtime, cluster } }, nextLeader) {
-  const partition = cluster.partition("k");
-  const expectedVersion = runtime.state.partitions[partition].version;
-  const changes = [{ partition, expectedVersion, nextLeader }];
-  return runtime.propose({ type: "assign", changes, atMs: 0 });
 }
 
 describe("objects with slow handlers", () => {

@@ -79,6 +79,46 @@ export const objectBugs: readonly ClusterBug[] = [
     trips: "slow call",
   },
   {
+    ...bug("move-holds-nothing", "A move waits for a quiet moment while new calls start.", [
+      "objects/owner/hold.ts",
+      "this.#holdFor(MAX_HOLD_MS);",
+      "",
+    ]),
+    trips: "busy move",
+  },
+  {
+    ...bug("hold-without-end", "A move holds calls for as long as a handler runs.", [
+      "objects/owner/hold.ts",
+      "this.#holdFor(MAX_HOLD_MS);",
+      "this.#holdFor(60_000);",
+    ]),
+    trips: "long hold",
+  },
+  {
+    ...bug(
+      "hold-not-repeated",
+      "A move does not try again after a handler has outlasted its hold.",
+      ["objects/owner/hold.ts", "clock.now() + RETRY_MS", "Infinity"],
+    ),
+    trips: "busy move",
+  },
+  {
+    ...bug("hold-blocks-handlers", "A move holds the calls of running handlers.", [
+      "objects/owner/hold.ts",
+      "chainStartMs > this.startMs",
+      "this.startMs < Infinity",
+    ]),
+    trips: "held handler",
+  },
+  {
+    ...bug("held-events-reordered", "The events of a hold run in reverse.", [
+      "objects/owner/slot.ts",
+      "for (const event of events) this.#queue.push(",
+      "for (const event of events) this.#queue.unshift(",
+    ]),
+    trips: "held order",
+  },
+  {
     ...bug("alarm-beside-itself", "An alarm that is set again fires while its handler runs.", [
       "objects/owner/alarms.ts",
       "this.#running.has(storageKey)",

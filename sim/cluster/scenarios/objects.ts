@@ -2,6 +2,7 @@ import type { State } from "../../../coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { Audit } from "../../objects/audit.ts";
 import { objectBugs } from "../../objects/bugs.ts";
+import { BusyMoves } from "../../objects/busy_moves.ts";
 import { Feeds } from "../../objects/feeds.ts";
 import { type SharedState, User } from "../../objects/user.ts";
 import { Losses } from "../losses.ts";
@@ -12,9 +13,10 @@ import type { ClusterWorld } from "../world.ts";
 /**
  * Objects with calls, requests, sockets and alarms. Each has one owner at a time, and no
  * acknowledged write is lost, duplicated or reordered. Slow calls and listeners outlast a move.
+ * A partition that is never quiet moves soon, and holds no event for long.
  */
 export const scenario: Scenario = {
-  workloads: (world) => [new ObjectsWorkload(world), new Feeds(world)],
+  workloads: (world) => [new ObjectsWorkload(world), new Feeds(world), new BusyMoves(world)],
   bugs: objectBugs,
 };
 
