@@ -268,6 +268,7 @@ import "../objects/tests/busy_moves_test.ts";
 import "../objects/tests/context_test.ts";
 import "../objects/tests/errors_test.ts";
 import "../objects/tests/full_member_test.ts";
+import "../objects/tests/holds_test.ts";
 import "../objects/tests/rollout_test.ts";
 import "../objects/tests/routing_test.ts";
 import "../objects/tests/tracing_test.ts";

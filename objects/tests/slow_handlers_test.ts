@@ -5,6 +5,7 @@ import { Machines } from "../../cluster/acceptance/_harness.ts";
 import { pause, untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { exclusive, objects } from "../mod.ts";
 import { assertFails, never, range, setSuccessor, TestCluster } from "./_harness.ts";
+import { MOVES } from "./_harness_moves.ts";
 
 /** Objects whose `ask` waits for a slow service, and returns where it ran unless it was aborted. */
 async function chats(count = 3) {
@@ -42,11 +43,7 @@ async function chats(count = 3) {
 }
 
 describe("objects with slow handlers", () => {
-  const moves = {
-    move: (env) => env.move(env.third),
-    shutdown: (env) => env.owner.cluster.close(),
-  };
-  for (const [name, move] of Object.entries(moves)) {
+  for (const [name, move] of Object.entries(MOVES)) {
     it(`a ${name} waits for a call and an alarm, and serves objects and locks meanwhile`, async () => {
       const { env, fired, timed } = await chats();
       await env.k.plan();
