@@ -12,6 +12,7 @@ import type { MemberRuntimeOptions } from "./runtime_options.ts";
 import { leaderHookWork, runAssignmentHook } from "./hook_calls.ts";
 import { serveOperators } from "./operator/serve.ts";
 import { profileOf, type ResolvedOptions } from "./resolved_options.ts";
+import { seenByLeader, serveSeen } from "./handoff/leader_view.ts";
 import { applyProviderAssignment } from "./handoff/provider_transfer.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
 import { onProcessExit } from "./start/process_exit.ts";
@@ -93,6 +94,7 @@ export function createRuntime(
         forMs,
       ),
   });
+  const hasAppData = hooks.partitionAssigned !== undefined || provide !== undefined;
   const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);
   const establishedMs = clock.now() + rest.probationMs;
   const runtime: MemberRuntime = new MemberRuntime({
@@ -140,6 +142,7 @@ export function createRuntime(
       }),
     applyAssignment: async (partition, call) => {
       const runHook = () => runAssignmentHook(cluster, hooks, partition as PartitionId, call);
+      if (hasAppData && call.from.length > 0) await seenByLeader(runtime, partition, call.signal);
       if (provide === undefined) return await runHook();
       if (call.type === "unassigned") await runHook(); // before the provider deletes the data
       await applyProviderAssignment(runtime, { provider: provide, name, writer, partition, call });
@@ -155,6 +158,7 @@ export function createRuntime(
   }
   serveOperators(cluster, runtime);
   serveExits(runtime);
+  serveSeen(runtime);
   if (simulatedHost === undefined) runtime.strategy.turns?.turnListeners.add(reportTurn);
   if (ownsProcess) {
     runtime.calls.onStop(onProcessExit((isCertain) => {

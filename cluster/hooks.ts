@@ -17,7 +17,10 @@ export interface HookEvent {
  * Callbacks that the cluster awaits, one at a time per partition. A hook that throws is logged and retried.
  */
 export interface Hooks {
-  /** Load the partition's data, discarding any stale local data. The replica is in sync once this resolves. */
+  /**
+   * Load the partition's data, discarding any stale local data. The replica is in sync once this resolves. Except with
+   * `gossip()`, the leader already sees this member as `adding`.
+   */
   partitionAssigned?(event: HookEvent & { readonly from: readonly Member[] }): unknown;
   /** Delete the partition's local data. `to` are the new owners: the in-sync replicas, the leader first. */
   partitionUnassigned?(event: HookEvent & { readonly to: readonly Member[] }): unknown;

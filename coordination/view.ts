@@ -39,8 +39,8 @@ export interface Partition {
   /** The in-sync replicas, leader first. */
   readonly replicas: readonly Member[];
   /**
-   * The member that is receiving a replica, or whose replica lags; it may be down. Applications with
-   * quorum replication also write to it.
+   * One member that is receiving a replica, or whose replica lags; it may be down. Only this member
+   * copies an application's own data, so such an application also writes to it while it is live.
    */
   readonly adding: Member | undefined;
 }

@@ -76,6 +76,7 @@ import "../coordination/core/health/event_loop_lag_test.ts";
 import "../coordination/core/health/peer_probes_test.ts";
 import "../coordination/core/health/quarantines_test.ts";
 import "../coordination/core/levels_test.ts";
+import "../coordination/core/reducer/adding_test.ts";
 import "../coordination/core/reducer/invariants_test.ts";
 import "../coordination/core/reducer/reduce_test.ts";
 import "../coordination/core/reducer/stores_test.ts";
@@ -560,6 +561,7 @@ for (
     "coordination/postgres/url_pool_test.ts",
     "coordination/raft/original_test.ts",
     "dashboard/browser_test.ts",
+    "examples/cluster/server-side_test.ts",
     "examples/cluster/settings_test.ts",
     "examples/demo/story_test.ts",
     "examples/deploy/server_test.ts",

@@ -3,7 +3,8 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "../cluster.ts";
 import { memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
-import { namesOf } from "./_harness.ts";
+import { seeded } from "../../kit/pure/_harness_seeded.ts";
+import { Machines, namesOf } from "./_harness.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;
@@ -57,6 +58,48 @@ describe("hooks", () => {
     await b.close();
     assertEquals([...data.get("c")!.values()], new Array(12).fill("made by a"));
     assertEquals(led(c), 12);
+  });
+
+  /** For each copy that starts while its partition is led, whether the leader sees the member as adding. */
+  function observedCopies(options) {
+    const seen: boolean[] = [];
+    const machines = new Machines({
+      ...options,
+      minClusterSize: 3,
+      hooks: {
+        partitionAssigned({ cluster: { self }, partition, from }) {
+          if (from.length === 0) return;
+          const leader = machines.all.find(({ cluster }) => cluster.isLeader(partition));
+          if (leader) seen.push(leader.cluster.partitions[partition].adding?.name === self.name);
+        },
+      },
+    });
+    return { machines, seen };
+  }
+
+  it("a copy starts once the leader sees its member as adding, also in a new cluster", async () => {
+    const { machines, seen } = observedCopies({ replicas: 3 });
+    const random = seeded(1);
+    machines.network.latencyMs = () => 0.25 + 100 * random() ** 4;
+    for (const names of ["abc", "de"]) {
+      for (const name of names) machines.start(name);
+      await machines.advance(15_000);
+    }
+    machines.assertOneCluster("abcde");
+    assert(seen.length >= 24, `${seen.length} copies`);
+    assertEquals(new Set(seen), new Set([true]));
+  });
+
+  it("a copy waits for a leader whose application is blocked, until it leads no more", async () => {
+    const { machines, seen } = observedCopies({ replicas: 3, thread: true, maxBlockMs: 4_000 });
+    for (const name of "abc") machines.start(name);
+    await machines.advance(10_000);
+    seen.length = 0;
+    for (const name of "abc") machines.of(name).application.pause(10_000);
+    machines.start("d");
+    await machines.advance(30_000);
+    machines.assertOneCluster("abcd");
+    assertEquals(new Set(seen), new Set([true]));
   });
 
   it("work under a leadership ends before the next one begins", async () => {

@@ -11,7 +11,7 @@ import type { Clock } from "../../kit/clock.ts";
 import type { Logger } from "../../kit/logger.ts";
 import type { MarkInSync } from "../../coordination/core/commands.ts";
 import { type HookEffect, HookQueue, type Task } from "../core/hook_queue.ts";
-import type { MemberId, State } from "../../coordination/core/state.ts";
+import type { MemberId, PartitionRecord, Replica, State } from "../../coordination/core/state.ts";
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
 import { runStep } from "../../kit/faults.ts";
 
@@ -20,6 +20,17 @@ export interface AssignmentTask extends Task {
   readonly type: "assigned" | "unassigned";
   /** Number of the command that assigned the replica. */
   readonly added: number;
+  /** The partition's `addingVersion`, for which alone a copy is valid. */
+  readonly addingVersion?: number | undefined;
+}
+
+/** A replica that the application has loaded. */
+interface Complete {
+  readonly added: number;
+  /** Whether it counts only if no other replica is in sync first. */
+  readonly begun: boolean;
+  /** As reported in {@link MarkInSync}. */
+  readonly how: "begun" | number | undefined;
 }
 
 /** The in-sync replicas from which a partition can be copied. */
@@ -67,7 +78,7 @@ export class HandoffCoordinator {
   readonly #assigned = new Set<number>();
   readonly #sources = new Map<number, Sources>();
   /** Complete replicas that are not yet committed as in sync. */
-  readonly #complete = new Map<number, { readonly added: number; readonly begun: boolean }>();
+  readonly #complete = new Map<number, Complete>();
   #copied: MarkInSync["replicas"][number][] = [];
   readonly #slowTimers = new Set<() => void>();
   #state: State | undefined;
@@ -102,7 +113,7 @@ export class HandoffCoordinator {
     new Set([...changed, ...this.#sources.keys()]).forEach((partition) => {
       const record = state.partitions[partition];
       if (record === undefined) return;
-      const { inSync, lagging, leader } = record;
+      const { inSync, lagging, leader, addingVersion } = record;
       const replica = lagging.find(({ member }) => member === own);
       const complete = this.#complete.get(partition);
       // If several replicas started empty concurrently, the first to commit wins.
@@ -110,7 +121,8 @@ export class HandoffCoordinator {
       // The state without in-sync replicas may have been skipped.
       const isOld = record.storeGeneration !== undefined &&
         record.lossVersion !== before[partition]?.lossVersion;
-      if (replica?.addedVersion !== complete?.added || isLate || isOld) {
+      const hasMissedWrites = complete?.how !== "begun" && complete?.how !== addingVersion;
+      if (replica?.addedVersion !== complete?.added || isLate || isOld || hasMissedWrites) {
         this.#complete.delete(partition);
       } // All in-sync replicas are gone, and another member may start empty before this replica is committed.
       else if (complete && inSync.length === 0) {
@@ -121,12 +133,8 @@ export class HandoffCoordinator {
         if (this.#complete.has(partition)) return;
         const now = inSync.flatMap(({ member }) => live.has(member) ? member : [])
           .sort((a, b) => Number(b === leader?.member) - Number(a === leader?.member));
-        const { addedVersion } = replica;
         const lost = this.#updateSources(partition, now, inSync.length === 0);
-        const key = `assigned ${addedVersion} ${lost} ${record.lossVersion}`;
-        this.#applyEffects(
-          this.#queue.want(partition, { type: "assigned", key, added: addedVersion }),
-        );
+        this.#applyEffects(this.#queue.want(partition, loadTaskOf(record, replica, lost)));
       } else if (inSync.some(({ member }) => member === own)) {
         this.#assigned.add(partition);
         this.#sources.delete(partition);
@@ -179,7 +187,7 @@ export class HandoffCoordinator {
         this.#call(effect.partition, effect.task).catch(this.#options.fail);
       } else if (effect.type === "abort") {
         this.#aborts.get(effect.partition)?.abort(new Error("The partition was reassigned"));
-      } else if (effect.task.type === "assigned") this.#done(effect.partition, effect.task.added);
+      } else if (effect.task.type === "assigned") this.#done(effect.partition, effect.task);
     }
   }
 
@@ -219,10 +227,11 @@ export class HandoffCoordinator {
   }
 
   /** Batches the replicas that complete in one microtask into one command. */
-  #done(partition: number, added: number): void {
+  #done(partition: number, { added, addingVersion }: AssignmentTask): void {
     const begun = this.#sources.get(partition)?.used.length === 0;
-    this.#complete.set(partition, { added, begun });
-    this.#copied.push(begun ? [partition, added, "begun"] : [partition, added]);
+    const how = begun ? "begun" : addingVersion;
+    this.#complete.set(partition, { added, begun, how });
+    this.#copied.push(how === undefined ? [partition, added] : [partition, added, how]);
     if (this.#copied.length > 1) return;
     microtask(() => {
       const copied = this.#copied;
@@ -230,4 +239,21 @@ export class HandoffCoordinator {
       if (!this.#closed) runStep(() => this.#options.copied(copied), this.#options.fail);
     });
   }
+}
+
+/**
+ * The task that loads a lagging replica. There is none while another replica is `adding`, since the
+ * application sends its writes only to that one.
+ *
+ * @param lost How often the primary source was lost.
+ */
+function loadTaskOf(
+  record: PartitionRecord,
+  replica: Replica,
+  lost: number,
+): AssignmentTask | undefined {
+  const addingVersion = record.inSync.length > 0 ? record.addingVersion : undefined;
+  if (addingVersion !== undefined && replica !== record.lagging.at(-1)) return undefined;
+  const key = `assigned ${replica.addedVersion} ${lost} ${record.lossVersion} ${addingVersion}`;
+  return { type: "assigned", key, added: replica.addedVersion, addingVersion };
 }

@@ -23,8 +23,9 @@ class Scene {
     copied: (replicas) => this.reports.push({ type: "markInSync", member: "b~1", replicas }),
   });
 
-  constructor() {
-    for (const id of ["a~1", "b~1", "c~1"]) this.log.join(id, { hasAppData: true });
+  constructor(level = 1) {
+    for (const id of ["a~1", "b~1", "c~1"]) this.join(id);
+    this.log.do({ type: "upgrade", level });
     this.assign({ lagging: ["a~1"] });
     this.begin("a~1");
     this.assign({ lagging: ["b~1"], lead: "a~1" });
@@ -32,6 +33,10 @@ class Scene {
 
   get record() {
     return this.log.state.partitions[0]!;
+  }
+
+  join(id: string): void {
+    this.log.join(id, { hasAppData: true, protocols: [1, 8] });
   }
 
   assign(change: Partial<PartitionChange>): void {
@@ -80,6 +85,21 @@ describe("HandoffCoordinator", () => {
     scene.log.join("a~1", { hasAppData: true });
     await scene.hear();
     assertEquals(scene.calls, ["a~1"]);
+  });
+
+  it("copies only while its member is adding, and again if that was interrupted", async () => {
+    using scene = new Scene(8);
+    scene.assign({ lagging: ["b~1", "c~1"] });
+    await scene.hear();
+    assertEquals(scene.calls.length, 1);
+    scene.silence("b~1");
+    scene.join("b~1");
+    await scene.hear();
+    assertEquals(scene.calls.length, 1);
+    scene.silence("c~1");
+    await scene.hear();
+    assertEquals(scene.calls.length, 2);
+    assertEquals(scene.reports.map((one) => scene.log.do(one).done), [false, true]);
   });
 
   for (const hearsLoss of [true, false]) {

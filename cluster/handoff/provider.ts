@@ -13,7 +13,7 @@ export interface DataLimits {
 
 /**
  * Data in your own files or tables, which the library migrates when a partition moves. It copies and does not replicate. With `replicas: 1`
- * a partition has no leader while it moves; with more, write to all `replicas()`, and to `partitions[n].adding`, yourself.
+ * a partition has no leader while it moves; with more, write to all `replicas()`, and then to `partitions[n].adding`, yourself.
  *
  * @example Usage
  * ```ts

@@ -101,8 +101,12 @@ export interface Assign {
 export interface MarkInSync {
   readonly type: "markInSync";
   readonly member: MemberId;
-  /** `begun`: the replica started empty for lack of a source. Ignored if one exists by now. */
-  readonly replicas: readonly (readonly [partition: number, addedVersion: number, how?: "begun"])[];
+  /**
+   * `how` is `begun` if the replica started empty for lack of a source, which is ignored if one exists
+   * by now. A number is the partition's `addingVersion` when the copy began.
+   */
+  readonly replicas:
+    readonly (readonly [partition: number, addedVersion: number, how?: "begun" | number])[];
   /** For stores, the leader reports: the `version` of the record that it saw. */
   readonly expectedVersion?: number;
 }

@@ -130,6 +130,8 @@ const LEVELS = {
   departureProofs: 8,
   /** A member that closes with persistence stays a voter. */
   keptVotes: 8,
+  /** Replicas copy the application's data one at a time, each after the leader's application has seen it as `adding`. */
+  addingVersions: 8,
 } as const;
 
 /** The name of a feature. */

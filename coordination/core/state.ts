@@ -116,8 +116,13 @@ export interface PartitionRecord {
   readonly version: number;
   /** In-sync replicas. Only they may lead. */
   readonly inSync: readonly Replica[];
-  /** Replicas that are new or lagging. */
+  /** Replicas that are new or lagging. Applications see the last one as `adding`. */
   readonly lagging: readonly Replica[];
+  /**
+   * The version since which the last of `lagging` has been `adding`, in one session. Set if members
+   * have application data, which only that replica may then copy. Needs level 8.
+   */
+  readonly addingVersion?: number;
   /** Never empty. Until the partition has a leader again, it does not continue without one of them or of `inSync`. */
   readonly displaced?: readonly DisplacedReplica[];
   readonly leader?: Leadership;
@@ -345,6 +350,15 @@ export function isLinkBroken(a: MemberRecord | undefined, b: MemberRecord | unde
   const lists = ({ quarantine }: MemberRecord, { name }: MemberRecord) =>
     quarantine?.cause === "link" && quarantine.peers.includes(name);
   return a !== undefined && b !== undefined && (lists(a, b) || lists(b, a));
+}
+
+/** Whether a transfer can make progress: the receiver is live, its disk works, and so does its link to the leader. */
+export function canReceive(
+  receiver: MemberRecord | undefined,
+  leader: MemberRecord | undefined,
+): boolean {
+  return receiver?.session !== undefined && receiver.disk !== "fails" &&
+    !isLinkBroken(leader, receiver);
 }
 
 /** The latest departure of a name. It is kept when the member returns. */

@@ -17,9 +17,9 @@ function keep(entry: Entry): void {
 }
 
 const hooks: Hooks = {
-  async partitionAssigned({ cluster, partition, from, signal }) {
+  async partitionAssigned({ partition, from, signal }) {
     for (const { addr } of from) { // nobody: the partition is new
-      const url = `http://${addr}/copies/${partition}?version=${cluster.version}`;
+      const url = `http://${addr}/copies/${partition}`;
       for (const entry of await (await fetch(url, { signal })).json()) keep(entry);
     }
   },
@@ -28,9 +28,7 @@ const hooks: Hooks = {
 const cluster = new Cluster({ advertiseAddr: `127.0.0.1:${port}`, partitions: 64, hooks });
 
 const app = new Hono().route("/", cluster.routes()); // what members say to each other
-app.get("/copies/:partition", async (c) => {
-  const version = Number(c.req.query("version")); // who knows it sends later writes to who asks, too
-  for await (const now of cluster.watch()) if (now.version >= version) break;
+app.get("/copies/:partition", (c) => {
   return c.json([...tables[Number(c.req.param("partition"))]?.values() ?? []]);
 });
 app.put("/copies", async (c) => {
@@ -43,7 +41,7 @@ app.on(["GET", "PUT"], "/baskets/:id", async (c) => {
   if (leadership === undefined) return await cluster.forward(id, c.req.raw);
   if (c.req.method === "GET") return c.json(tables[cluster.partition(id)]!.get(id)?.[1] ?? null);
   const entry: Entry = [id, await c.req.text(), leadership.token, ++count];
-  keep(entry);
+  keep(entry); // first, so that a member which copies from this leader later finds it
   const { replicas, adding } = cluster.partitions[cluster.partition(id)]!;
   const others = [...replicas, adding].filter((one) => one?.live && !one.self);
   const put = { method: "PUT", body: JSON.stringify(entry) };

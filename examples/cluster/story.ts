@@ -99,9 +99,17 @@ export class Story {
     await this.#write(keys);
     await this.#look(`${keys} keys were written`, this.#watcher.partitions);
 
-    await this.#step("another one joined", async () => {
+    await this.#step("another one joined while keys were written", async () => {
       this.#start(members, ports[members]!);
-      await this.#until("the new one to have its share", (view) => this.#isShared(view));
+      let hasShare = false;
+      const write = async () => {
+        while (!hasShare) await this.#write(4);
+      };
+      await Promise.all([
+        this.#until("the new one to have its share", (view) => this.#isShared(view))
+          .finally(() => hasShare = true),
+        write(),
+      ]);
     });
     const killed = this.#members[1]!;
     await this.#step("one was killed while 100 keys were written", async () => {

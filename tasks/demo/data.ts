@@ -1,8 +1,8 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task demo:data [NAME] [--once] [--small]` runs the named example in `examples/cluster/`, or
- * all of them, as ten processes on Deno, Bun and Node. It writes 1,000 keys, adds a member, then
- * kills one with SIGKILL and restarts it. After each step it reports the data moved and the keys
+ * all of them, as ten processes on Deno, Bun and Node. It writes 1,000 keys, adds a member under
+ * writes, then kills one with SIGKILL and restarts it. After each step it reports the data moved and the keys
  * missing, and exits with 1 on an unexpected loss. With a name and without `--once`, the members
  * run until Ctrl-C. `--small` starts with three processes and 100 keys.
  *

@@ -63,6 +63,11 @@ export class StateDraft {
     return [...this.#members.values()].filter(({ weight }) => weight > 0).length;
   }
 
+  /** Whether any member has application-managed data. */
+  get hasAppData(): boolean {
+    return this.#members.values().some(({ hasAppData }) => hasAppData);
+  }
+
   /** The state without the changes. */
   get before(): State {
     return this.#before;
@@ -126,6 +131,7 @@ export class StateDraft {
     const merged = { ...before, ...changes, version: this.#version };
     const {
       inSync,
+      addingVersion,
       displaced = [],
       leader,
       nextLeader,
@@ -146,6 +152,7 @@ export class StateDraft {
       version: this.#version,
       inSync: Object.freeze(inSync),
       lagging: Object.freeze(behind),
+      ...(behind.length > 0 && addingVersion !== undefined && { addingVersion }),
       // A leader commits without the displaced replicas.
       ...(leader === undefined && displaced.length > 0 && { displaced: Object.freeze(displaced) }),
       ...(leader !== undefined && { leader }),

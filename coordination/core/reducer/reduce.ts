@@ -16,6 +16,7 @@ import {
 } from "../commands.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
 import { hasFeature } from "../features.ts";
+import { mayHaveMissedWrites, selectAdding } from "./adding.ts";
 import { StateDraft } from "./draft.ts";
 import { assertTransition } from "./invariants.ts";
 import { end, evict, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
@@ -58,7 +59,9 @@ function execute(state: State, command: Command, index: number): Reduced {
   const outcome = state.cluster === "" || !permits(state, command)
     ? outdated
     : applied(draft, command);
-  return { state: outcome.done ? draft.finish() : state, outcome };
+  if (!outcome.done) return { state, outcome };
+  selectAdding(draft);
+  return { state: draft.finish(), outcome };
 }
 
 function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>): Outcome {
@@ -83,6 +86,7 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
         );
         if (record === undefined || replica === undefined) continue;
         if (how === "begun" && record.inSync.length > 0) continue;
+        if (how !== "begun" && mayHaveMissedWrites(draft, record, replica, how)) continue;
         // For stores only the leader can report a replica in sync, and only for the current record.
         const startsLoad = record.loading && record.inSync.length === 0;
         if (

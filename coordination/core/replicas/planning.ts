@@ -15,7 +15,7 @@ import {
 import type { Lead } from "../commands.ts";
 import { withDetours } from "./detours.ts";
 import {
-  isLinkBroken,
+  canReceive,
   type MemberId,
   type MemberRecord,
   type Move,
@@ -179,14 +179,11 @@ export function moveOf(
   return { partition, ...(source !== undefined && { from: source }), to: ids.get(to)! };
 }
 
-/** Transfers in progress. One to a failed disk or over a broken link makes none, and must not hold up a repair. */
+/** Transfers in progress. One that makes none must not hold up a repair. */
 export function running({ members, partitions }: State): readonly Transfer[] {
   const records = new Map(members.map((member) => [member.id, member]));
-  const makesProgress = (from: MemberId | undefined, id: MemberId) => {
-    const to = records.get(id);
-    return to?.session !== undefined && to.disk !== "fails" &&
-      !isLinkBroken(records.get(from ?? ""), to);
-  };
+  const makesProgress = (from: MemberId | undefined, id: MemberId) =>
+    canReceive(records.get(id), records.get(from ?? ""));
   return partitions.flatMap(({ leader, inSync, lagging }, partition) =>
     lagging.filter(({ member }) => makesProgress(leader?.member, member)).map(({ member }) => ({
       partition: partition as Transfer["partition"],
