@@ -17,6 +17,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   members: [1276, 2611, 741527000],
   network: [8210058, 8210164, 9203235, 9203239, 880643122],
   overload: [16, 11001019, 11008035],
+  own_data: [113061],
   postgres: [424416, 424621],
   recovery: [112, 880001, 270468711, 741527830],
   rollback: [149, 215, 241, 413767, 414633, 1018980698],

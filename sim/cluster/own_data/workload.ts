@@ -142,15 +142,15 @@ export class OwnData implements Workload {
     };
   }
 
-  /** A leader with a later state may see another member as `adding`, which voids this copy. */
   #beginCopy(process: Process, partition: PartitionId, signal: AbortSignal): void {
     this.#world.count("copies");
-    const since = process.state!.partitions[partition]!.addingVersion;
-    if (signal.aborted || since !== this.#state!.partitions[partition]!.addingVersion) return;
+    const { lagging, addingVersion = 0 } = this.#state!.partitions[partition]!;
+    // A call that is older than the latest change of `adding` is void, and about to be aborted.
+    const isVoid = process.cluster.version < addingVersion || !lagging.some(isOf(process));
+    if (signal.aborted || isVoid) return;
     for (const { name, cluster, sim } of this.#world.living.values()) {
       if (!sim.awake || !cluster.isLeader(partition)) continue;
       if (cluster.partitions[partition]!.adding?.name === process.name) continue;
-      if (!this.#state!.partitions[partition]!.lagging.some(isOf(process))) continue;
       this.#world.fail(`${process.name} copies ${partition} before ${name} sees it as adding`);
     }
   }
