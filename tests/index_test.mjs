@@ -345,6 +345,7 @@ import "../shard/laws_test.ts";
 import "../shard/movement_test.ts";
 import "../shard/options_test.ts";
 import "../shard/sharder_test.ts";
+import "../shard/unknown_options_test.ts";
 import "../shard/vectors_test.ts";
 import "../sim/charts/charts_test.ts";
 import "../sim/disk/disk_test.ts";

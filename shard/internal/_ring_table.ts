@@ -87,15 +87,8 @@ export function sortTokens(
   order: SlotOrder,
 ): RingTable {
   const size = high.length;
-  const bits = indexBits(size);
-  const shift = 32 - bits;
-  const buckets = new Uint32Array(2 ** bits + 1);
-  for (let i = 0; i < size; i++) buckets[(high[i]! >>> shift) + 1]!++;
-  let sum = 0;
-  for (let b = 0; b < buckets.length; b++) {
-    sum += buckets[b]!;
-    buckets[b] = sum;
-  }
+  const shift = 32 - indexBits(size);
+  const buckets = index(high);
   const ends = buckets.slice(0, -1);
   const sortedHigh = new Uint32Array(size);
   const sortedLow = new Uint32Array(size);
@@ -208,7 +201,7 @@ export function mergeTokens(
 export function filterTokens(table: RingTable, dropped: Uint8Array, kept: number): RingTable {
   const high = new Uint32Array(kept);
   const low = new Uint32Array(kept);
-  const owner = table.owner instanceof Uint16Array ? new Uint16Array(kept) : new Uint32Array(kept);
+  const owner = ownerColumn(kept, dropped.length);
   const gone = new Uint32Array(table.size - kept);
   let from = 0;
   let to = 0;
@@ -252,15 +245,12 @@ function moveIndex(
   return buckets;
 }
 
+/** For each bucket, and one past the last, the number of tokens in earlier buckets. They may be in any order. */
 function index(high: Uint32Array): Uint32Array {
   const bits = indexBits(high.length);
   const shift = 32 - bits;
   const buckets = new Uint32Array(2 ** bits + 1);
-  let bucket = 0;
-  for (let i = 0; i < high.length; i++) {
-    const top = high[i]! >>> shift;
-    while (bucket <= top) buckets[bucket++] = i;
-  }
-  buckets.fill(high.length, bucket);
+  for (let i = 0; i < high.length; i++) buckets[(high[i]! >>> shift) + 1]!++;
+  for (let b = 0, sum = 0; b < buckets.length; b++) buckets[b] = sum += buckets[b]!;
   return buckets;
 }
