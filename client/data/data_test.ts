@@ -319,6 +319,15 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     assertEquals(await a.store("proxied").get("key"), 1);
   });
 
+  it("does without Node's fetch, which takes much memory", {
+    skip: "Deno" in globalThis || "Bun" in globalThis,
+  }, async (t) => {
+    const { mock } = t.mock.method(globalThis, "fetch");
+    await using lean = await clientAt(a.self.addr);
+    await lean.refresh();
+    assertEquals(mock.callCount(), 0);
+  });
+
   it("outlasts an abort at the end of a response that bypassed the proxy", async () => {
     await using server = await served((_, response) => response.writeHead(503).end("starting"));
     for (const isRead of [true, false]) {

@@ -25,19 +25,22 @@ export function viewFetchFor(tls: ClientTlsOptions | undefined): Fetch {
  * the `fetch` of Deno and Bun obeys, is not meant for it.
  */
 async function fetchView(url: string, init: RequestInit): Promise<Response> {
-  const response = url.startsWith("http:") ? await bypassProxy(url, init) : undefined;
+  const response = url.startsWith("http:") ? await fetchDirectly(url, init) : undefined;
   if (response?.headers.has("location") === false) return response;
   // A redirect may lead to a host that needs the proxy.
   await response?.body?.cancel();
   return await fetch(url, init);
 }
 
-/** Resolves to `undefined` if there is no proxy to bypass. */
-async function bypassProxy(url: string, init: RequestInit): Promise<Response | undefined> {
-  if ("Bun" in globalThis && (process.env.HTTP_PROXY || process.env.http_proxy)) {
-    return await directFetch(url, init);
+/** Resolves to `undefined` if the runtime's `fetch` is as good. */
+async function fetchDirectly(url: string, init: RequestInit): Promise<Response | undefined> {
+  if ("Bun" in globalThis) {
+    const hasProxy = process.env.HTTP_PROXY || process.env.http_proxy;
+    return hasProxy ? await directFetch(url, init) : undefined;
   }
-  if (!("Deno" in globalThis) || !proxied()) return undefined;
+  // The first use of Node's `fetch` compiles its parser, which takes about 18 MB.
+  if (!("Deno" in globalThis)) return await directFetch(url, init);
+  if (!proxied()) return undefined;
   // The `node:http` of Deno 2.6 throws an uncaught error when a watch breaks.
   const { hostname, port } = new URL(url);
   return await fetchOnDeno(url, init, {
