@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { warnIgnored } from "../kit/ignored_options.ts";
 import { guardListeners } from "../kit/guard.ts";
 import { NodeJournal } from "./status/journal.ts";
 import { type NodePageOptions, nodePageRoutes } from "./status/routes.ts";
@@ -239,6 +240,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @throws {TypeError} When an address is invalid. The call has no effect.
    */
   async start(addresses: readonly string[] = [], options: CallOptions = {}): Promise<void> {
+    warnIgnored("start", options, ["signal"]);
     this.#requireMember("start the node");
     options.signal?.throwIfAborted();
     const given = checkJoinAddresses(addresses);
@@ -270,6 +272,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @throws {RangeError} When there is no such state.
    */
   async changeState(state: PeerState, options: CallOptions = {}): Promise<void> {
+    warnIgnored("changeState", options, ["signal"]);
     const action = "change the state";
     this.#requireMember(action);
     options.signal?.throwIfAborted();
@@ -386,6 +389,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @param options The signal cancels the wait for the leave broadcast; the node still stops.
    */
   async stop(options: CallOptions = {}): Promise<void> {
+    warnIgnored("stop", options, ["signal"]);
     const { signal } = options;
     const cancelWait = () => this.#parts.leaveBroadcast.cancelWait();
     if (signal?.aborted) cancelWait();

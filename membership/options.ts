@@ -208,7 +208,7 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   const clusterName = text("clusterName", options.clusterName, 0);
 
   if (options.random !== undefined) assertFunction("create a node", "random", options.random);
-  const gossip = methods("gossip", options.gossip, ["create"]) ?? swim();
+  const gossip = checkGossip(options.gossip) ?? swim();
   const random = options.random ?? cryptoRandom();
   const generated = options.name === undefined ? gossip.newName?.(random) : undefined;
   const name = text("name", generated ?? options.name, 1);
@@ -296,6 +296,20 @@ export function checkState(state: PeerState): void {
       }`,
     );
   }
+}
+
+/** The usual mistake is `gossip()`, which the root module exports for a `Cluster`. */
+function checkGossip(value: GossipStrategy | undefined): GossipStrategy | undefined {
+  if (value === undefined || typeof value?.create === "function") return value;
+  const { name } = Object(value);
+  const current = typeof value === "function"
+    ? "a function, which you may have meant to call"
+    : name === "gossip"
+    ? "gossip(), which is a 'coordination' of Cluster.join()"
+    : shown(value);
+  throw new TypeError(
+    `Cannot create a node as 'gossip' must be swim(), scuttlebutt() or a strategy with the method create: current value is ${current}`,
+  );
 }
 
 function protocolLimits({ exchangeTimeoutMs }: GossipStrategy): Readonly<Record<string, number>> {

@@ -1,5 +1,6 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
+import { gossip } from "../mod.ts";
 import { Registry } from "prom-client";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { scuttlebutt } from "../gossip/scuttlebutt/mod.ts";
@@ -182,7 +183,13 @@ describe("resolveNodeOptions()", () => {
     ["null for an interval", "'rejoinIntervalMs'", TypeError, withOption("rejoinIntervalMs", null)],
     ["null for a generation", "'generation'", TypeError, withOption("generation", null)],
     ["an unprintable name", "'name'", TypeError, withOption("name", Object.create(null))],
-    ["a strategy not called", "'gossip'", TypeError, withOption("gossip", swim)],
+    ["a strategy not called", "meant to call", TypeError, withOption("gossip", swim)],
+    [
+      "the coordination of a Cluster",
+      "must be swim(), scuttlebutt() or a strategy with the method create: current value is gossip()",
+      TypeError,
+      withOption("gossip", gossip()),
+    ],
     [
       "an algorithm not called",
       "must have the method place",

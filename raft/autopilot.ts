@@ -16,13 +16,13 @@ import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** Options of {@link Autopilot}. All times in milliseconds. */
 export interface AutopilotOptions {
-  /** The node to manage. Every member may run an autopilot; only the leader's acts. */
-  readonly node: Pick<RaftNode, "status" | "changeMembership">;
+  /** The node to manage. Every member may run an autopilot; only the leader's acts. It ends when the node closes or halts. */
+  readonly node: Pick<RaftNode, "status" | "changeMembership"> & Partial<Pick<RaftNode, "watch">>;
   /** The interval between checks. @default {1000} */
   readonly intervalMs?: number;
   /** The time a learner must stay healthy before promotion. @default {10000} */
   readonly stabilizationMs?: number;
-  /** The maximum time since last contact for a healthy member. @default {1000} */
+  /** The maximum time since last contact for a healthy member. Keep it above the node's `heartbeatIntervalMs`. @default {1000} */
   readonly maxSilenceMs?: number;
   /** The maximum lag behind the commit index, in entries, of a caught-up member. @default {1000} */
   readonly maxTrailingEntries?: number;
@@ -129,7 +129,7 @@ export function decide(view: AutopilotView, rules: AutopilotRules): readonly Mem
 }
 
 /**
- * Manages a group's membership. Close it with its node.
+ * Manages a group's membership, until it or its node is closed.
  *
  * @example Usage
  * ```ts
@@ -161,7 +161,7 @@ export class Autopilot implements AsyncDisposable {
   #term = 0;
   #cancel: () => void = () => {};
   #checking: Promise<void> = Promise.resolve();
-  #closed = false;
+  readonly #closed = new AbortController();
 
   /** Starts the periodic checks. */
   constructor(options: AutopilotOptions) {
@@ -182,6 +182,7 @@ export class Autopilot implements AsyncDisposable {
     this.#options = options;
     this.#clock = options.clock ?? systemClock();
     this.#arm();
+    void this.#closeWithNode();
   }
 
   /** The health of each member. Empty unless this node is the leader. */
@@ -235,7 +236,7 @@ export class Autopilot implements AsyncDisposable {
 
   /** Stops the checks. A change in progress continues. Idempotent. */
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closed.abort();
     this.#cancel();
     await this.#checking;
   }
@@ -245,8 +246,15 @@ export class Autopilot implements AsyncDisposable {
     return this.close();
   }
 
+  async #closeWithNode(): Promise<void> {
+    const changes = this.#options.node?.watch?.({ signal: this.#closed.signal });
+    if (changes === undefined) return;
+    for await (const _ of changes) continue;
+    await this.close();
+  }
+
   #arm(): void {
-    if (this.#closed) return;
+    if (this.#closed.signal.aborted) return;
     this.#cancel = this.#clock.setTimer(this.#options.intervalMs ?? 1_000, () => {
       // Keep running if `zoneOf` or `mayVote` throws.
       this.#checking = this.look().catch((error) => this.#logError(error)).then(() => this.#arm());

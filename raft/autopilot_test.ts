@@ -5,6 +5,7 @@ import type { Clock } from "../kit/clock.ts";
 import { Autopilot, type AutopilotRules, decide, type MemberHealth } from "./autopilot.ts";
 import type { MemberChange } from "./core/contract.ts";
 import type { ClusterConfig } from "./core/entry.ts";
+import { Group, turn } from "./node/_harness_nodes.ts";
 import type { RaftNodeStatus } from "./node/node_status.ts";
 
 const ids = ["a", "b", "c", "d", "e"];
@@ -221,5 +222,25 @@ describe("Autopilot", () => {
     }
     assert(String(errors[0]).includes("the callback"));
     await autopilot.close();
+  });
+});
+
+describe("an Autopilot of a running node", () => {
+  it("leaves no timer behind when the node closes, also if that was before its start", async () => {
+    const group = new Group();
+    await group.bootstrap(["a"]);
+    const node = await group.leader();
+    const timers = new Set();
+    const clock = {
+      now: () => 0,
+      setTimer: (_, fire) => (timers.add(fire), () => timers.delete(fire)),
+    };
+    new Autopilot({ node, clock });
+    await group.time.pass(100);
+    assertEquals(timers.size, 1);
+    await group.time.value(group.close());
+    new Autopilot({ node, clock });
+    await turn();
+    assertEquals(timers.size, 0);
   });
 });

@@ -555,6 +555,34 @@ describe("programs in the manual", PROCESSES, () => {
     );
   });
 
+  it("docs/modules/raft.md: a Node's peers become voters", async () => {
+    const page = readFileSync(`${root}docs/modules/raft.md`, "utf8");
+    const [, code] = /It adds no members[^]*?```ts\n([^]*?)```/.exec(page);
+    const program = `${code.replace("deadAfterMs", "intervalMs: 20, stabilizationMs: 0, $&")}
+      import * as membership from "@ck/cluster/membership";
+      import * as rafts from "@ck/cluster/raft";
+      import { memoryNetwork, shareTransport } from "@ck/cluster/transport";
+      const [network, stop] = [memoryNetwork(), new AbortController()];
+      const all = await Promise.all([1, 2, 3].map(async (i) => {
+        const [id, address] = ["n" + i, "10.0.0." + i + ":1"];
+        const shared = shareTransport(network.transport(address));
+        const node = new membership.Node({ name: id, advertiseAddr: address, clusterName: "x", transport: shared.gossip });
+        const raft = await rafts.RaftNode.open({
+          id, address, clusterName: "x", transport: shared.raft, ...(i === 1 && { bootstrap: [{ id, address }] }),
+          log: new rafts.MemoryLogStore(), snapshots: new rafts.MemorySnapshotStore(),
+          stateMachine: { apply: (all) => all, snapshot: () => [], restore() {} },
+        });
+        manageMembers(raft, node, stop.signal);
+        return { node, raft };
+      }));
+      for (const [i, { node }] of all.entries()) await node.start(i === 0 ? [] : ["10.0.0.1:1"]);
+      for await (const { config } of all[2].raft.watch()) if (config.voters.length === 3) break;
+      stop.abort();
+      await Promise.all(all.flatMap(({ node, raft }) => [raft.close(), node.stop()]));
+      console.log("three voters");`;
+    await prints(program, /three voters/);
+  });
+
   it("docs/modules/raft.md: a job goes on though clocks go wrong by hours", async () => {
     const page = readFileSync(`${root}docs/modules/raft.md`, "utf8");
     const [, code] = /## A job that runs on one node\n[^]*?```ts\n([^]*?)```/.exec(page);

@@ -5,6 +5,7 @@ import { coordinator, elect } from "../jobs/mod.ts";
 import { memConnPair, memFetch, memListener } from "../memconn/mod.ts";
 import { channel } from "../messaging/mod.ts";
 import { Cluster, gossip, memory, memoryNetwork, Node } from "../mod.ts";
+import { Group, line } from "../raft/node/_harness_nodes.ts";
 import { faulty } from "../transport/mod.ts";
 
 /** Stands in for LogTape, which another test of this process may have loaded. */
@@ -56,5 +57,43 @@ describe("an option that a factory ignores", () => {
     }
     const node = () => new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
     assertEquals(warningsOf(() => node().metricsRoutes()), []);
+  });
+});
+
+describe("an option that a method ignores", () => {
+  it("is reported by each call of a RaftNode, and a correct one is not", async () => {
+    const group = new Group();
+    await group.bootstrap(["a"]);
+    const node = await group.leader();
+    const { signal } = new AbortController();
+    const timed = { signal, timeoutMs: 1_000 };
+    const proposal = { ...timed, enqueueTimeoutMs: 1_000, session: undefined };
+    const calls = {
+      propose: [[line("x")], proposal],
+      barrier: [[], proposal],
+      readIndex: [[], timed],
+      verifyLeader: [[], timed],
+      transferLeadership: [[undefined], timed],
+      changeMembership: [[[]], { ...timed, expectedConfigIndex: 1, force: false }],
+      snapshot: [[], { signal }],
+    };
+    for (const [name, [args, known]] of Object.entries(calls)) {
+      const call = (options) => warningsOf(() => node[name](...args, options).catch(() => {}));
+      assertEquals(call(known), []);
+      assertMatch(call({ timeout: 1 })[0], RegExp(`^${name}.. ignores the option 'timeout'`));
+    }
+    await group.time.value(group.close());
+  });
+
+  it("is reported by the calls of a Node", async () => {
+    const advertiseAddr = "127.0.0.1:1";
+    const transport = memoryNetwork().transport(advertiseAddr);
+    const node = new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
+    for (const [name, ...args] of [["start", []], ["changeState", "participant"], ["stop"]]) {
+      let call;
+      const [warning] = warningsOf(() => call = node[name](...args, { timeoutMs: 1 }));
+      assertMatch(warning, RegExp(`^${name}.. ignores the option 'timeoutMs'`));
+      await call;
+    }
   });
 });

@@ -40,6 +40,23 @@ export interface ChangeOptions extends CallOptions {
   readonly force?: boolean;
 }
 
+/** The names in {@link CallOptions}. */
+export const CALL_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
+/** The names in {@link ProposeOptions}. */
+export const PROPOSE_OPTIONS: readonly string[] = [
+  "signal",
+  "timeoutMs",
+  "enqueueTimeoutMs",
+  "session",
+];
+/** The names in {@link ChangeOptions}. */
+export const CHANGE_OPTIONS: readonly string[] = [
+  "signal",
+  "timeoutMs",
+  "expectedConfigIndex",
+  "force",
+];
+
 /** Returns the call's timeout or the default. @throws {RangeError} When it is invalid. */
 export function resolveTimeoutMs(
   name: "timeoutMs" | "enqueueTimeoutMs",

@@ -63,7 +63,11 @@ export interface RaftNodeOptions<Result = unknown> extends SecretOptions {
    * @default {false}
    */
   readonly forwardProposals?: boolean;
-  /** The interval between heartbeats. @default {60} */
+  /**
+   * The interval between heartbeats. With `leaseReads`, the default is also at most a third of the lease.
+   *
+   * @default {150} a quarter of `electionTimeoutMs`, up to 500
+   */
   readonly heartbeatIntervalMs?: number;
   /**
    * The heartbeat interval for caught-up learners. A longer one saves work with many learners but
@@ -227,7 +231,7 @@ export type ResolvedRaftNodeOptions<Result> =
   >;
 
 const NUMBERS: RaftNodeNumbers = {
-  heartbeatIntervalMs: 60,
+  heartbeatIntervalMs: 150,
   learnerHeartbeatIntervalMs: 0,
   minTerm: 0,
   // With two followers, failover takes about 1.3 election timeouts: under a second.
@@ -289,6 +293,10 @@ const PARTS = {
 } as const;
 
 const DEFAULT_MAX_CLOCK_DRIFT = defaultRaftSettings.maxClockDrift;
+/** Half of the silence after which an `Autopilot` takes a member for unhealthy by default. */
+const MAX_DEFAULT_HEARTBEAT_MS = 500;
+
+type LeaseOptions = Pick<RaftNodeOptions, "leaseReads" | "maxClockDrift">;
 
 /**
  * Validates options and applies defaults.
@@ -348,6 +356,8 @@ export function resolveRaftNodeOptions<Result>(
     });
     numbers[name] = value;
   }
+  numbers.heartbeatIntervalMs = options.heartbeatIntervalMs ??
+    defaultHeartbeatMs(options, numbers.electionTimeoutMs!);
   const resolved = numbers as unknown as RaftNodeNumbers;
   if (resolved.electionTimeoutMs < 2 * resolved.heartbeatIntervalMs) {
     throw new RangeError(
@@ -371,6 +381,18 @@ export function resolveRaftNodeOptions<Result>(
     leaseReads: options.leaseReads ?? false,
     maxClockDrift: options.maxClockDrift ?? DEFAULT_MAX_CLOCK_DRIFT,
   };
+}
+
+/** A follower can miss two heartbeats in a row, and a lease outlasts one lost round. */
+function defaultHeartbeatMs(
+  { leaseReads, maxClockDrift }: LeaseOptions,
+  electionTimeoutMs: number,
+): number {
+  const drift = maxClockDrift ?? DEFAULT_MAX_CLOCK_DRIFT;
+  // An invalid drift is refused later, under its own name.
+  const hasLease = leaseReads === true && typeof drift === "number" && drift < 1;
+  const share = Math.min(1 / 4, hasLease ? (1 - drift) / 3 : 1);
+  return Math.max(1, Math.min(share * electionTimeoutMs, MAX_DEFAULT_HEARTBEAT_MS));
 }
 
 function isAddress(address: string): boolean {
@@ -409,7 +431,7 @@ function checkBootstrap(voters: readonly Founder[], self: NodeId): void {
 }
 
 function checkLease(
-  { leaseReads = false, maxClockDrift }: Pick<RaftNodeOptions, "leaseReads" | "maxClockDrift">,
+  { leaseReads = false, maxClockDrift }: LeaseOptions,
   { electionTimeoutMs, heartbeatIntervalMs }: RaftNodeNumbers,
 ): void {
   assertBoolean("open a node", "leaseReads", leaseReads);

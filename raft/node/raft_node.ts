@@ -3,12 +3,20 @@
  *
  * @module
  */
+import { warnIgnored } from "../../kit/ignored_options.ts";
 import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import type { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { watch } from "../../kit/watch.ts";
 import type { Hono } from "../../transport/http2.ts";
 import type { Transport } from "../../transport/transport.ts";
-import type { CallOptions, ChangeOptions, ProposeOptions } from "./call_options.ts";
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  CHANGE_OPTIONS,
+  type ChangeOptions,
+  PROPOSE_OPTIONS,
+  type ProposeOptions,
+} from "./call_options.ts";
 import type { MemberChange } from "../core/contract.ts";
 import { Calls } from "../driver/calls.ts";
 import { Engine } from "../driver/engine.ts";
@@ -201,6 +209,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {TypeError} When the command is not a `Uint8Array`. Nothing was proposed.
    */
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Committed<Result>> {
+    warnIgnored("propose", options, PROPOSE_OPTIONS);
     return this.#calls.propose(command, options);
   }
 
@@ -212,6 +221,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ReadError} When no leader responds in time.
    */
   readIndex(options: CallOptions = {}): Promise<Index> {
+    warnIgnored("readIndex", options, CALL_OPTIONS);
     return this.#calls.readIndex(options);
   }
 
@@ -222,6 +232,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ReadError} When this node is not the leader, or no quorum responds in time.
    */
   verifyLeader(options: CallOptions = {}): Promise<void> {
+    warnIgnored("verifyLeader", options, CALL_OPTIONS);
     return this.#calls.verifyLeader(options);
   }
 
@@ -232,6 +243,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ProposalError} When the entry was not committed.
    */
   barrier(options: ProposeOptions = {}): Promise<Index> {
+    warnIgnored("barrier", options, PROPOSE_OPTIONS);
     return this.#calls.barrier(options);
   }
 
@@ -242,6 +254,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {TransferError} When the transfer fails. A leader then resumes accepting proposals.
    */
   transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<void> {
+    warnIgnored("transferLeadership", options, CALL_OPTIONS);
     return this.#calls.transfer(to, options);
   }
 
@@ -293,6 +306,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     changes: readonly MemberChange[],
     options: ChangeOptions = {},
   ): Promise<Index> {
+    warnIgnored("changeMembership", options, CHANGE_OPTIONS);
     return this.#calls.change({ type: "change", changes, transition: "auto" }, options);
   }
 
@@ -312,6 +326,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {Error} When the snapshot cannot be stored. The node keeps the previous one.
    */
   snapshot(options: { readonly signal?: AbortSignal } = {}): Promise<SnapshotMeta> {
+    warnIgnored("snapshot", options, ["signal"]);
     return this.#calls.snapshot(options);
   }
 
