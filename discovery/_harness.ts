@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 /**
  * A tiny DNS server on loopback UDP for tests: answers A, AAAA and SRV from a table, or fails on demand (RFC 1035 section 4).
  *
@@ -49,7 +48,7 @@ export class DnsServer {
   #onQuery: () => void = () => {};
 
   /** Starts the server and resolves to `127.0.0.1:port`. */
-  async listen(): Promise<string> {
+  async listen(port = 0): Promise<string> {
     // Replying to an abandoned query causes ECONNREFUSED, which one runtime emits as an event.
     this.#socket.on("error", () => {});
     this.#socket.on("message", (query, from) => {
@@ -57,7 +56,7 @@ export class DnsServer {
       this.#onQuery();
       if (reply !== undefined) this.#socket.send(reply, from.port, from.address);
     });
-    await new Promise<void>((resolve) => this.#socket.bind(0, "127.0.0.1", resolve));
+    await new Promise<void>((resolve) => this.#socket.bind(port, "127.0.0.1", resolve));
     return `127.0.0.1:${this.#socket.address().port}`;
   }
 

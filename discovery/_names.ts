@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isGranted } from "../kit/environment.ts";
 import { parseIp } from "../kit/pure/ip.ts";
 import { abortable } from "@std/async";
 import { timeout } from "../kit/scheduling/system_timeouts.ts";
@@ -22,8 +23,11 @@ export interface AddressesOptions {
  */
 const RESOLUTION_DELAY_MS = 250;
 
-/** The time after which `lookup` is tried beside an unresponsive DNS server. */
-const LOOKUP_FALLBACK_MS = 500;
+/** The time after which the resolver's second source is tried beside an unresponsive first. */
+const FALLBACK_MS = 500;
+
+/** Debian's hosts file gives the last one to the machine's own name. */
+const LOOPBACK_ADDRESSES = ["127.0.0.1", "::1", "127.0.1.1"];
 
 /** RFC 6761 section 6.3: these never go to a DNS server. */
 function isLocalhost(name: string): boolean {
@@ -55,10 +59,28 @@ function addressesIn(results: readonly QueryResult[]): readonly string[] {
   return [...new Set(results.flatMap((it) => it.status === "fulfilled" ? it.value : []))];
 }
 
+/** Whether all addresses are this machine's; `undefined` if Deno may not tell. */
+function areOwn(addresses: readonly string[]): boolean | undefined {
+  const others = addresses.filter((address) => !LOOPBACK_ADDRESSES.includes(address));
+  if (others.length === 0) return true;
+  if (!isGranted({ name: "sys", kind: "networkInterfaces" })) return undefined;
+  try {
+    const { networkInterfaces } = globalThis.process.getBuiltinModule("node:os");
+    const all = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
+    const own = canonical(all.map(({ address }) => address), undefined);
+    return others.every((address) => own.includes(address));
+  } catch {
+    return undefined; // some sandboxes list no interfaces
+  }
+}
+
 /**
- * Returns the distinct addresses of `host` in canonical form: A records, then AAAA. One family may
- * fail or be slow if the other has records. It falls back to `lookup` if neither has any or DNS
- * does not respond, and uses `lookup` directly for `localhost`.
+ * Returns the distinct addresses of `host` in canonical form. It asks DNS and `lookup` in the
+ * resolver's order, the second if the first has no address or does not respond. Of DNS, one family
+ * may fail or be slow if the other has records. Only `lookup` is asked for `localhost`.
+ *
+ * A container's hosts file has its own name, which may also be that of its service. DNS therefore
+ * wins over a `lookup` that finds only this machine.
  */
 export async function addressesOf(
   host: string,
@@ -70,34 +92,47 @@ export async function addressesOf(
   const until = AbortSignal.any([enough.signal, ...(signal === undefined ? [] : [signal])]);
   const options = { signal: until };
   const timers: ReturnType<typeof timeout>[] = [];
-  let found = false;
-  const runQuery = async (query: Promise<readonly string[]>) => {
+  const local = isLocalhost(host) && resolver.lookup !== undefined;
+  const prefersLookup = resolver.prefersLookup === true && !local;
+  let needsSecond = true;
+  const runQuery = async (query: Promise<readonly string[]>, mayHidePeers = false) => {
     const addresses = canonical(await abortable(query, until), family);
-    if (addresses.length > 0 && !found) {
-      found = true;
-      timers.push(timeout(RESOLUTION_DELAY_MS, () => enough.abort()));
-    }
+    if (addresses.length === 0) return addresses;
+    const isFinal = !mayHidePeers || areOwn(addresses) === false;
+    if (isFinal) needsSecond = false;
+    timers.push(timeout(RESOLUTION_DELAY_MS + (isFinal ? 0 : FALLBACK_MS), () => enough.abort()));
     return addresses;
   };
-  const local = isLocalhost(host) && resolver.lookup !== undefined;
-  const byDns = Promise.allSettled([
-    ...(local || family === 6 ? [] : [runQuery(resolver.resolve4(host, options))]),
-    ...(local || family === 4 ? [] : [runQuery(resolver.resolve6(host, options))]),
-  ]);
-  const byLookup = async (): Promise<readonly QueryResult[]> => {
+  const byDns = (): Promise<readonly QueryResult[]> =>
+    Promise.allSettled([
+      ...(local || family === 6 ? [] : [runQuery(resolver.resolve4(host, options))]),
+      ...(local || family === 4 ? [] : [runQuery(resolver.resolve6(host, options))]),
+    ]);
+  const byLookup = (): Promise<readonly QueryResult[]> => {
+    const query = resolver.lookup?.(local ? host.replace(/\.$/, "") : host, options);
+    return Promise.allSettled(query === undefined ? [] : [runQuery(query, prefersLookup)]);
+  };
+  const first = prefersLookup ? byLookup() : byDns();
+  const second = async (): Promise<readonly QueryResult[]> => {
     const fallbackDelay = new Promise<void>((resolve) =>
-      timers.push(timeout(LOOKUP_FALLBACK_MS, resolve))
+      timers.push(timeout(FALLBACK_MS, resolve))
     );
-    await Promise.race([byDns, fallbackDelay]);
-    if (found || until.aborted || resolver.lookup === undefined) return [];
-    const name = local ? host.replace(/\.$/, "") : host;
-    return await Promise.allSettled([runQuery(resolver.lookup(name, options))]);
+    await Promise.race([first, fallbackDelay]);
+    if (!needsSecond || until.aborted) return [];
+    return await (prefersLookup ? byDns() : byLookup());
   };
   try {
-    const [named, looked] = await Promise.all([byDns, byLookup()]);
+    const [named, looked] = await Promise.all(
+      prefersLookup ? [second(), first] : [first, second()],
+    );
     signal?.throwIfAborted();
     const results = [...named, ...looked];
-    if (found) return addressesIn(addressesIn(named).length > 0 ? named : looked);
+    const [fromDns, fromLookup] = [addressesIn(named), addressesIn(looked)];
+    const dnsWins = fromDns.length > 0 &&
+      (!prefersLookup ||
+        (areOwn(fromLookup) ?? fromLookup.every((address) => fromDns.includes(address))));
+    if (dnsWins) return fromDns;
+    if (fromLookup.length > 0) return fromLookup;
     const errors: unknown[] = results.flatMap((it) => it.status === "rejected" ? [it.reason] : []);
     if (errors.length < results.length) {
       errors.push(new Error(`there is no ${family === undefined ? "" : `IPv${family} `}address`));

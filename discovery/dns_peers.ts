@@ -10,9 +10,7 @@ import { resolveAll } from "./resolve_all.ts";
 
 /** Options of {@link dnsPeers}. */
 export interface DnsPeersOptions {
-  /**
-   * The name. Prefer a fully qualified one, since only the `lookup` fallback uses search domains.
-   */
+  /** The name. The hosts file and search domains apply, as for other programs. */
   readonly name: string;
   /** The port of every peer, 1 to 65535. */
   readonly port: number;

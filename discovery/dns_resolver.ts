@@ -8,6 +8,9 @@ import { abortable } from "@std/async";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { loadModule } from "../kit/load_module.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
+import { isGranted } from "../kit/environment.ts";
+import { readResolvConf, searchList } from "./_resolv_conf.ts";
+import { UdpResolver } from "./_udp_resolver.ts";
 
 /** Options of one query. */
 export interface ResolveOptions {
@@ -35,17 +38,20 @@ export interface DnsResolver {
   resolve6(name: string, options?: ResolveOptions): Promise<readonly string[]>;
   /** All SRV records of `name`. */
   resolveSrv(name: string, options?: ResolveOptions): Promise<readonly SrvRecord[]>;
-  /**
-   * An optional fallback that resolves `name` as `getaddrinfo` does, with the hosts file and search
-   * domains.
-   */
+  /** Resolves `name` as `getaddrinfo` does, with the hosts file and search domains. */
   lookup?(name: string, options?: ResolveOptions): Promise<readonly string[]>;
+  /**
+   * Whether `lookup` comes first, and DNS is its fallback. Otherwise it is the other way round.
+   *
+   * @default {false}
+   */
+  readonly prefersLookup?: boolean;
 }
 
 /** Options of {@link systemResolver}. */
 export interface SystemResolverOptions {
   /**
-   * DNS servers to ask, `ip` or `ip:port`.
+   * DNS servers to ask, `ip` or `ip:port`. They come before `lookup`.
    *
    * @default {undefined} those of the system, read again for every query
    */
@@ -57,8 +63,8 @@ export interface SystemResolverOptions {
    */
   readonly timeoutMs?: number;
   /**
-   * Whether to provide {@link DnsResolver.lookup}, which uses `/etc/hosts` and search domains. Node
-   * runs all lookups on a pool of four threads, so it is used only when DNS has no answer.
+   * Whether to provide {@link DnsResolver.lookup}, which uses `/etc/hosts` and search domains. With
+   * `false`, only DNS is asked.
    *
    * @default {true}
    */
@@ -66,8 +72,9 @@ export interface SystemResolverOptions {
 }
 
 /**
- * Creates a resolver on `node:dns/promises`. Each query has its own `Resolver`, so nothing is
- * cached, a changed `resolv.conf` applies at once, and an aborted query affects no other.
+ * Creates a resolver on `node:dns/promises`. By default a name means what it means to other programs
+ * on this machine. Each query has its own `Resolver`, so nothing is cached, a changed `resolv.conf`
+ * applies at once, and an aborted query affects no other.
  *
  * @throws {RangeError} When `timeoutMs` is outside its range.
  *
@@ -84,6 +91,9 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
   warnIgnored("systemResolver", options, ["servers", "timeoutMs", "lookup"]);
   const { servers, timeoutMs = 5000 } = options;
   assertRange("resolve names", "timeoutMs", timeoutMs, { min: 1, max: 60_000 });
+  const followsSystem = servers === undefined && options.lookup !== false;
+  const isDeno = "Deno" in globalThis;
+
   async function bounded<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const limit = new AbortController();
     const late = () => limit.abort(new DOMException("Signal timed out.", "TimeoutError"));
@@ -96,18 +106,18 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     }
   }
 
-  async function query<T>(
-    runQuery: (resolver: Resolver) => Promise<T>,
-    { signal }: ResolveOptions = {},
+  // The retry waits twice as long. `bounded` enforces the total, since Bun rounds this timeout up
+  // to seconds.
+  const attemptMs = Math.ceil(timeoutMs / 3);
+
+  async function search<T>(
+    resolver: { cancel(): void },
+    names: readonly string[],
+    runQuery: (name: string) => Promise<T>,
+    signal: AbortSignal | undefined,
   ): Promise<T> {
     signal?.throwIfAborted();
-    const { Resolver } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
-    signal?.throwIfAborted();
-    // The retry waits twice as long. `bounded` enforces the total, since Bun rounds this timeout up
-    // to seconds.
-    const resolver = new Resolver({ timeout: Math.ceil(timeoutMs / 3), tries: 2 });
-    if (servers !== undefined) resolver.setServers([...servers]);
-    const result = runQuery(resolver);
+    const result = firstKnown(names, runQuery);
     try {
       return await bounded(result, signal);
     } catch (error) {
@@ -117,19 +127,79 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     }
   }
 
+  async function query<T>(
+    name: string,
+    runQuery: (resolver: Resolver, name: string) => Promise<T>,
+    { signal }: ResolveOptions = {},
+  ): Promise<T> {
+    signal?.throwIfAborted();
+    const { Resolver } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
+    // Only Deno's resolver uses the search domains itself.
+    const names = followsSystem && !isDeno ? searchList(name, await readResolvConf()) : [name];
+    const resolver = new Resolver({ timeout: attemptMs, tries: 2 });
+    if (servers !== undefined) resolver.setServers([...servers]);
+    return await search(resolver, names, (full) => runQuery(resolver, full), signal);
+  }
+
+  async function addresses(
+    name: string,
+    family: 4 | 6,
+    given: ResolveOptions = {},
+  ): Promise<readonly string[]> {
+    const conf = followsSystem && isDeno && isGranted({ name: "net" })
+      ? await readResolvConf()
+      : undefined;
+    if (conf === undefined || conf.servers.length === 0) {
+      return await query(name, (resolver, full) => resolver[`resolve${family}`](full), given);
+    }
+    const resolver = new UdpResolver(conf.servers, attemptMs);
+    const names = searchList(name, conf);
+    return await search(resolver, names, (full) => resolver.resolve(full, family), given.signal);
+  }
+
   const dnsOnly: DnsResolver = {
-    resolve4: (name, given) => query((resolver) => resolver.resolve4(name), given),
-    resolve6: (name, given) => query((resolver) => resolver.resolve6(name), given),
-    resolveSrv: (name, given) => query((resolver) => resolver.resolveSrv(name), given),
+    resolve4: (name, given) => addresses(name, 4, given),
+    resolve6: (name, given) => addresses(name, 6, given),
+    resolveSrv: (name, given) => query(name, (resolver, full) => resolver.resolveSrv(full), given),
   };
   if (options.lookup === false) return dnsOnly;
   return {
     ...dnsOnly,
+    prefersLookup: followsSystem,
     async lookup(name, { signal } = {}) {
       signal?.throwIfAborted();
-      const { lookup } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
-      const found = await bounded(lookup(name, { all: true }), signal);
-      return found.map(({ address }) => address);
+      return await bounded(sharedLookup(name), signal);
     },
   };
+}
+
+/**
+ * Queries names in order until one exists. Any other failure ends the search, or an outage of the
+ * local domain, or its lack of one family, would lead to a public name.
+ */
+async function firstKnown<T>(
+  names: readonly string[],
+  query: (name: string) => Promise<T>,
+): Promise<T> {
+  for (const name of names.slice(0, -1)) {
+    try {
+      return await query(name);
+    } catch (error) {
+      if (Object(error).code !== "ENOTFOUND") throw error;
+    }
+  }
+  return await query(names.at(-1)!);
+}
+
+const runningLookups = /* @__PURE__ */ new Map<string, Promise<readonly string[]>>();
+
+/** A lookup holds a pooled thread and cannot be cancelled, so callers share the one that is running. */
+function sharedLookup(name: string): Promise<readonly string[]> {
+  const running = runningLookups.get(name) ??
+    loadModule("node:dns/promises", () => import("node:dns/promises"))
+      .then(({ lookup }) => lookup(name, { all: true }))
+      .then((found) => found.map(({ address }) => address))
+      .finally(() => runningLookups.delete(name));
+  runningLookups.set(name, running);
+  return running;
 }

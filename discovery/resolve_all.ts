@@ -51,9 +51,9 @@ function canonicalAddress(address: string): string {
  * Resolves `host:port` strings to the distinct addresses of all their A and AAAA records, excluding
  * `self`. IP addresses pass through in canonical form. Nothing is cached.
  *
- * It queries DNS directly, so that slow names do not queue behind each other. `localhost`, and
- * names without a DNS answer after 500 ms, go to `lookup`, which uses `/etc/hosts` and search
- * domains. Once one family has addresses, the other gets another 250 ms.
+ * By default it asks the system, which uses `/etc/hosts` and search domains. It also asks DNS
+ * directly if that takes 500 ms, so that slow names do not queue behind each other, or if the system
+ * finds only this machine. Once one family has addresses there, the other gets another 250 ms.
  *
  * A name that fails is skipped, and reported to `onFailure`.
  *

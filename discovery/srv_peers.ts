@@ -13,7 +13,7 @@ import { resolveAll } from "./resolve_all.ts";
 
 /** Options of {@link srvPeers}. */
 export interface SrvPeersOptions {
-  /** The whole name: `_cluster._tcp.example.com`. */
+  /** The name, such as `_cluster._tcp.example.com`. Search domains apply. */
   readonly name: string;
   /**
    * Return only addresses of this family.

@@ -128,6 +128,7 @@ import "../discovery/file_peers_test.ts";
 import "../discovery/kubernetes/kubernetes_peers_test.ts";
 import "../discovery/names_test.ts";
 import "../discovery/options_test.ts";
+import "../discovery/system_names_test.ts";
 import "../gossip/phi_test.ts";
 import "../gossip/scuttlebutt/exchange/delta_test.ts";
 import "../gossip/scuttlebutt/exchange/digest_test.ts";
