@@ -3,6 +3,7 @@ import { assertEquals, assertLess } from "@std/assert";
 import { describe, it } from "node:test";
 import { Machines } from "../../cluster/acceptance/_harness.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
+import { chains, MAX_HOP_MS } from "../chain.ts";
 import { MAX_HELD_REQUESTS, MIB } from "../limits.ts";
 import { objects } from "../mod.ts";
 import { assertFails, range, TestCluster } from "./_harness.ts";
@@ -68,6 +69,22 @@ describe("the calls of running handlers pass a hold", () => {
     assertLess(Math.max(...bounces.slice(1).map((atMs, at) => atMs - bounces[at])), 250);
     await machines.time.during(Promise.all([moved, counted]));
     assertEquals(new Set(seen.map(String)), new Set(["0,1,2,3"]));
+  });
+
+  it("after an earlier call whose transit made their chain seem too young", async () => {
+    const { env, started } = await stocks();
+    const calls = [env.k.work(1_000, "running"), env.move(env.third)];
+    await env.advance(600);
+    const { host, cluster, get } = env.owner;
+    const { startMs } = host.owner.ownedPartitions.get(cluster.partition("k")).hold;
+    const note = (label, afterMs) =>
+      chains.run({ chainStartMs: startMs + MAX_HOP_MS + afterMs }, () => get("k").note(label));
+    calls.push(note("new", 300), note("first", 20), note("second", -20));
+    await env.during(Promise.all(calls));
+    assertEquals(
+      started.map(({ label, name }) => `${label} ${name}`),
+      ["running m2", "first m2", "second m2", "new m1"],
+    );
   });
 
   it("also those of `stop`, between two partitions whose holds began at different times", async () => {
