@@ -34,6 +34,11 @@ describe("searchList()", () => {
   });
 });
 
+it("parseResolvConf() lists the name servers that are addresses", () => {
+  const text = "nameserver 192.0.2.53 # a\nnameserver dns.test\nnameserver\t::1\n";
+  assertEquals(parseResolvConf(text).servers, ["192.0.2.53", "::1"]);
+});
+
 describe("decodeResponse()", () => {
   const query = encodeQuery(0x1234, "a.test.", 4);
   const record = (
@@ -57,8 +62,14 @@ describe("decodeResponse()", () => {
     assertEquals(decodeResponse(response.subarray(0, -1), query).addresses, ["192.0.2.1"]);
   });
 
+  it("takes no address from the records after the answers", () => {
+    const withGlue = response.with(2, 0x80).with(7, 2).with(11, 1);
+    assertEquals(decodeResponse(withGlue, query).addresses, ["192.0.2.1"]);
+  });
+
   it("ignores a query, and a response with another id, name or type", () => {
     assertEquals(decodeResponse(query, query), undefined);
+    assertEquals(decodeResponse(response.with(12, 2), query), undefined);
     for (const other of [[0x1235, "a.test", 4], [0x1234, "b.test", 4], [0x1234, "a.test", 6]]) {
       assertEquals(decodeResponse(response, encodeQuery(...other)), undefined);
     }
