@@ -6,7 +6,9 @@ import { Gateway } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";
 import { Owner } from "./owner/owner.ts";
-import { LocalLink } from "./wire/link.ts";
+import { HighestSequences } from "../kit/pure/request_order.ts";
+import { refuseLateCalls } from "./wire/late_calls.ts";
+import { type Link, LocalLink } from "./wire/link.ts";
 import { serveLinks } from "./wire/pipe_link.ts";
 import type { MemberEngine } from "../cluster/runtime_context.ts";
 import { OBJECT_QUERIES } from "./engine/queries.ts";
@@ -26,11 +28,16 @@ export class Host {
     const { watchers, drains } = context;
     this.#context = context;
     this.owner = new Owner(context);
-    const connect = serveLinks(context, (link) => this.owner.accept(link));
+    const clients = new HighestSequences();
+    const accept = (link: Link): void => {
+      this.owner.accept(link);
+      refuseLateCalls(link, clients);
+    };
+    const connect = serveLinks(context, accept);
     this.gateway = new Gateway(context, (addr) => {
       if (addr !== undefined) return connect(addr);
       const link = new LocalLink(context);
-      this.owner.accept(link.other);
+      accept(link.other);
       return link;
     });
     const { kinds, of, forgetAlarms } = liveObjectsOf(this.owner);

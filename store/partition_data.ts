@@ -50,6 +50,8 @@ export function isStored({ partitions, restore }: State, partition: number): boo
 
 /** A member with access to the data of the partitions that it leads. */
 export interface DataContext extends MemberContext {
+  /** A name that nothing else in the cluster has. */
+  uniqueName(): string;
   readonly data: {
     /** Waits until the partition can be read and written here. `undefined`: that leadership has ended. */
     lead(partition: number, epoch: number): Promise<PartitionData | undefined>;

@@ -21,6 +21,8 @@ import type { Link } from "./link.ts";
 import { Publisher } from "./publisher.ts";
 import { Session } from "./session.ts";
 
+type StreamRequest = Extract<ChannelRequest, { readonly kind: "subscribe" | "poll" | "finish" }>;
+
 const MAX_ORIGINS = 4_096;
 /** The interval at which an outage is reported to subscribers, beyond the client's timeout. */
 const OUTAGE_PAUSE_MS = 1_000;
@@ -43,10 +45,10 @@ export class ClientChannels implements Channels {
   #polling: Promise<boolean> = Promise.resolve(true);
   #isInOutage = false;
 
-  constructor(calls: Session, environment: ClientEnvironment) {
+  constructor(calls: Session, environment: ClientEnvironment, clientId: string) {
     this.#environment = environment;
     this.#calls = calls;
-    this.#publisher = new Publisher(calls);
+    this.#publisher = new Publisher(calls, clientId);
     this.#session = new Session(calls.context, environment, {
       restore: (link) => this.#restore(link),
       restoresFirst: true,
@@ -75,7 +77,6 @@ export class ClientChannels implements Channels {
     this.#counts.set(channel, (this.#counts.get(channel) ?? 0) + 1);
     await this.#session.request({ type: "channel", request: this.#announcement([channel]) }, {
       signal,
-      repeat: "read",
     });
   }
 
@@ -89,7 +90,7 @@ export class ClientChannels implements Channels {
 
   async subscriberCount(channel: string, { signal }: CallOptions): Promise<number> {
     const request = { type: "channel", request: { kind: "count", channel } } as const;
-    return Number((await this.#calls.request(request, { signal, repeat: "read" })).value);
+    return Number((await this.#calls.request(request, { signal })).value);
   }
 
   close(): void {
@@ -99,7 +100,7 @@ export class ClientChannels implements Channels {
   }
 
   /** The counts are read when it is sent, which may be after an outage. */
-  #announcement(channels: readonly string[]): ChannelRequest {
+  #announcement(channels: readonly string[]): StreamRequest {
     const all = this.#counts;
     return {
       kind: "subscribe",
@@ -165,7 +166,7 @@ export class ClientChannels implements Channels {
     const { clock, logger } = this.#environment;
     this.#isInOutage = true;
     while (this.#counts.size > 0) {
-      const error = await this.#session.request({ type: "ready" }, { repeat: "read" })
+      const error = await this.#session.request({ type: "ready" })
         .then(() => undefined, (error) => error);
       if (error === undefined || error.name === "StoppedError") break;
       logger.warn("no member serves subscriptions; trying again", { error });
@@ -176,6 +177,6 @@ export class ClientChannels implements Channels {
   }
 }
 
-async function send(link: Link, request: ChannelRequest): Promise<string> {
+async function send(link: Link, request: StreamRequest): Promise<string> {
   return valueOf(await link.request({ type: "channel", request }, true));
 }

@@ -25,6 +25,7 @@ import { isOutage } from "../internals.ts";
 import type { ClientContext } from "../scope.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import type { Link } from "./link.ts";
+import { ClientOrder } from "./order.ts";
 import { DeclaredPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
 
@@ -47,6 +48,7 @@ export class ClientEngine implements Caller, RequestContext {
   /** The remote endpoints, by name. */
   readonly endpoints: Map<string, unknown> = new Map();
   readonly session: Session;
+  readonly order: ClientOrder;
   readonly policies: DeclaredPolicies;
   readonly requests: StoreClient;
   readonly data: { level: number; readonly clockSkewMs: 0; readonly stats: StoreStats };
@@ -78,7 +80,9 @@ export class ClientEngine implements Caller, RequestContext {
       }),
       onStatus: (link) => this.#follow(link),
     });
-    this.policies = new DeclaredPolicies(this.session);
+    const id = [0, 1].map(() => Math.floor(this.random() * 2 ** 52).toString(36)).join("_");
+    this.order = new ClientOrder(id);
+    this.policies = new DeclaredPolicies(this.session, this.order);
     const route = this.#route.bind(this);
     const data = {
       level: 0,
@@ -89,7 +93,7 @@ export class ClientEngine implements Caller, RequestContext {
     };
     this.data = data;
     this.requests = new StoreClient(this, data, {
-      id: [0, 1].map(() => Math.floor(this.random() * 2 ** 52).toString(36)).join("_"),
+      id,
       timeoutMs: context.settings.timeoutMs,
       isRelayed: true,
       causeOf: (id) => this.session.outage ?? this.#link?.causes.get(id) ?? UNEXPLAINED,
@@ -136,7 +140,7 @@ export class ClientEngine implements Caller, RequestContext {
   #reconnect(): void {
     if (this.#isConnecting) return;
     this.#isConnecting = true;
-    this.session.request({ type: "ready" }, { repeat: "read" }).catch((error) => {
+    this.session.request({ type: "ready" }).catch((error) => {
       if (!(error instanceof ClusterError) || isOutage(error)) return;
       this.requests.failAll((mayHaveRun) =>
         mayHaveRun

@@ -3,7 +3,11 @@
  *
  * @module
  */
-import type { RelayRequest, WorkerIdentity } from "../../messaging/queue/engine/relay.ts";
+import type {
+  RelayedCommand,
+  RelayRequest,
+  WorkerIdentity,
+} from "../../messaging/queue/engine/relay.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
@@ -15,7 +19,7 @@ const LOG_INTERVAL_MS = 30_000;
 export interface HeartbeatsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly send: (request: RelayRequest) => Promise<string>;
+  readonly send: (request: Exclude<RelayRequest, RelayedCommand>) => Promise<string>;
 }
 
 /** A worker that sends heartbeats. */

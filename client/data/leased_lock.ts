@@ -35,7 +35,7 @@ const MAX_TIMEOUT_MS = 10_000;
 
 /** The process of a client, and its way to the members. */
 export interface LockEnvironment extends Omit<ClientEnvironment, "defer"> {
-  /** Sends a request to any member, perhaps more than once. */
+  /** Numbers a request, and sends it to any member, perhaps more than once. */
   request(request: LeaseRequest, timeoutMs: number): Promise<LeaseResponse>;
 }
 
@@ -99,8 +99,12 @@ export class LeasedLock {
       try {
         response = await abortable(sent, signal);
         failures = 0;
-        pollMs = waitMs;
-        this.placed.resolve();
+        // A request for another ticket has overtaken it. The next one has a higher number.
+        if (response === "late") response = undefined;
+        else {
+          pollMs = waitMs;
+          this.placed.resolve();
+        }
       } catch (error) {
         signal.throwIfAborted();
         if (!(untilMs === Infinity ? isTransient(error) : isOutage(error))) throw error;
@@ -140,7 +144,7 @@ export class LeasedLock {
     this.#abort.abort(new ClusterError("gone", "The work has ended"));
     const acquiring = this.#acquiring;
     await this.#sendRelease(stopped);
-    // A request that is still on its way can take a new ticket.
+    // Below protocol level 8, a request that is still on its way can take a new ticket.
     void acquiring?.then(() => this.#sendRelease(stopped));
   }
 

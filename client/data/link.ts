@@ -1,6 +1,5 @@
 import {
   CHANGED,
-  type ClientRequest,
   type ClientResponse,
   EXECUTE,
   type Follow,
@@ -17,6 +16,7 @@ import type { Result } from "../../store/core/operation.ts";
 import { Connection } from "../../transport/rpc/connection.ts";
 import type { Callback, Method } from "../../transport/rpc/method.ts";
 import type { Conn } from "../../transport/transport.ts";
+import type { SafeRequest, UnorderedRequest } from "./requests.ts";
 
 const PING_INTERVAL_MS = 1_000;
 /** Counted in intervals, so that a pause of this process is not held against the member. */
@@ -131,7 +131,10 @@ export class Link {
    *
    * @param isMovable Whether another member may execute it while this one still could.
    */
-  request(request: ClientRequest, isMovable: boolean = false): Promise<ClientResponse> {
+  request(
+    request: SafeRequest | UnorderedRequest,
+    isMovable: boolean = false,
+  ): Promise<ClientResponse> {
     return new Promise((resolve, reject) => {
       this.#calls.set(reject, isMovable);
       this.#connection.call(REQUEST, request, {

@@ -26,6 +26,7 @@ import { ClientChannels } from "./channels.ts";
 import { ClientEngine } from "./engine.ts";
 import { type ClientEnvironment, environmentOf } from "./environment.ts";
 import { ClientLocks } from "./locks.ts";
+import { SingleSends } from "./order.ts";
 import { ClientQueues } from "./queues.ts";
 import { Session } from "./session.ts";
 import { ClientStores } from "./stores.ts";
@@ -51,27 +52,26 @@ export async function openData(
   environment: ClientEnvironment = environmentOf(context.settings),
 ): Promise<ClientData> {
   const engine = new ClientEngine(context, environment);
-  const { session, policies, requests } = engine;
+  const { session, policies, requests, order } = engine;
   try {
-    await session.request({ type: "ready" }, { signal: context.settings.signal, repeat: "read" });
+    await session.request({ type: "ready" }, { signal: context.settings.signal });
   } catch (error) {
     engine.close();
     throw error;
   }
   // Workers and locks have their own, so that no renewal waits behind the program's calls.
   const leases = new Session(context, environment, { restore: (link) => policies.restore(link) });
-  const workers = new ClientWorkers(leases, environment, policies);
+  const workers = new ClientWorkers(leases, environment, policies, order.id);
   const locks = new ClientLocks({
     ...environment,
     async request(request, timeoutMs) {
-      const options = { timeoutMs, repeat: "read" } as const;
-      return JSON.parse(
-        (await leases.request({ type: "lock", request, timeoutMs }, options)).value,
-      );
+      const ordered = { type: "lock", request, timeoutMs, order: order.next() } as const;
+      return JSON.parse((await leases.request(ordered, { timeoutMs })).value);
     },
   });
   const queues = new ClientQueues(engine);
-  const channels = new ClientChannels(session, environment);
+  const channels = new ClientChannels(session, environment, order.id);
+  const objectCalls = new SingleSends(order.id);
   engine.endpoints.set("stores", new ClientStores(engine)).set("queues", queues)
     .set("channels", channels).set("bullmq", clientBullmq(leases));
   const internals: HostInternals = {
@@ -89,7 +89,7 @@ export async function openData(
     internals,
     store: <V>(name: string, options?: ClientStoreOptions) =>
       Object.freeze(compatibleStore(engine, clientStoreOf<V>(name, options, host), name, options)),
-    objects: (kind) => clientObjects(session, kind),
+    objects: (kind) => clientObjects(session, objectCalls, kind),
     queue<T, R>(name: string, options?: QueueOptions) {
       const handle = compatibleQueue(engine, queues, queueClientOf<T, R>(name, host));
       const policy = policyOf(options);
@@ -115,17 +115,18 @@ function clientBullmq(session: Session): Pick<BullmqCalls, "send"> {
       const { cache, source } = session.context;
       source.touch?.();
       const destination = cache.view.partitions[partition]?.leader?.addr;
-      const options = { repeat: "deduplicated", destination } as const;
-      return (await session.request({ type: "bullmq", partition, request }, options)).value;
+      return (await session.request({ type: "bullmq", partition, request }, { destination })).value;
     },
   };
 }
 
-function clientObjects<T>(session: Session, kind: string): ClientObjects<T> {
+function clientObjects<T>(session: Session, calls: SingleSends, kind: string): ClientObjects<T> {
   assertName("use objects", "kind", kind);
   const call = async (key: string, method: string, values: readonly unknown[]) => {
     const [args, trace] = [packAll(values), traceContext()];
-    const { value } = await session.request({ type: "object", kind, key, method, args, trace });
+    const { value } = await calls.run((order) =>
+      session.request({ type: "object", kind, key, method, args, trace, order })
+    );
     return unpack(value);
   };
   const methods: ProxyHandler<{ readonly key: string }> = {

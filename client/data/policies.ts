@@ -7,6 +7,7 @@ import type { DeclaredPolicy } from "../../store/client/policy.ts";
 import type { Operation } from "../../store/core/operation.ts";
 import { valueOf } from "./failures.ts";
 import type { Link } from "./link.ts";
+import type { ClientOrder } from "./order.ts";
 import type { Session } from "./session.ts";
 
 /** Twice the number of policies that a cluster holds. */
@@ -21,6 +22,8 @@ interface Declared {
 
 interface DeclaredStore extends Pick<Declared, "clusterId"> {
   readonly policy: DeclaredPolicy;
+  /** Whether this client has sent no policy of the store yet. */
+  isFirst: boolean;
 }
 
 /** Whatever became of the policy, the call that waited for it was not sent. */
@@ -33,6 +36,7 @@ function throwNotSent(cause: unknown): never {
 /** The policies that a client has declared. It commits each once, and after a failure with the next call. */
 export class DeclaredPolicies {
   readonly #session: Pick<Session, "request" | "link">;
+  readonly #order: ClientOrder;
   readonly #declared = new Map<string, Declared>();
   readonly #restored = new WeakMap<Link, Promise<unknown>>();
   readonly #complete = new WeakSet<Link>();
@@ -40,8 +44,9 @@ export class DeclaredPolicies {
   /** The link on which the policies of all stores have been sent. */
   #storesLink: Link | undefined;
 
-  constructor(session: Pick<Session, "request" | "link">) {
+  constructor(session: Pick<Session, "request" | "link">, order: ClientOrder) {
     this.#session = session;
+    this.#order = order;
   }
 
   get isEmpty(): boolean {
@@ -59,7 +64,7 @@ export class DeclaredPolicies {
   /** A store's calls need not wait here, as the member holds those that depend on the policy. */
   declareStore(store: string, policy: DeclaredPolicy): void {
     if (JSON.stringify(this.#stores.get(store)?.policy) === JSON.stringify(policy)) return;
-    const declared = { policy };
+    const declared = { policy, isFirst: this.#stores.get(store)?.isFirst ?? true };
     trimOldest(this.#stores.set(store, declared), MAX_DECLARED);
     const { link } = this.#session;
     if (link !== undefined && link === this.#storesLink) this.#sendStore(link, store, declared);
@@ -109,7 +114,9 @@ export class DeclaredPolicies {
     const { clusterId } = link;
     if (clusterId === "" || declared.clusterId === clusterId) return;
     const ifAbsent = declared.clusterId !== undefined;
-    link.request({ type: "storePolicy", store, policy: declared.policy, ifAbsent }).then(valueOf)
+    const { policy, isFirst } = declared, order = this.#order.next();
+    declared.isFirst = false;
+    link.request({ type: "storePolicy", store, policy, ifAbsent, isFirst, order }).then(valueOf)
       .then(() => {
         declared.clusterId = clusterId;
       }, () => {
@@ -121,7 +128,10 @@ export class DeclaredPolicies {
     const { clusterId } = link;
     if (clusterId === "" || (declared.clusterId ?? clusterId) === clusterId) return;
     const call = { method: "configureIfAbsent", policy: declared.policy } as const;
-    const response = await link.request({ type: "queue", queue, call }, true);
+    const response = await link.request(
+      { type: "queue", queue, call, order: this.#order.next() },
+      true,
+    );
     try {
       valueOf(response);
     } catch (error) {
@@ -139,8 +149,7 @@ export class DeclaredPolicies {
     const method = declared.policy.ordered === false ? "configureUnordered" : "configure";
     const call = { method, policy: declared.policy } as const;
     const send = () =>
-      this.#session.request({ type: "queue", queue, call }, {
-        repeat: "deduplicated",
+      this.#session.request({ type: "queue", queue, call, order: this.#order.next() }, {
         served: ({ clusterId }) => {
           declared.clusterId = clusterId;
         },

@@ -6,6 +6,7 @@ import {
   OUTBOX_SLICE_BYTES,
 } from "../../messaging/channel/engine/limits.ts";
 import { type Message, sizeOf } from "../../messaging/channel/engine/wire.ts";
+import { SingleSends } from "./order.ts";
 import type { Session } from "./session.ts";
 
 interface Batch extends PromiseWithResolvers<void> {
@@ -16,12 +17,14 @@ interface Batch extends PromiseWithResolvers<void> {
 /** Sends a client's messages, one batch at a time so that they keep their order. No batch is repeated. */
 export class Publisher {
   readonly #session: Pick<Session, "request">;
+  readonly #sends: SingleSends;
   readonly #batches = new Queue<Batch>();
   #bytes = 0;
   #sending: Promise<void> | undefined;
 
-  constructor(session: Pick<Session, "request">) {
+  constructor(session: Pick<Session, "request">, clientId: string) {
     this.#session = session;
+    this.#sends = new SingleSends(clientId);
   }
 
   /** @throws {ClusterError} `overloaded` */
@@ -53,7 +56,8 @@ export class Publisher {
     await undefined; // batches the calls of this turn
     while (this.#batches.size > 0) {
       const { messages, bytes, resolve, reject } = this.#batches.shift();
-      await this.#session.request({ type: "channel", request: { kind: "publish", messages } })
+      const request = { kind: "publish", messages } as const;
+      await this.#sends.run((order) => this.#session.request({ type: "channel", request, order }))
         .finally(() => this.#bytes -= bytes).then(() => resolve(), reject);
     }
     this.#sending = undefined;

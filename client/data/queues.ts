@@ -1,4 +1,3 @@
-import type { QueueCall } from "../../cluster/clients/protocol.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { TaskOutcome } from "../../messaging/queue/core/commands.ts";
@@ -8,7 +7,8 @@ import { POLICY_GATE } from "../../messaging/queue/engine/policies.ts";
 import { isOutage } from "../../messaging/queue/engine/responses.ts";
 import type { TaskAddress } from "../../messaging/queue/engine/results.ts";
 import type { ClientEngine } from "./engine.ts";
-import type { RequestOptions } from "./session.ts";
+import type { SafeRequest } from "./requests.ts";
+import type { Served } from "./session.ts";
 
 const RETRY_MS = 250;
 
@@ -31,9 +31,11 @@ export class ClientQueues extends QueueOperations {
     const waitMs = session.context.settings.timeoutMs / 4;
     const call = { method: "result", ...parseTaskName(name), waitMs } as const;
     for (;;) {
-      const outcome = await this.send<TaskOutcome>(queue, call, options, "read").catch((error) => {
-        if (!isOutage(error)) throw error;
-      });
+      const outcome = await this.#call<TaskOutcome>({ type: "queue", queue, call }, options).catch(
+        (error) => {
+          if (!isOutage(error)) throw error;
+        },
+      );
       if (!outcome) await pause(clock, RETRY_MS, options.signal);
       else if (outcome[0] !== "pending") return outcome;
     }
@@ -42,23 +44,37 @@ export class ClientQueues extends QueueOperations {
   configure(
     ...[, { name, paused }, options]: Parameters<QueueEndpoint["configure"]>
   ): Promise<void> {
-    return this.send(name, { method: paused ? "pause" : "resume" }, options, "deduplicated");
+    const call = { method: paused ? "pause" : "resume" } as const;
+    return this.#call(
+      { type: "queue", queue: name, call, order: this.#engine.order.next() },
+      options,
+    );
   }
 
   isPaused(queue: string, options: CallOptions): Promise<boolean> {
-    return this.send(queue, { method: "isPaused" }, options, "read");
+    return this.#call({ type: "queue", queue, call: { method: "isPaused" } }, options);
   }
 
+  /** Makes a request after the queue's earlier adds and its policy, and decodes the result. */
   async send<Value>(
     queue: string,
-    call: QueueCall,
     { signal }: CallOptions,
-    repeat?: RequestOptions["repeat"],
+    request: () => Promise<Served>,
   ): Promise<Value> {
-    const { session, policies } = this.#engine;
     this.afterAdds();
-    const request = () => session.request({ type: "queue", queue, call }, { signal, repeat });
-    const { value } = await policies.whenInForce(queue, { signal }, request);
+    const { value } = await this.#engine.policies.whenInForce(queue, { signal }, request);
     return value === "" ? undefined as Value : JSON.parse(value);
+  }
+
+  #call<Value>(
+    request: SafeRequest & { readonly type: "queue" },
+    options: CallOptions,
+  ): Promise<Value> {
+    const { signal } = options;
+    return this.send(
+      request.queue,
+      options,
+      () => this.#engine.session.request(request, { signal }),
+    );
   }
 }

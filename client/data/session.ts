@@ -16,22 +16,28 @@ import {
 } from "./failures.ts";
 import type { Link } from "./link.ts";
 import { Reconnector, type ReconnectorOptions } from "./reconnector.ts";
+import { type Repeat, repeatOf, type SafeRequest, type UnorderedRequest } from "./requests.ts";
 
 const DRAIN_TIMEOUT_MS = 2_000;
 const DRAIN_INTERVAL_MS = 1;
 
 /** A response to a request that was executed. */
-export type Served = ClientResponse & { readonly type: "result" | "conflict" };
+export type Served = ClientResponse & { readonly type: "result" | "conflict" | "late" };
 
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends Pick<TimedOptions, "timeoutMs"> {
   readonly signal?: AbortSignal | undefined;
-  /** Whether it may be sent again after it may have been executed. */
-  readonly repeat?: "read" | "deduplicated" | "atLeastOnce" | undefined;
+  /** Keeps it from being sent again after it may have been executed, even if its kind allows that. */
+  readonly isSentOnce?: boolean;
   /** The address of the member that the request is for. It goes there directly once that is connected. */
   readonly destination?: string | undefined;
   /** Gets the stream on which the request was executed. */
   readonly served?: (link: Link) => void;
+}
+
+/** Options of {@link Session.requestUnordered}. */
+export interface UnorderedOptions extends Pick<RequestOptions, "signal"> {
+  readonly repeat?: Repeat;
 }
 
 /** Options of {@link Session}. */
@@ -107,8 +113,24 @@ export class Session {
   }
 
   /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
-  async request(request: ClientRequest, options: RequestOptions = {}): Promise<Served> {
-    const { repeat } = options, reconnector = this.#reconnector;
+  request(request: SafeRequest, options: RequestOptions = {}): Promise<Served> {
+    return this.#send(request, options.isSentOnce ? undefined : repeatOf(request), options);
+  }
+
+  /** As {@link request}, below protocol level 7. Only there does the caller say whether it may be repeated. */
+  requestUnordered(
+    request: UnorderedRequest,
+    options: UnorderedOptions,
+  ): Promise<Served> {
+    return this.#send(request, options.repeat, options);
+  }
+
+  async #send(
+    request: SafeRequest | UnorderedRequest,
+    repeat: Repeat,
+    options: RequestOptions,
+  ): Promise<Served> {
+    const reconnector = this.#reconnector;
     const scope = new Scope(this.context, options as TimedOptions);
     const failures = new Map<string, Failure>();
     const caller = {
@@ -120,7 +142,9 @@ export class Session {
       ? this.#options.restore
       : undefined;
     let mayHaveRun = false;
-    const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && repeat !== "read");
+    // A call for a lock that fails releases its ticket, and its work has not run.
+    const mayLast = repeat !== "read" && request.type !== "lock";
+    const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && mayLast);
     if (isDrained(request)) this.#undrained++;
     try {
       for (let rounds = 0;;) {
@@ -168,7 +192,7 @@ export class Session {
             options.served?.(link);
             return response;
           }
-          throw thrownBy(response, mayHaveRunBefore && repeat !== "read");
+          throw thrownBy(response, mayHaveRunBefore && mayLast);
         }
         if (mayHaveRun && repeat === undefined) throw failure("unreachable");
         // A member may pass every probe and still fail this request. The next step reports the scope's end.

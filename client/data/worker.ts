@@ -6,10 +6,13 @@
 import { setMaxListeners } from "node:events";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { MIN_CLIENT_SESSION } from "../../messaging/queue/core/claim_expiry.ts";
-import { encodeCommand } from "../../messaging/queue/core/commands.ts";
-import type { RelayRequest, WorkerIdentity } from "../../messaging/queue/engine/relay.ts";
+import type {
+  RelayedCommand,
+  RelayRequest,
+  WorkerIdentity,
+} from "../../messaging/queue/engine/relay.ts";
 import { WatchBatches } from "../../messaging/queue/engine/watch_batches.ts";
-import type { WorkerHost } from "../../messaging/queue/engine/worker_host.ts";
+import type { WorkerCommand, WorkerHost } from "../../messaging/queue/engine/worker_host.ts";
 import { within } from "../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { TaskWorker, type WorkerSettings } from "../../messaging/queue/engine/worker.ts";
@@ -29,10 +32,9 @@ export interface WorkerEnvironment
     Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger">,
     Pick<WorkerHost, "isolation" | "pacer"> {
   /** Sends a request to any member. After a rejection, `outcome` tells whether it may have run. */
-  request(
-    request: RelayRequest,
-    options: { readonly timeoutMs: number; readonly isIdempotent: boolean },
-  ): Promise<string>;
+  request(request: Exclude<RelayRequest, RelayedCommand>, timeoutMs: number): Promise<string>;
+  /** The same for a command, which it numbers. */
+  command(partition: number, command: WorkerCommand, timeoutMs: number): Promise<string>;
 }
 
 /** The requests that the workers of one environment share. */
@@ -41,12 +43,12 @@ interface SharedRequests {
   readonly watches: WatchBatches;
 }
 
-const IDEMPOTENT = { timeoutMs: MAX_TIMEOUT_MS, isIdempotent: true };
 const sharedRequests = new WeakMap<WorkerEnvironment, SharedRequests>();
 
 function sharedRequestsOf(environment: WorkerEnvironment): SharedRequests {
   const { clock, defer, logger } = environment;
-  const send = (request: RelayRequest): Promise<string> => environment.request(request, IDEMPOTENT);
+  const send = (request: Exclude<RelayRequest, RelayedCommand>): Promise<string> =>
+    environment.request(request, MAX_TIMEOUT_MS);
   const shared = sharedRequests.get(environment) ?? {
     heartbeats: new Heartbeats({ clock, logger, send }),
     watches: new WatchBatches(
@@ -99,7 +101,9 @@ export class ClientWorker {
   /** See {@link TaskWorker.close}. */
   close(): Promise<void> {
     if (!this.#closing.signal.aborted) {
-      this.#environment.request({ kind: "leave", ...this.#identity }, IDEMPOTENT).catch(() => {});
+      this.#environment.request({ kind: "leave", ...this.#identity }, MAX_TIMEOUT_MS).catch(
+        () => {},
+      );
     }
     this.#closing.abort();
     return this.#worker.close();
@@ -128,7 +132,7 @@ export class ClientWorker {
   }
 
   #hostOf(stopped: AbortSignal): WorkerHost {
-    const { clock, wallMs, defer, logger, isolation, pacer, request } = this.#environment;
+    const { clock, wallMs, defer, logger, isolation, pacer, command } = this.#environment;
     const { session } = this.#identity;
     const leaders = () => this.#leaders;
     let lastClaimId = 0;
@@ -151,11 +155,7 @@ export class ClientWorker {
       nextClaim: () => ({ session, id: ++lastClaimId, survives: "outages" }),
       coverOf: () => 0,
       watch: sharedRequestsOf(this.#environment).watches.watch,
-      send: (partition, command) =>
-        request({ kind: "command", partition, text: encodeCommand(command) }, {
-          timeoutMs: this.#timeoutMs,
-          isIdempotent: command.type !== "claim",
-        }),
+      send: (partition, sent) => command(partition, sent, this.#timeoutMs),
     };
   }
 }

@@ -4,6 +4,8 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { assertWorkerLimit, awaitClosed, WORK } from "../../messaging/queue/api/handle.ts";
 import type { QueueWorker } from "../../messaging/queue/api/types.ts";
 import type { WorkerSettings } from "../../messaging/queue/engine/worker.ts";
+import { encodeCommand } from "../../messaging/queue/core/commands.ts";
+import { CommandOrder } from "./command_order.ts";
 import type { DeclaredPolicies } from "./policies.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import type { Session } from "./session.ts";
@@ -20,19 +22,32 @@ export class ClientWorkers {
     session: Session,
     environment: ClientEnvironment,
     policies: DeclaredPolicies,
+    clientId: string,
   ) {
+    const commands = new CommandOrder(clientId);
     this.#environment = {
       ...environment,
       isolation: new Isolation(),
-      request: async (request, { timeoutMs, isIdempotent }) => {
-        const repeat = isIdempotent ? "deduplicated" : undefined;
-        const send = () => session.request({ type: "worker", request }, { timeoutMs, repeat });
+      request: async (request, timeoutMs) => {
+        const send = () => session.request({ type: "worker", request }, { timeoutMs });
         // A worker claims nothing before its first heartbeat.
         const sent = request.kind === "heartbeat"
           ? policies.whenInForce(request.queue, {}, send)
           : send();
         return (await sent).value;
       },
+      command: (partition, command, timeoutMs) =>
+        commands.run(partition, command, async (order, oldest) => {
+          const request = {
+            kind: "command",
+            partition,
+            text: encodeCommand(command),
+            oldest,
+          } as const;
+          // Members of release 0.7.0 and earlier would execute each copy of a claim.
+          const options = { timeoutMs, isSentOnce: command.type === "claim" };
+          return (await session.request({ type: "worker", request, order }, options)).value;
+        }),
     };
   }
 

@@ -16,6 +16,7 @@ import {
   type LeaseResponse,
 } from "../../jobs/engine/messages.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
+import type { RequestOrder } from "../../kit/pure/request_order.ts";
 import { MIN_CLIENT_SESSION } from "../../messaging/queue/core/claim_expiry.ts";
 import type { StoreHost } from "../../store/client/member.ts";
 
@@ -26,6 +27,7 @@ export async function relayLock(
   host: Pick<StoreHost, "running" | "partition">,
   request: LeaseRequest,
   timeoutMs: number,
+  order?: RequestOrder,
 ): Promise<LeaseResponse> {
   const context = host.running(ACTION);
   if (!hasFeature(context.state, "clientLocks")) {
@@ -34,11 +36,16 @@ export async function relayLock(
   assertRequest(request);
   assertInteger("timeoutMs", timeoutMs, 1, CALL_TIMEOUT_MS);
   const partition = host.partition(request.name);
+  // An earlier leader would not record it, and would never delete the records of others.
+  const ordered = {
+    ...request,
+    order: hasFeature(context.state, "requestOrder") ? order : undefined,
+  };
   const response = await context.calls.run(
     ACTION,
     {},
     (signal) =>
-      context.connect(JOB_CALLS).requestLeader<LeaseResponse>(partition, request, {
+      context.connect(JOB_CALLS).requestLeader<LeaseResponse>(partition, ordered, {
         timeoutMs,
         signal,
       }),

@@ -8,6 +8,7 @@ import type { BullmqRequest } from "../../adapters/bullmq/engine/method.ts";
 import { levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
 import type { LeaseRequest } from "../../jobs/engine/messages.ts";
+import type { RequestOrder } from "../../kit/pure/request_order.ts";
 import type { ChannelRequest } from "../../messaging/channel/engine/relay.ts";
 import type { OlderQueueCall, OlderRequest } from "../../compat/cluster/client_requests.ts";
 import type { RelayRequest } from "../../messaging/queue/engine/relay.ts";
@@ -67,6 +68,7 @@ export interface ObjectRequest {
   readonly method: string;
   readonly args: readonly string[];
   readonly trace: string;
+  readonly order?: RequestOrder | undefined;
 }
 
 /** A call of a queue that a member executes. */
@@ -85,7 +87,12 @@ export type QueueCall =
   | OlderQueueCall;
 
 /** The requests other than operations. The member executes them as its own calls. */
-export type ClientRequest =
+export type ClientRequest = RequestBody & {
+  /** A request that changes anything has one, unless its client is of release 0.7.0 or earlier. */
+  readonly order?: RequestOrder | undefined;
+};
+
+type RequestBody =
   /** The result is the cluster's id. Up to release 0.6.0 it is empty, and `follow` is ignored. */
   | { readonly type: "ready"; readonly follow?: Follow | undefined }
   /** Responds once the policy is committed. With `ifAbsent`, any policy that the store has stays. */
@@ -94,6 +101,8 @@ export type ClientRequest =
     readonly store: string;
     readonly policy: DeclaredPolicy;
     readonly ifAbsent: boolean;
+    /** See `RelayedPolicy`. */
+    readonly isFirst?: boolean;
   }
   /** Reports a call's timeout to the member's health. */
   | { readonly type: "timedOut"; readonly message: string }
@@ -111,6 +120,8 @@ export type ClientResponse =
   | { readonly type: "result"; readonly value: string; readonly status?: MemberStatus | undefined }
   /** `swap` found this value. */
   | { readonly type: "conflict"; readonly value: string }
+  /** An object's owner has had a call with a higher order, so this one did not run. */
+  | { readonly type: "late"; readonly value: "" }
   /** As `objects/wire/errors.ts` encodes it. `outcome` is that of a `ClusterError`. */
   | {
     readonly type: "threw";

@@ -12,7 +12,7 @@ import {
 import { callOlderQueue } from "../../compat/cluster/client_queues.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
 import type { StoreHost } from "../../store/client/member.ts";
-import type { QueueCall } from "./protocol.ts";
+import type { ClientRequest } from "./protocol.ts";
 import { QUEUES } from "../../messaging/queue/engine/endpoint.ts";
 
 const ACTION = "serve the client's request";
@@ -20,13 +20,20 @@ const ACTION = "serve the client's request";
 const MAX_WAIT_MS = 10_000;
 
 /** Resolves to JSON data, or `undefined`. */
-export async function callQueue(host: StoreHost, queue: string, call: QueueCall): Promise<unknown> {
+export async function callQueue(
+  host: StoreHost,
+  { queue, call, order }: ClientRequest & { readonly type: "queue" },
+): Promise<unknown> {
   const handle = queueClientOf(queue, host);
   switch (call.method) {
     case "pause":
-    case "resume":
+    case "resume": {
+      const action = `${call.method} a queue`;
+      const change = { name: queue, paused: call.method === "pause", order };
+      return await servingContext(host, action).connect(QUEUES).configure(action, change, {});
+    }
     case "isPaused":
-      return await handle[call.method]();
+      return await handle.isPaused();
     case "result":
       assertRange(ACTION, "waitMs", call.waitMs, { type: "number", min: 0 });
       return await awaitOutcome(
@@ -48,7 +55,7 @@ export async function callQueue(host: StoreHost, queue: string, call: QueueCall)
         await queues.configure(action, { name: queue }, {});
         if (!hasPolicy(context.state.queues?.find(({ name }) => name === queue), {})) return;
       }
-      return await queues.configure(action, { name: queue, policy: call.policy }, {});
+      return await queues.configure(action, { name: queue, policy: call.policy, order }, {});
     }
     default:
       return await callOlderQueue(host, queue, call);

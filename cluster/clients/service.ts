@@ -4,6 +4,7 @@ import { OlderStoreCalls } from "../../compat/cluster/client_stores.ts";
 import { assertConsensus } from "../../coordination/coordination.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { isRequestOrder } from "../../kit/pure/request_order.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { ChannelRelay } from "../../messaging/channel/engine/relay.ts";
 import { WorkerRelay } from "../../messaging/queue/engine/relay.ts";
@@ -125,6 +126,10 @@ export class ClientService {
     if (!local.hasQuorum || state.partitions.length === 0) {
       return { type: "refused", why: "noMajority" };
     }
+    const { order } = request;
+    if (order !== undefined && !isRequestOrder(order)) {
+      throw new TypeError("Cannot serve the client's request as its order is malformed");
+    }
     switch (request.type) {
       case "ready": {
         const status = request.follow && this.followers.statusFor(stream, request.follow);
@@ -147,7 +152,7 @@ export class ClientService {
         await addTask(this.#host, request.queue, request.args);
         return DONE;
       case "queue": {
-        const result = await callQueue(this.#host, request.queue, request.call);
+        const result = await callQueue(this.#host, request);
         return { type: "result", value: JSON.stringify(result) ?? "" };
       }
       case "object":
@@ -159,23 +164,25 @@ export class ClientService {
       }
       case "channel": {
         this.#channels ??= new ChannelRelay(this.#context);
-        const result = await this.#channels.handle(request.request, stream);
+        const result = await this.#channels.handle(request.request, stream, order);
         return { type: "result", value: JSON.stringify(result) ?? "" };
       }
       case "lock": {
-        const response = await relayLock(this.#host, request.request, request.timeoutMs);
+        const response = await relayLock(this.#host, request.request, request.timeoutMs, order);
         return { type: "result", value: JSON.stringify(response) };
       }
       case "worker":
         this.#relay ??= new WorkerRelay(this.#context);
-        return { type: "result", value: await this.#relay.handle(request.request) };
+        return { type: "result", value: await this.#relay.handle(request.request, order) };
       default:
         throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
     }
   }
 
   async #declarePolicy(
-    { store, policy, ifAbsent }: ClientRequest & { readonly type: "storePolicy" },
+    { store, policy, ifAbsent, isFirst = false, order }: ClientRequest & {
+      readonly type: "storePolicy";
+    },
   ): Promise<void> {
     const context = this.#context;
     checkName("its name", store);
@@ -185,7 +192,7 @@ export class ClientService {
     await context.calls.run(
       "configure a store",
       {},
-      async () => await declarePolicy(context, store, policy),
+      async () => await declarePolicy(context, store, policy, order && { order, isFirst }),
     );
   }
 }

@@ -10,10 +10,11 @@ import type {
   QueueStats,
   TaskOptions,
 } from "../../messaging/queue/engine/types.ts";
+import type { CallOptions } from "../../kit/calls.ts";
 import { assertOptions } from "../../kit/pure/arguments.ts";
 import type { ClientEngine } from "../../client/data/engine.ts";
 import type { ClientQueues } from "../../client/data/queues.ts";
-import type { ClientFailedPage } from "../cluster/client_requests.ts";
+import type { ClientFailedPage, OlderQueueCall } from "../cluster/client_requests.ts";
 
 const ADD = "add a task";
 
@@ -23,6 +24,19 @@ export function queueCalls<T, R>(
   queues: ClientQueues,
   queue: string,
 ): Partial<QueueClient<T> & QueueControls<R>> {
+  function send<Value>(
+    call: OlderQueueCall,
+    options: CallOptions,
+    repeat?: "read",
+  ): Promise<Value> {
+    const { signal } = options;
+    return queues.send(
+      queue,
+      options,
+      () => session.requestUnordered({ type: "queue", queue, call }, { signal, repeat }),
+    );
+  }
+
   /** A repetition could report that there was no such task, so there is none. */
   async function onTask(
     method: "retry" | "remove",
@@ -31,7 +45,7 @@ export function queueCalls<T, R>(
   ): Promise<boolean> {
     assertOptions(`${method} a task`, options, ["key", "signal"]);
     assertTask(`${method} a task`, id, options.key);
-    return await queues.send(queue, { method, id, key: options.key }, options);
+    return await send({ method, id, key: options.key }, options);
   }
 
   return {
@@ -49,7 +63,10 @@ export function queueCalls<T, R>(
       // A repetition would take its own task for a duplicate.
       const repeat = onDuplicate === "error" ? undefined : "deduplicated";
       const request = () =>
-        session.request({ type: "addTask", queue, args }, { ...(signal && { signal }), repeat });
+        session.requestUnordered({ type: "addTask", queue, args }, {
+          ...(signal && { signal }),
+          repeat,
+        });
       await policies.whenInForce(queue, { signal }, request);
       return id;
     },
@@ -57,7 +74,7 @@ export function queueCalls<T, R>(
       assertOptions("get a task", options, ["key", "signal"]);
       assertTask("get a task", id, options.key);
       const call = { method: "get", id, key: options.key } as const;
-      return taskInfoOf<T>(await queues.send<FoundTask | undefined>(queue, call, options, "read"));
+      return taskInfoOf<T>(await send<FoundTask | undefined>(call, options, "read"));
     },
     async result(id, options = {}) {
       const action = "get a task's result";
@@ -69,12 +86,7 @@ export function queueCalls<T, R>(
     async *failed(options = {}) {
       assertOptions("list failed tasks", options, ["signal"]);
       for (let next: ClientFailedPage["next"] = { partition: 0, cursor: 0 }; next !== undefined;) {
-        const page: ClientFailedPage = await queues.send(
-          queue,
-          { method: "failed", ...next },
-          options,
-          "read",
-        );
+        const page: ClientFailedPage = await send({ method: "failed", ...next }, options, "read");
         for (const task of page.tasks) {
           options.signal?.throwIfAborted();
           yield failedTaskOf<T>(task);
@@ -85,7 +97,7 @@ export function queueCalls<T, R>(
     async stats(options = {}) {
       assertOptions("count tasks", options, ["signal"]);
       return Object.freeze(
-        await queues.send<QueueStats>(queue, { method: "stats" }, options, "read"),
+        await send<QueueStats>({ method: "stats" }, options, "read"),
       );
     },
     retry: (id, options) => onTask("retry", id, options),

@@ -13,7 +13,8 @@ import {
 } from "../../store/client/arguments.ts";
 import type { ScanPosition } from "../../store/core/operation.ts";
 import type { PrefixOptions, ReadOptions, WriteOptions } from "../../store/types.ts";
-import type { RequestOptions, Session } from "../../client/data/session.ts";
+import type { Repeat } from "../../client/data/requests.ts";
+import type { Session, UnorderedOptions } from "../../client/data/session.ts";
 import type { ClientStore, ClientStoreOptions } from "../../client/data/types.ts";
 
 const ACTION = "use a store";
@@ -38,7 +39,7 @@ function checkOptions(options: object, known: readonly string[]): void {
 export interface WriteDefaults {
   readonly policy?: StorePolicyOptions | undefined;
   /** For writes without an `id`. */
-  readonly repeat?: RequestOptions["repeat"];
+  readonly repeat?: Repeat;
 }
 
 /** A store whose calls a member executes. They keep no order across a change of member. */
@@ -53,7 +54,7 @@ export function clientStore<V>(
   lastUpdates.set(session, updates);
 
   /** Splits the options into those for the member and those for the session. */
-  function split(options: WriteOptions): [object, RequestOptions] {
+  function split(options: WriteOptions): [object, UnorderedOptions] {
     checkOptions(options, ["ttlMs", "id", "confirm", "signal"]);
     const { id, confirm, signal } = options;
     const ttlMs = options.ttlMs === undefined ? defaultTtlMs : checkedTtlMs(options.ttlMs);
@@ -70,7 +71,8 @@ export function clientStore<V>(
     const args = [key, { from }].map(pack);
     const awaitsPendingWrites = Reflect.get(options, AWAIT_PENDING_WRITES);
     const request = { type: "store", store, method, args, awaitsPendingWrites } as const;
-    return (await session.request(request, { ...(signal && { signal }), repeat: "read" })).value;
+    return (await session.requestUnordered(request, { ...(signal && { signal }), repeat: "read" }))
+      .value;
   }
 
   async function write<T>(method: StoreMethod, args: unknown[], options: WriteOptions = {}) {
@@ -83,7 +85,7 @@ export function clientStore<V>(
       args: [...args.map(packStored), pack(sent)],
       policy,
     } as const;
-    return unpack((await session.request(request, own)).value) as T;
+    return unpack((await session.requestUnordered(request, own)).value) as T;
   }
 
   async function swapUntilDone(
@@ -97,7 +99,7 @@ export function clientStore<V>(
     do {
       const value = packStored(change(unpack(expected) as V));
       const request = { type: "swap", store, key, expected, value, options } as const;
-      const response = await session.request(request, own);
+      const response = await session.requestUnordered(request, own);
       if (response.type === "result") return unpack(response.value) as V;
       expected = response.value;
     } while (session.context.scopes.clock.now() < untilMs);
@@ -114,13 +116,13 @@ export function clientStore<V>(
     checkOptions(options, ["prefix", "signal"]);
     const { prefix = "", signal } = options;
     checkKey(prefix);
-    const own: RequestOptions = {
+    const own: UnorderedOptions = {
       ...(signal && { signal }),
       repeat: type === "scan" ? "read" : repeat,
     };
     const remaining: ScanPosition[] = [];
     const fetch = async (at: ScanPosition & { readonly wantsSurvey?: boolean }) => {
-      const { value } = await session.request({ type, store, prefix, ...at }, own);
+      const { value } = await session.requestUnordered({ type, store, prefix, ...at }, own);
       const page = JSON.parse(value) as ClientPage;
       if (page.cursor !== undefined) {
         remaining.push({ partition: at.partition, cursor: page.cursor });

@@ -12,7 +12,9 @@ function storeOn(survey) {
   });
   return clientStore({
     context: { cache: { view: { partitions: [0, 1, 2].map((id) => ({ id })) } } },
-    request: (sent) => ({ value: JSON.stringify(sent.wantsSurvey && survey || pageOf(sent)) }),
+    requestUnordered: (sent) => ({
+      value: JSON.stringify(sent.wantsSurvey && survey || pageOf(sent)),
+    }),
   }, "s");
 }
 

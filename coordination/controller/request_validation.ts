@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isRequestOrder } from "../../kit/pure/request_order.ts";
 import { isProtocolRange } from "../core/levels.ts";
 import { isQueuePolicy } from "../core/reducer/queues.ts";
 import { MAX_QUOTAS } from "../core/replicas/partition_sizes.ts";
@@ -124,6 +125,8 @@ const isCommand = byType({
   }),
 });
 
+const hasValidOrder = shape({ order: optional(isRequestOrder) });
+
 const isSizeLimit = within(1, Number.MAX_VALUE);
 const isMemoryReport = shape({
   budgetBytes: isSizeLimit,
@@ -154,7 +157,10 @@ export const isControllerRequest: Check = byType({
     uncompared: optional((value) => value === true),
   }),
   confirm: shape({ lineage: isString, member: isMember, keepsReplicas: isFlag }),
-  command: shape({ cluster: isString, command: isCommand }),
+  command: shape({
+    cluster: isString,
+    command: (value) => isCommand(value) && hasValidOrder(value),
+  }),
   exited: shape({ cluster: isString, session: isCount }),
   depart: shape({ cluster: isString, member: isMember, session: isCount, returns: isFlag }),
 });

@@ -8,7 +8,8 @@ import { LogThrottle } from "../../kit/logger.ts";
 import { InvariantError } from "../../kit/pure/assert.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { Pauses } from "../../kit/scheduling/clock_waits.ts";
-import type { Command, Outcome } from "../core/commands.ts";
+import type { Command, Ordered, Outcome } from "../core/commands.ts";
+import { subjectsOf } from "../core/reducer/order.ts";
 import { hasSessionEnded } from "../core/state.ts";
 import { CALL_TIMEOUT_MS } from "../core/timing.ts";
 import { ClusterError } from "../errors.ts";
@@ -32,6 +33,7 @@ export class MemberSession {
   readonly #pauses = new Pauses();
   readonly #calls = new Calls();
   #closed = false;
+  #lastSequence = 0;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -119,8 +121,9 @@ export class MemberSession {
    *
    * @throws {ClusterError} `noMajority`, only if the application awaits it; `malformed`.
    */
-  send(command: Command, signal?: AbortSignal): Promise<Outcome> {
+  send(given: Command, signal?: AbortSignal): Promise<Outcome> {
     const { identity, controller, clock, timing } = this.#options;
+    const command = this.#withOrder(given);
     return this.#calls.run("change the cluster", signal ? { signal } : {}, async (scope) => {
       const untilMs = isUserCommand(command) ? clock.now() + CALL_TIMEOUT_MS : Infinity;
       do {
@@ -136,6 +139,13 @@ export class MemberSession {
       } while (clock.now() < untilMs);
       throw new ClusterError("noMajority", NO_MAJORITY, { outcome: "unknown" });
     });
+  }
+
+  #withOrder(command: Command): Command {
+    if ((command as Ordered).order !== undefined || subjectsOf(command).length === 0) {
+      return command;
+    }
+    return { ...command, order: [this.renewal.processId, ++this.#lastSequence] } as Command;
   }
 
   /** Runs one membership transition at a time. The strategy retries those that fail. */

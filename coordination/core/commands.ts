@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { RequestOrder } from "../../kit/pure/request_order.ts";
 import type { MemberId, Move, Profile, Quarantine, QueuePolicy, StoreRecord } from "./state.ts";
 
 /**
@@ -11,6 +12,12 @@ import type { MemberId, Move, Profile, Quarantine, QueuePolicy, StoreRecord } fr
  * ineligible.
  */
 export type Lead = readonly [partition: number, member: MemberId];
+
+/** A command that no version or epoch guards, so that a late copy could undo a later one. */
+export interface Ordered {
+  /** That of the client that asked for it, or else of the member's process. Ignored below level 8. */
+  readonly order?: RequestOrder | undefined;
+}
 
 /** Bootstraps or re-bootstraps a cluster. */
 export interface BootstrapCommand {
@@ -119,7 +126,7 @@ export interface BeginStore {
 }
 
 /** Updates a member's profile, for example to drain it. */
-export interface Update {
+export interface Update extends Ordered {
   readonly type: "update";
   readonly name: string;
   /** Every release copies these fields to the member's record, also those that it does not know. */
@@ -127,7 +134,7 @@ export interface Update {
 }
 
 /** Starts the handoff of a member's replicas, or only of its leaderships. */
-export interface Leave {
+export interface Leave extends Ordered {
   readonly type: "leave";
   readonly member: MemberId;
   readonly returns: boolean;
@@ -136,7 +143,7 @@ export interface Leave {
 }
 
 /** Removes a member whose session has ended. With `removed`, it also gives up displaced replicas. */
-export interface Evict {
+export interface Evict extends Ordered {
   readonly type: "evict";
   readonly member: MemberId;
   readonly reason: "left" | "evicted" | "removed";
@@ -146,14 +153,14 @@ export interface Evict {
 }
 
 /** Pauses rebalancing. Repairs continue. */
-export interface Pause {
+export interface Pause extends Ordered {
   readonly type: "pause";
   readonly forMs: number;
   readonly atMs: number;
 }
 
 /** Writes a setting; `null` deletes it. */
-export interface SetSetting {
+export interface SetSetting extends Ordered {
   readonly type: "set";
   readonly name: string;
   readonly text: string | null;
@@ -176,7 +183,7 @@ export interface BeginStores {
 }
 
 /** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. Needs level 2. */
-export interface ConfigureStore extends StoreRecord {
+export interface ConfigureStore extends StoreRecord, Ordered {
   readonly type: "configureStore";
   /** Only `persist` changes. This and `persist` need level 3. */
   readonly keepsLimits?: true;
@@ -185,7 +192,7 @@ export interface ConfigureStore extends StoreRecord {
 }
 
 /** Changes a queue's record. An absent field stays as it is. Needs level 3. */
-export interface ConfigureQueue {
+export interface ConfigureQueue extends Ordered {
   readonly type: "configureQueue";
   readonly name: string;
   readonly policy?: QueuePolicy;

@@ -132,6 +132,8 @@ const LEVELS = {
   keptVotes: 8,
   /** Replicas copy the application's data one at a time, each after the leader's application has seen it as `adding`. */
   addingVersions: 8,
+  /** The control plane, the leaders of locks and the subscribers of channels refuse late requests. */
+  requestOrder: 8,
 } as const;
 
 /** The name of a feature. */

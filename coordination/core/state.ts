@@ -232,6 +232,9 @@ export interface Revocation {
   readonly partitions: readonly number[];
 }
 
+/** A sender's latest command about one subject. `key` is a hash of both. */
+export type OrderRecord = readonly [key: string, sequence: number, refusal?: string];
+
 /** The cluster state. */
 export interface State {
   /** The cluster id, which changes at a re-bootstrap. Empty before the first command. */
@@ -261,6 +264,8 @@ export interface State {
   readonly zoneLimits?: readonly (readonly [zone: string, limit: number])[];
   /** Bounded deduplication table: each process's last write of a setting. */
   readonly deduplication?: readonly (readonly [writer: string, sequence: number])[];
+  /** Bounded, oldest first. Every client declares policies, so those cannot displace the others. Needs level 8. */
+  readonly orders?: Readonly<Partial<Record<"policies" | "others", readonly OrderRecord[]>>>;
   /** Bounded, oldest first. */
   readonly departed: readonly Departed[];
   /** Sorted by name. */

@@ -7,6 +7,7 @@
 import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import type { State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import type { RequestOrder } from "../../kit/pure/request_order.ts";
 import type { Claim } from "../core/claims.ts";
 import type { Declaration } from "../core/declarations.ts";
 import type { AnyGrant, LockGrant } from "../core/grant.ts";
@@ -34,6 +35,8 @@ export type LeasedTicket = Pick<LockGrant, "name" | "session" | "id">;
 /** Protocol level 5: a client's request, which any member passes on. Each may be repeated. */
 export type LeaseRequest =
   & LeasedTicket
+  /** From protocol level 8, the member adds that of the client's request. */
+  & { readonly order?: RequestOrder | undefined }
   & (
     /** Takes or renews a ticket, and waits for its lock, at most for `waitMs`. */
     | {
@@ -46,8 +49,19 @@ export type LeaseRequest =
     | { readonly type: "release" }
   );
 
-/** To `acquire`: the token, `queued`, `taken`, `full` or `overloaded`. To the others: `done`, or `lost` for a renewal. */
-export type LeaseResponse = number | "queued" | "taken" | "full" | "overloaded" | "done" | "lost";
+/**
+ * To `acquire`: the token, `queued`, `taken`, `full` or `overloaded`; or `late` if it has no ticket and
+ * its order is not the client's latest. To the others: `done`, or `lost` for a renewal.
+ */
+export type LeaseResponse =
+  | number
+  | "queued"
+  | "taken"
+  | "full"
+  | "overloaded"
+  | "late"
+  | "done"
+  | "lost";
 
 export type LeaderRequest =
   | SessionUpdate
@@ -63,6 +77,8 @@ export type LeaderRequest =
 export type PartitionRequest = LeaderRequest & {
   readonly partition: number;
   readonly epoch: number;
+  /** Numbers each attempt of the sending member. Releases up to 0.7.0 neither send nor read it. */
+  readonly attempt?: RequestOrder;
 };
 
 /** Protocol level 2: a new leader asks a session for the locks that it holds. */

@@ -6,6 +6,7 @@ import { DeadlineTimer } from "../../kit/scheduling/deadline_timer.ts";
 import type { LogFields } from "../../kit/logger.ts";
 import { pauseAtMost, within } from "../../kit/scheduling/clock_waits.ts";
 import { Claims } from "../core/claims.ts";
+import { ClientSequences } from "../core/client_sequences.ts";
 import type { Assignments } from "../core/declarations.ts";
 import { Singletons } from "../core/singletons.ts";
 import { keyOf, Locks, type LocksInput, type TicketId } from "../core/locks.ts";
@@ -56,6 +57,7 @@ export class Scheduler {
   readonly #singletons: Singletons;
   readonly #runs: Runs;
   readonly #claims: Claims;
+  readonly #clients: ClientSequences;
   readonly #timer: DeadlineTimer;
   readonly #startedMs: number;
   /** Ends the long poll of a client's ticket, by its key. */
@@ -77,6 +79,7 @@ export class Scheduler {
     const graceMs = () => local.failoverMs;
     this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, memberNameOf });
     this.#claims = new Claims(saved, clock.now());
+    this.#clients = new ClientSequences(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
     signal.addEventListener("abort", () => {
       this.#timer.cancel();
@@ -150,7 +153,9 @@ export class Scheduler {
         this.#stepLocks(request);
         return "done";
       case "release":
+        this.#record(request.order);
         this.#stepLocks({ ...request, type: "cancel" });
+        this.#arm();
         return "done";
       case "claim":
         if (store.isFull) return "full";
@@ -173,15 +178,17 @@ export class Scheduler {
 
   /** A ticket that is `taken` stays until its client releases it, as this may be a late copy of a request that succeeded. */
   async #acquire(
-    { name, session, id, leaseMs, waitMs, ifAvailable }: LeaseRequest & {
+    { name, session, id, leaseMs, waitMs, ifAvailable, order }: LeaseRequest & {
       readonly type: "acquire";
     },
   ): Promise<LeaseResponse | null> {
     const { context: { clock, local }, store, signal } = this.#options;
     const locks = this.#locks, ticket = { session, id };
     if (locks.tokenOf(ticket) === undefined) {
+      if (order !== undefined && this.#clients.isLate(order)) return "late";
       if (store.isFull) return "full";
       if (locks.leasedTickets >= MAX_LEASED_TICKETS) return "overloaded";
+      this.#record(order);
     }
     this.#stepLocks({ type: "wait", ...ticket, name, inline: false, leaseMs });
     this.#arm();
@@ -229,6 +236,11 @@ export class Scheduler {
     this.#arm();
   }
 
+  #record(order: LeaseRequest["order"]): void {
+    if (order === undefined) return;
+    this.#perform(() => this.#clients.record(order, this.#options.context.clock.now()));
+  }
+
   #stepLocks(input: LocksInput): void {
     this.#perform(() => this.#locks.step(input, this.#options.context.clock.now()));
   }
@@ -242,6 +254,7 @@ export class Scheduler {
     this.#perform(() => this.#runs.step({ type: "time" }, this.#wallMs));
     this.#stepLocks({ type: "time", isFull: this.#options.store.isFull });
     this.#perform(() => this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
+    this.#perform(() => this.#clients.expire(this.#options.context.clock.now()));
     this.#arm();
   }
 
@@ -253,7 +266,9 @@ export class Scheduler {
     const checkMs = leftMs === Infinity
       ? leftMs
       : context.clock.now() + Math.min(CHECK_INTERVAL_MS, leftMs);
-    this.#timer.arm(Math.min(checkMs, this.#claims.deadline, this.#locks.deadline));
+    this.#timer.arm(
+      Math.min(checkMs, this.#claims.deadline, this.#locks.deadline, this.#clients.deadline),
+    );
   }
 
   #perform(step: () => readonly Effect[]): void {

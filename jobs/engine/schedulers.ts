@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { JobStatus } from "../../kit/pure/job_status.ts";
+import { HighestSequences } from "../../kit/pure/request_order.ts";
 import { pauseAtMost, within } from "../../kit/scheduling/clock_waits.ts";
 import type { Held } from "../../coordination/leaderships.ts";
 import { abortable } from "@std/async";
@@ -29,6 +30,8 @@ interface LedPartition {
     number,
     { readonly number: number; readonly declarations: readonly Declaration[] }
   >;
+  /** A request names its epoch, so the next leader refuses late ones without this. */
+  readonly attempts: HighestSequences;
   scheduler?: Scheduler | undefined;
   store?: StateStore;
   /** Set in a shutdown, which leaves new singleton grants to the next leader. */
@@ -65,6 +68,7 @@ export class Schedulers {
     const epoch = context.leaderships.of(message.partition)?.token;
     if (epoch !== message.epoch) return null;
     const led = this.#ledPartition(message.partition, epoch);
+    if (message.attempt !== undefined && !led.attempts.admit(message.attempt)) return null;
     if (message.type === "wishes") this.#declare(led, message);
     if (led.scheduler === undefined) return null;
     const { promise, resolve, reject } = Promise.withResolvers();
@@ -93,7 +97,7 @@ export class Schedulers {
 
   #ledPartition(partition: number, epoch: number): LedPartition {
     if (this.#led.get(partition)?.epoch !== epoch) {
-      this.#led.set(partition, { epoch, declared: new Map() });
+      this.#led.set(partition, { epoch, declared: new Map(), attempts: new HighestSequences() });
     }
     return this.#led.get(partition)!;
   }

@@ -1,5 +1,5 @@
 import { hasSessionEnded, memberWithSession } from "../../coordination/core/state.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
+import type { DataContext } from "../../store/partition_data.ts";
 import { REQUEST } from "./codec.ts";
 import type { JobsRequest, SendRequest } from "./messages.ts";
 import { JOBS } from "./method.ts";
@@ -9,10 +9,12 @@ import { JOBS } from "./method.ts";
  * timeout.
  */
 export class SessionRpc {
-  readonly #context: MemberContext;
+  readonly #context: DataContext;
   readonly #inFlight = new Map<number, Set<(response: null) => void>>();
+  #sender: string | undefined;
+  #lastAttempt = 0;
 
-  constructor(context: MemberContext) {
+  constructor(context: DataContext) {
     this.#context = context;
   }
 
@@ -32,7 +34,10 @@ export class SessionRpc {
         inFlight.delete(resolve);
         resolve(response as T | null);
       };
-      rpc.request(addr, JOBS, REQUEST.encode(message)).then(settle, () => settle(null));
+      rpc.request(addr, JOBS, REQUEST.encode(this.#numbered(message))).then(
+        settle,
+        () => settle(null),
+      );
     });
 
   /** Call when the cluster state has changed. */
@@ -42,5 +47,12 @@ export class SessionRpc {
       this.#inFlight.delete(session);
       for (const resolve of inFlight) resolve(null);
     }
+  }
+
+  /** Only requests to leaders need it: a late offer is harmless, and the others are reads. */
+  #numbered(message: JobsRequest): JobsRequest {
+    if (!("epoch" in message) || message.type === "heldLocks") return message;
+    this.#sender ??= this.#context.uniqueName();
+    return { ...message, attempt: [this.#sender, ++this.#lastAttempt] };
   }
 }

@@ -1,9 +1,10 @@
 import type { ClientResponse, ObjectRequest } from "../../cluster/clients/protocol.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import { failureOf, labelOf } from "../failures.ts";
+import { type Failure, failureOf, labelOf } from "../failures.ts";
 import type { ClusterError } from "../../coordination/errors.ts";
 import { assertName, decodeOptional } from "../values.ts";
 import { bufferResponseOf, encodeError } from "../wire/errors.ts";
+import { orderText } from "../wire/late_calls.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Gateway } from "./gateway.ts";
 import { PendingCall } from "./pending.ts";
@@ -11,7 +12,12 @@ import { PendingCall } from "./pending.ts";
 /** Keeps the result encoded. */
 class RelayedCall extends PendingCall {
   override complete({ value }: Message<"result">): void {
-    this.resolve(value);
+    this.resolve({ type: "result", value } satisfies ClientResponse);
+  }
+
+  override fail(reason: Failure | "late"): void {
+    if (reason === "late") this.resolve({ type: "late", value: "" } satisfies ClientResponse);
+    else super.fail(reason);
   }
 }
 
@@ -19,7 +25,7 @@ class RelayedCall extends PendingCall {
 export async function callForClient(
   gateway: Gateway,
   partition: number,
-  { kind, key, method, args, trace }: ObjectRequest,
+  { kind, key, method, args, trace, order }: ObjectRequest,
 ): Promise<ClientResponse> {
   assertName("call an object", "kind", kind);
   assertName("call an object", "key", key);
@@ -31,9 +37,10 @@ export async function callForClient(
     ? trace
     : "";
   const call = new RelayedCall(target, method, args.map(decodeOptional), readers, context);
+  if (order !== undefined) call.clientOrder = orderText(order);
   gateway.route(target.partition).submit(call);
   try {
-    return { type: "result", value: await call.promise as string };
+    return await call.promise as ClientResponse;
   } catch (error) {
     await bufferResponseOf(error);
     return { type: "threw", ...encodeError(error), outcome: (error as ClusterError).outcome };

@@ -69,6 +69,8 @@ export abstract class PendingRequest<T = unknown> {
 
 /** The call of a method. */
 export class PendingCall extends PendingRequest {
+  /** Set for the call of a client. */
+  clientOrder: string = "";
   readonly #method: string;
   readonly #args: readonly string[];
   readonly #readers: Readers;
@@ -109,6 +111,7 @@ export class PendingCall extends PendingRequest {
       method,
       args: this.#args,
       trace: this.#trace,
+      order: this.clientOrder,
     });
   }
 

@@ -31,7 +31,13 @@ export class Encoder extends ByteWriter {
       this.u32(0);
       const start = this.at;
       this.u8(code);
-      for (const { name, kind } of fields) this.#field(kind, message[name as never]);
+      let end = this.at;
+      for (const { name, kind } of fields) {
+        const value = message[name as never], isTrailing = kind === "trailingText";
+        this.#field(kind, isTrailing ? value ?? "" : value);
+        if (!isTrailing || value) end = this.at;
+      }
+      this.at = end;
       writeU32(this.memory, start - 4, this.at - start);
     }
     if (this.memory.length <= 65_536) return this.memory.slice(0, this.at);
@@ -42,7 +48,6 @@ export class Encoder extends ByteWriter {
 
   #field(kind: keyof Fields, value: unknown): void {
     if (kind === "number") return this.#number(value as number);
-    if (kind === "trailingText" && !value) return;
     if (kind === "flag") return this.u8(value ? 1 : 0);
     if (kind !== "numbers" && kind !== "texts") return this.#data(value as Fields["data"]);
     const list = value as readonly unknown[];

@@ -11,7 +11,7 @@ export interface Fields {
   number: number;
   flag: boolean;
   text: string;
-  /** A last field that older members neither send nor read; absent when it is empty. */
+  /** One of the last fields, which older members neither send nor read; absent when it and all later ones are empty. */
   trailingText: string;
   /** Text or bytes. */
   data: string | Uint8Array;
@@ -51,7 +51,8 @@ export const MESSAGES = {
   confirm: ROUTE,
 
   // Requests. Headers alternate names and values. `trace` is the caller's trace context.
-  call: { ...REQUEST, method: "text", args: "texts", trace: "trailingText" },
+  /** `order`: for a client's call, its sequence number, a space and the client's id. */
+  call: { ...REQUEST, method: "text", args: "texts", trace: "trailingText", order: "trailingText" },
   /** `body`: all of it, or `"none"`, or `"stream"`. */
   fetch: {
     ...REQUEST,

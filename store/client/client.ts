@@ -94,6 +94,8 @@ export class StoreClient {
     | undefined;
   #state: State = NO_STATE;
   #names = 0;
+  /** Counts the attempts of claims that were left without a response. Leaders refuse those of an earlier generation. */
+  #claimGeneration = 0;
   #isClosed = false;
   #cancelTick: (() => void) | undefined;
 
@@ -276,7 +278,8 @@ export class StoreClient {
     const { operation } = call;
     if (call.attempts > 0) {
       const { clock, wallMs } = this.#context;
-      this.#retries.delete(call);
+      const wasRefused = this.#retries.delete(call) && call.refusal !== "interrupted";
+      if (operation.type === "claim" && !wasRefused) this.#claimGeneration++;
       // The monotonic clock stands still while a machine sleeps.
       const ageMs = Math.max(clock.now() - call.startedMs, wallMs() - call.startedWallMs);
       if (call.openWrites > 0 && ageMs > MAX_RETRY_AGE_MS) {
@@ -288,6 +291,10 @@ export class StoreClient {
       ? operation.type === "clear"
       : operation.type !== "get";
     if (isOrdered && hasFeature(this.#data, "callOrder")) operation.stamp = this.#stampOf(call);
+    if (operation.type === "claim" && hasFeature(this.#data, "requestOrder")) {
+      const epoch = this.#state.partitions[call.partition]?.leader?.epoch ?? 0;
+      operation.stamp = new OrderStamp(`${this.#id} claims`, epoch, this.#claimGeneration, 0, 0);
+    }
     operation.request = call.request;
     operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined &&
       hasFeature(this.#data, "unloggedAttempts");

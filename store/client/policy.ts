@@ -2,6 +2,7 @@ import type { ConfigureStore } from "../../coordination/core/commands.ts";
 import { type Feature, hasFeature } from "../../coordination/core/features.ts";
 import { configured } from "../../coordination/core/reducer/stores.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import type { RequestOrder } from "../../kit/pure/request_order.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
@@ -22,6 +23,13 @@ export type DeclaredPolicy = {
   readonly [Name in keyof StorePolicyOptions]?: StorePolicyOptions[Name] | undefined;
 };
 
+/** What a client adds to its declaration. */
+export interface RelayedPolicy {
+  readonly order: RequestOrder;
+  /** Whether the client has sent no other request about this store's policy, which could still be on its way. */
+  readonly isFirst: boolean;
+}
+
 const RETRY_MS = 250;
 
 /**
@@ -32,6 +40,7 @@ export function declarePolicy(
   context: StoreContext,
   name: string,
   { evict, maxBytes, persist }: DeclaredPolicy,
+  relayed?: RelayedPolicy,
 ): Promise<void> | undefined {
   const keepsLimits = evict === undefined && maxBytes === undefined;
   const setsPersist = persist !== undefined && context.data.database !== undefined;
@@ -58,7 +67,7 @@ export function declarePolicy(
       : ["memoryBudget", "databasePersistence"];
     for (const feature of features) {
       await context.until((state) => hasFeature(state, feature), "configure a store");
-      if (await propose(context, { type: "configureStore", ...policy })) continue;
+      if (await propose(context, { type: "configureStore", ...policy }, relayed)) continue;
       declared.delete(name);
       return warnOnce(
         context,
@@ -67,7 +76,8 @@ export function declarePolicy(
     }
   };
   const done = commit().catch(() => {}).then(release); // the member has closed
-  declared.set(name, { text, done });
+  // A client's request may be late, and then its policy is not in force.
+  declared.set(name, { text: relayed ? "" : text, done });
   return done;
 }
 
@@ -77,10 +87,16 @@ export function forgetPolicy(context: StoreContext, name: string): void {
   if (previous !== undefined) previous.text = "";
 }
 
-async function propose(context: StoreContext, command: ConfigureStore): Promise<boolean> {
+async function propose(
+  context: StoreContext,
+  command: ConfigureStore,
+  relayed: RelayedPolicy | undefined,
+): Promise<boolean> {
   const { state } = context;
   const before = state.stores?.find(({ name }) => name === command.name);
-  if (configured(state, command) === before) return true;
+  // Only a commit makes the client's earlier requests late.
+  if (configured(state, command) === before && relayed?.isFirst !== false) return true;
+  if (relayed !== undefined) command = { ...command, order: relayed.order };
   const mayBeNewCache = before === undefined && command.evict && command.persist === undefined;
   if (mayBeNewCache && state.persistence !== undefined && await hasEntries(context, command.name)) {
     command = { ...command, hasEntries: true };

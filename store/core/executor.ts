@@ -107,7 +107,10 @@ export class Executor<Caller> {
     if (this.hits.affects(input.operation)) this.hits.flush(now.monotonicMs);
     if (type === "get") return this.#get(input, now);
     if (type === "scan") return this.#scan(input, now);
-    if (type === "claim") return this.#claim(input, now);
+    if (type === "claim") {
+      const isLate = stamp !== undefined && !this.#order.admit(stamp, now.monotonicMs);
+      return isLate ? this.#respond(caller, REFUSED.notLeader, 0) : this.#claim(input, now);
+    }
     if (type === "unclaim") return this.#unclaim(input, now);
     if (type === "call" || type === "query") {
       const procedure = this.procedureOf(key);
@@ -320,8 +323,9 @@ export class Executor<Caller> {
   #respondToRetry(request: RequestId, { operation, caller }: ClientRequest<Caller>): boolean {
     const { deduplication, log, timeMs } = this.#tail.replica;
     const known = deduplication.lookup(request, timeMs);
-    // A finished hit may have no record of its own.
-    if (known === "abandoned" || (isHit(operation) && this.#tail.isAbandoned(request))) {
+    // A finished hit may have no record of its own, and a call need have no stamp that keeps its place.
+    const checksTail = isHit(operation) || operation.type === "call";
+    if (known === "abandoned" || (checksTail && this.#tail.isAbandoned(request))) {
       this.#respond(caller, REFUSED.notLeader, 0);
     } else if (known !== undefined) {
       const result = this.#responseTo(operation, known.result);

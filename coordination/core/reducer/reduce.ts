@@ -20,6 +20,7 @@ import { mayHaveMissedWrites, selectAdding } from "./adding.ts";
 import { StateDraft } from "./draft.ts";
 import { assertTransition } from "./invariants.ts";
 import { end, evict, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
+import { applyInOrder } from "./order.ts";
 import { assign } from "./partitions.ts";
 import { configureQueue } from "./queues.ts";
 import { setRestore } from "./restore.ts";
@@ -56,12 +57,12 @@ function execute(state: State, command: Command, index: number): Reduced {
     const gap = Object.freeze([state.version, draft.version] as const);
     draft.set({ gaps: Object.freeze([...state.gaps ?? [], gap].slice(-MAX_GAPS)) });
   }
-  const outcome = state.cluster === "" || !permits(state, command)
-    ? outdated
-    : applied(draft, command);
-  if (!outcome.done) return { state, outcome };
-  selectAdding(draft);
-  return { state: draft.finish(), outcome };
+  if (state.cluster === "" || !permits(state, command)) return { state, outcome: outdated };
+  return applyInOrder(draft, command, (current) => {
+    const outcome = applied(draft, current);
+    if (outcome.done) selectAdding(draft);
+    return outcome;
+  });
 }
 
 function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>): Outcome {

@@ -1,4 +1,5 @@
 import type { Returned } from "../../../coordination/engine.ts";
+import { HighestSequences } from "../../../kit/pure/request_order.ts";
 import { Inboxes } from "./inboxes.ts";
 import { MAX_BACKLOG_BYTES } from "./limits.ts";
 import { type Counts, type Message, sizeOf } from "./wire.ts";
@@ -13,6 +14,7 @@ export class Audience {
   readonly inboxes: Inboxes = new Inboxes();
   /** Those of the application. */
   readonly #counts = new Map<string, number>();
+  readonly #publishers = new HighestSequences();
   #waitingBytes = 0;
   /** Whether the report of a gap is on its way, and whether another gap has followed it. */
   #isReporting = false;
@@ -44,6 +46,7 @@ export class Audience {
   }
 
   deliver(messages: readonly Message[]): void {
+    if (messages.some(({ order }) => order !== undefined)) messages = this.#withoutLate(messages);
     this.inboxes.deliver(messages);
     if (this.inboxes.size > 0) {
       messages = messages.filter(({ channel }) => this.#counts.has(channel));
@@ -62,6 +65,18 @@ export class Audience {
   reportGap(): void {
     this.inboxes.reportGap();
     this.#reportOwnGap();
+  }
+
+  /** Drops what a client published before a failed call, if its later messages are here already. */
+  #withoutLate(messages: readonly Message[]): readonly Message[] {
+    const current: Message[] = [];
+    let hasLost = false;
+    for (const { order, ...message } of messages) {
+      if (order === undefined || this.#publishers.admit(order)) current.push(message);
+      else hasLost ||= this.countOf(message.channel) > 0;
+    }
+    if (hasLost) this.reportGap();
+    return current;
   }
 
   #reportOwnGap(): void {

@@ -8,6 +8,7 @@ import { hasFeature } from "../../../coordination/core/features.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { upgradePending } from "../../../coordination/protocol.ts";
+import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 import { decodeValue } from "../../../store/values.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
@@ -49,7 +50,11 @@ export class ChannelRelay {
   }
 
   /** @throws {TypeError | ClusterError} When the request is malformed; `upgradePending`, `overloaded`. */
-  async handle(request: ChannelRequest, stream: ClientStream): Promise<unknown> {
+  async handle(
+    request: ChannelRequest,
+    stream: ClientStream,
+    order?: RequestOrder,
+  ): Promise<unknown> {
     const { state } = this.#context;
     if (!hasFeature(state, "clientChannels")) {
       throw upgradePending(state, "use a channel from a client", "clientChannels");
@@ -57,8 +62,9 @@ export class ChannelRelay {
     switch (request?.kind) {
       case "publish":
         if (!Array.isArray(request.messages) || !request.messages.every(isMessage)) break;
+        if (!hasFeature(state, "requestOrder")) order = undefined;
         return await this.#broker.forward(
-          request.messages.map(({ channel, text }) => ({ channel, text })),
+          request.messages.map(({ channel, text }) => ({ channel, text, order })),
         );
       case "count":
         if (!isChannelName(request.channel)) break;

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import type { Codec } from "../../../transport/rpc/encoding.ts";
 import type { Method } from "../../../transport/rpc/method.ts";
 import { MAX_NAME_LENGTH, MAX_SUBSCRIPTIONS, OVERHEAD_BYTES } from "./limits.ts";
@@ -15,6 +16,8 @@ export interface Message {
   /** From protocol level 7, these name the member that sent it, and its place among that member's messages. */
   origin?: number;
   sequence?: number;
+  /** From protocol level 8, that of the client's request that published it. */
+  order?: RequestOrder | undefined;
 }
 
 /** Opens a link. */
@@ -66,6 +69,9 @@ const counts: Codec<Counts> = {
   },
 };
 
+/** The tag before each message's order. */
+const SAME_ORDER = 0, NO_ORDER = 1, NEW_ORDER = 2;
+
 const messages: Codec<readonly Message[]> = {
   write(writer, messages) {
     writer.uint(messages.length);
@@ -77,6 +83,16 @@ const messages: Codec<readonly Message[]> = {
     if (origin === undefined) return;
     writer.uint(origin);
     for (const { sequence } of messages) writer.uint(sequence!);
+    if (messages.every(({ order }) => order === undefined)) return;
+    let last: RequestOrder | undefined;
+    for (const { order } of messages) {
+      writer.uint(order === last ? SAME_ORDER : order === undefined ? NO_ORDER : NEW_ORDER);
+      if (order !== last && order !== undefined) {
+        writer.string(order[0]);
+        writer.uint(order[1]);
+      }
+      last = order;
+    }
   },
   read(reader) {
     const messages: Message[] = [];
@@ -88,6 +104,15 @@ const messages: Codec<readonly Message[]> = {
     for (const message of messages) {
       message.origin = origin;
       message.sequence = reader.uint();
+    }
+    if (!reader.hasMore) return messages;
+    let order: RequestOrder | undefined;
+    for (const message of messages) {
+      const tag = reader.uint();
+      if (tag !== SAME_ORDER) {
+        order = tag === NO_ORDER ? undefined : [reader.string(), reader.uint()];
+      }
+      if (order !== undefined) message.order = order;
     }
     return messages;
   },

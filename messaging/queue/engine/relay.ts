@@ -6,9 +6,13 @@
  */
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
+import type { RequestOrder } from "../../../kit/pure/request_order.ts";
+import { count } from "../../../kit/pure/shapes.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 import { restoring } from "../../../store/client/failures.ts";
 import type { StoreContext } from "../../../store/client/member.ts";
+import type { CallSettings } from "../../../store/client/call.ts";
+import { operation } from "../../../store/core/operation.ts";
 import { Timeouts } from "../../../jobs/engine/timeouts.ts";
 import { assertName } from "./arguments.ts";
 import { MIN_CLIENT_SESSION } from "../core/claim_expiry.ts";
@@ -24,6 +28,8 @@ const ACTION = "serve a client's worker";
 const WATCH_TIMEOUT_MS = MAX_WATCH_MS + 1_000;
 /** A worker counts in this member's metrics for this long after its heartbeat. */
 const PRESENCE_MS = 5_000;
+/** The client has given up by then. Leaders refuse a late command as if they were none, so only this ends it. */
+const COMMAND_TIMEOUT_MS = 10_000;
 const MAX_PRESENT = 65_536;
 
 /** A client worker. */
@@ -38,24 +44,38 @@ export type RelayRequest =
   | WorkerIdentity & { readonly kind: "heartbeat" | "leave" }
   | { readonly kind: "heartbeats"; readonly workers: readonly WorkerIdentity[] }
   | Watch & { readonly kind: "watch" }
-  /** `text` is an encoded `WorkerCommand`. The response is the leader's, or empty. */
-  | { readonly kind: "command"; readonly partition: number; readonly text: string };
+  | RelayedCommand;
+
+/** The response is the leader's, or empty. */
+export interface RelayedCommand {
+  readonly kind: "command";
+  readonly partition: number;
+  /** An encoded `WorkerCommand`. */
+  readonly text: string;
+  /** With an order: the lowest sequence number that the client still waits for in this partition. */
+  readonly oldest?: number;
+}
 
 /** Forwards the requests of clients' workers to the partitions' leaders. */
 export class WorkerRelay {
   readonly #context: StoreContext;
   readonly #timeouts: Timeouts;
+  readonly #commandTimeouts: Timeouts;
   /** Removes a worker from the count, by session. */
   readonly #present = new Map<number, () => void>();
 
   constructor(context: StoreContext) {
     this.#context = context;
     this.#timeouts = new Timeouts(context.clock);
-    context.watchers.subscribe(() => {}, () => this.#timeouts.close());
+    this.#commandTimeouts = new Timeouts(context.clock);
+    context.watchers.subscribe(() => {}, () => {
+      this.#timeouts.close();
+      this.#commandTimeouts.close();
+    });
   }
 
   /** @throws {TypeError | ClusterError} When the request is malformed; as a call to a store does. */
-  async handle(request: RelayRequest): Promise<string> {
+  async handle(request: RelayRequest, order?: RequestOrder): Promise<string> {
     const context = this.#context;
     if (!hasFeature(context.data, "claimLeases")) {
       throw new ClusterError(
@@ -64,7 +84,7 @@ export class WorkerRelay {
       );
     }
     if (context.state.restore !== undefined) throw restoring(ACTION);
-    if (request.kind === "command") return await this.#send(request.partition, request.text) ?? "";
+    if (request.kind === "command") return await this.#command(request, order) ?? "";
     if (request.kind === "watch") return await this.#watch(request);
     if (!["heartbeat", "heartbeats", "leave"].includes(request.kind)) throw malformed();
     const workers = request.kind === "heartbeats" ? request.workers : [request];
@@ -89,7 +109,22 @@ export class WorkerRelay {
     return JSON.stringify(response === undefined ? { version, partitions: [] } : response);
   }
 
-  async #send(partition: number, text: string): Promise<string | null> {
+  /** Leaders deduplicate an ordered command under the client's id, whichever member relays it. */
+  async #command(command: RelayedCommand, order: RequestOrder | undefined): Promise<string | null> {
+    if (order === undefined) return await this.#send(command, {});
+    const { oldest } = command, [sender, sequence] = order;
+    if (!count(oldest) || oldest! > sequence) throw malformed();
+    const timeout = new AbortController();
+    const cancel = this.#commandTimeouts.add(COMMAND_TIMEOUT_MS, () => {
+      const message =
+        `Cannot ${ACTION} as partition ${command.partition} did not respond: see cluster.health`;
+      timeout.abort(new ClusterError("timeout", message, { outcome: "unknown" }));
+    });
+    const request = [sender, sequence, oldest!] as const;
+    return await this.#send(command, { request, signal: timeout.signal }).finally(cancel);
+  }
+
+  async #send({ partition, text }: RelayedCommand, settings: CallSettings): Promise<string | null> {
     const context = this.#context;
     const command = typeof text === "string" ? decodeCommand(text) : undefined;
     if (!Number.isInteger(partition) || !context.state.partitions[partition]) throw malformed();
@@ -99,11 +134,18 @@ export class WorkerRelay {
         // A lease with an address would make leaders dial it.
         if (command.type === "claim" && command.lease?.length !== 1) throw malformed();
         if (command.session < MIN_CLIENT_SESSION) throw malformed();
+        if (command.type === "claim") {
+          return await sendCommand(context, partition, command, settings);
+        }
+        // A cancel has the id of its claim. Once that is in the log, the claim has run or never will.
+        if (settings.request !== undefined) {
+          await context.requests.run(partition, operation("acknowledge", ""), settings, () => {});
+        }
         return await sendCommand(context, partition, command);
       case "renew":
         return await sendCommand(context, partition, command);
       case "report": {
-        await sendCommand(context, partition, command);
+        await sendCommand(context, partition, command, settings);
         const { attempts } = queueCountersOf(context).of(command.queue);
         for (const { 2: outcome } of command.reports) attempts[outcome]++;
         return null;
