@@ -16,6 +16,7 @@ export class SimConn implements Conn {
   /** The end that dialled. */
   dialler!: SimConn;
   #isSilenced = false;
+  #isHeld = false;
   #over = false;
   /** Deliveries in flight to the other end, in order. */
   #sent: ((to: SimConn) => void)[] = [];
@@ -51,6 +52,18 @@ export class SimConn implements Conn {
       end.#stalledMs = undefined;
       end.#sent = [];
     }
+  }
+
+  /** Holds what this end sends, until the returned function is called. Its close or reset follows last, in a turn of its own. */
+  hold(): () => void {
+    this.#isHeld = true;
+    return () => {
+      this.#isHeld = false;
+      const end = this.#over ? this.#sent.pop() : undefined;
+      this.#arrive();
+      const { time, latencyMs } = this.#network;
+      if (end !== undefined) time.at(time.nowMs + latencyMs(), () => this.#send(end));
+    };
   }
 
   read(): Promise<Uint8Array | undefined> {
@@ -122,7 +135,7 @@ export class SimConn implements Conn {
   }
 
   #arrive(): void {
-    if (this.#isSilenced) return;
+    if (this.#isSilenced || this.#isHeld) return;
     const { time } = this.#network;
     const other = this.#other;
     if (!this.#network.reaches(this.from, other.from)) {
