@@ -15,7 +15,7 @@ const SLOW: readonly RegExp[] = [
   /^adapters\/(bullmq|bullmq\/(bounds|copy|monitoring|parity)|calls|counters|express-session|host|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|salvage|secret|tls|up)_test/,
-  /^client\/(call|client|data\/(data|channel|failover|locks))_test/,
+  /^client\/(call|client|data\/(data|channel|failover|locks|requests))_test/,
   /^(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
   /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces)|handoff\/(durable|provide)|shutdown\/(successors|votes)|monitoring\/status\/status)_test/,

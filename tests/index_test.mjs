@@ -78,6 +78,7 @@ import "../coordination/core/health/quarantines_test.ts";
 import "../coordination/core/levels_test.ts";
 import "../coordination/core/reducer/adding_test.ts";
 import "../coordination/core/reducer/invariants_test.ts";
+import "../coordination/core/reducer/order_test.ts";
 import "../coordination/core/reducer/reduce_test.ts";
 import "../coordination/core/reducer/stores_test.ts";
 import "../coordination/core/replicas/displaced_test.ts";
@@ -176,6 +177,7 @@ import "../jobs/api/if_available_test.ts";
 import "../jobs/api/redeclare_test.ts";
 import "../jobs/api/standby_test.ts";
 import "../jobs/api/user_code_test.ts";
+import "../jobs/core/client_sequences_test.ts";
 import "../jobs/core/locks_test.ts";
 import "../jobs/core/schedule_test.ts";
 import "../jobs/core/ticket_leases_test.ts";
@@ -200,6 +202,7 @@ import "../kit/pure/ip_test.ts";
 import "../kit/pure/names_test.ts";
 import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
+import "../kit/pure/request_order_test.ts";
 import "../kit/pure/utf8_length_test.ts";
 import "../kit/runtime_version_test.ts";
 import "../kit/scheduling/claim_gate_test.ts";
@@ -506,6 +509,7 @@ for (
     "client/data/failover_test.ts",
     "client/data/locks_test.ts",
     "client/data/processes_test.ts",
+    "client/data/requests_test.ts",
     "client/etcd_test.ts",
     "client/topology_test.ts",
     "cluster/acceptance/bad_input_test.ts",

@@ -5,6 +5,9 @@ import { relayLock } from "../../cluster/clients/lock_calls.ts";
 import { gatherInventory } from "../../cluster/monitoring/inventory/gather.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { Members, SLOW } from "../../jobs/api/_harness.ts";
+import { placementKeyOf } from "../../cluster/backup/keys.ts";
+import { RETENTION_MS } from "../../jobs/core/client_sequences.ts";
+import { groupOf } from "../../store/core/keys.ts";
 import { StateStore } from "../../jobs/engine/state_store.ts";
 import { exclusive } from "../../jobs/mod.ts";
 import { SILENT } from "../../kit/logger.ts";
@@ -16,20 +19,23 @@ import { runtimeOf } from "../../store/wal/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { createClient, StoppedError } from "../mod.ts";
 import { ClientLocks } from "./locks.ts";
+import { ClientOrder } from "./order.ts";
 
 const NAME = "lock";
 const leaseMs = 10_000;
+let clients = 0;
 const never = new Promise(() => {});
 
 function relay(member, request, timeoutMs) {
   const host = { running: () => runtimeOf(member), partition: (key) => member.partition(key) };
-  return relayLock(host, request, timeoutMs);
+  return relayLock(host, request, timeoutMs, request?.order);
 }
 
 /** A client in the virtual time of a member that stays. `link.send` stands for its connection. */
 function clientOf(timekeeper, via = timekeeper) {
   const { clock, wallMs, random, defer } = runtimeOf(timekeeper);
   const link = { via, suspendedMs: 0, send: (request, ms) => relay(link.via, request, ms) };
+  const order = new ClientOrder(`client${++clients}`);
   const locks = new ClientLocks({
     clock,
     wallMs: () => wallMs() + link.suspendedMs,
@@ -40,7 +46,7 @@ function clientOf(timekeeper, via = timekeeper) {
       const response = await within(
         clock,
         timeoutMs,
-        link.send(request, timeoutMs).catch((error) =>
+        link.send({ ...request, order: order.next() }, timeoutMs).catch((error) =>
           error instanceof StoppedError ? undefined : Promise.reject(error)
         ),
       );
@@ -158,6 +164,47 @@ describe("a client's lock", SLOW, () => {
     assertEquals([late.held, other.held.signal.aborted], [undefined, false]);
     other.end();
     await members.until(() => late.held);
+  });
+
+  it("stays free after late copies of its request and a crash of its leader, and leaves no record for good", async () => {
+    const members = await Members.of("abc", 3);
+    const [leader, b, c] = members.around(NAME);
+    const { link, take } = clientOf(b), { send } = link, sent = [];
+    link.send = (request, ms) => (sent.push(request), send(request, ms));
+    await members.finish(take(() => {}));
+    assertEquals(await members.finish(relay(c, sent[0], 30_000)), "late");
+    members.crash(leader);
+    assertEquals(await members.finish(relay(c, sent[0], 30_000)), "late");
+    assertEquals(await members.finish(memberOf(b).take(() => "ran", { ifAvailable: true })), "ran");
+    const { entries } = runtimeOf(b).data.replica(b.partition(NAME));
+    const records = () =>
+      entries.keysOf(groupOf("jobs")).filter((key) => key.includes("lock-client"));
+    assertEquals(records().map(placementKeyOf), [undefined], "no backup has it");
+    await members.world.advance(RETENTION_MS + 30_000);
+    assertEquals(records(), []);
+  });
+
+  it("is not taken by a request that its release has overtaken, and is asked for again if another has", async () => {
+    const members = await Members.of("a", 1);
+    const { link, take, locks, clock } = clientOf(members.all[0]), { send } = link, responses = [];
+    link.send = async (request, ms) => {
+      const isDelayed = request.name === NAME && request.type === "acquire" &&
+        request.order[1] === link.delayed;
+      if (!isDelayed) return send(request, ms);
+      await pause(clock, 500);
+      responses.push(await send(request, ms));
+      return responses.at(-1);
+    };
+    link.delayed = 1;
+    const abort = new AbortController(), order = [];
+    const aborted = hold({ take }, { signal: abort.signal });
+    await members.world.advance(100);
+    await members.world.advance(1_000, abort.abort());
+    assertEquals([aborted.held, responses], [undefined, ["late"]]);
+    link.delayed = 4;
+    const calls = [1, 2].map((n) => take(() => order.push(n)));
+    await members.finish(Promise.all([...calls, locks.exclusive("other", () => {})]));
+    assertEquals([order, responses], [[1, 2], ["late", "late"]]);
   });
 
   it("passes on only once the deletion of a client's ticket is committed", async () => {

@@ -32,15 +32,15 @@ type Harmless = {
       : unknown);
 }[keyof Table];
 
+interface NumberedBatch {
+  readonly sender: string;
+  readonly sequence: number;
+}
+
 type Ordered =
   | { readonly order: RequestOrder }
   /** BullMQ's backends number their batches themselves, on members as on clients. */
-  | {
-    readonly type: "bullmq";
-    readonly request: { readonly sender: string; readonly sequence: number } | {
-      readonly kind: "wait";
-    };
-  };
+  | { readonly type: "bullmq"; readonly request: NumberedBatch | { readonly kind: "wait" } };
 
 /** The requests for members below protocol level 7, which cannot check an order. */
 export type UnorderedRequest =
@@ -53,7 +53,7 @@ export type SafeRequest = Exclude<ClientRequest, OlderRequest> & (Harmless | Ord
 /** Why a request may be sent again after it may have been executed. `undefined`: it may not. */
 export type Repeat = "read" | "deduplicated" | "atLeastOnce" | undefined;
 
-/** Owners and subscribers remember only the order of the calls that they got, and not their results. */
+/** A call of an object and a publish are sent once, as their receivers keep no results. */
 export function repeatOf(request: SafeRequest): Repeat {
   const { type, call, request: inner } = request as {
     readonly type: string;

@@ -8,6 +8,7 @@ import { memConnPair } from "../../transport/memory/memory_conn.ts";
 import { NotServedError } from "../../transport/protocols/protocols.ts";
 import { Connection } from "../../transport/rpc/connection.ts";
 import { Scopes } from "../scope.ts";
+import { ClientOrder } from "./order.ts";
 import { DeclaredPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
 
@@ -57,15 +58,15 @@ function sessionAt(routes) {
     restore: (link) => policies.restore(link),
     staysConnected: () => !policies.isEmpty,
   });
-  const policies = new DeclaredPolicies(session);
+  const policies = new DeclaredPolicies(session, new ClientOrder("client"));
   return {
     clock,
     dials,
     session,
     policies,
     open: () => dials.filter(({ aborted }) => !aborted).length,
-    send: (name, options, type = "store") =>
-      session.request({ type, name }, options).then(
+    send: (name, options = {}, type = "store") =>
+      session.requestUnordered({ type, name }, options).then(
         () => "done",
         (error) => `${error.reason} ${error.outcome}`,
       ),

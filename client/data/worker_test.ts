@@ -15,6 +15,8 @@ import { settingsOf } from "../../messaging/queue/api/handle.ts";
 import { clusterOf, range } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { Backlogs } from "../../messaging/queue/engine/backlogs.ts";
+import { encodeCommand } from "../../messaging/queue/core/commands.ts";
+import { CommandOrder } from "./command_order.ts";
 import { ClientWorker } from "./worker.ts";
 
 const lost = () => new ClusterError("unreachable", "no response", { outcome: "unknown" });
@@ -23,7 +25,13 @@ const lost = () => new ClusterError("unreachable", "no response", { outcome: "un
 function workerAt(member, handler, options = {}) {
   const { clock, wallMs, random, defer } = runtimeOf(member);
   const relay = new WorkerRelay(runtimeOf(member));
-  const link = { send: (request) => relay.handle(request), blockedMs: 0, commands: 0, errors: [] };
+  const link = {
+    send: (request) => relay.handle(request, link.isOld ? undefined : request.order),
+    blockedMs: 0,
+    commands: 0,
+    errors: [],
+  };
+  const commands = new CommandOrder(`${random()}`.slice(2));
   const environment = {
     clock: { ...clock, now: () => clock.now() + link.blockedMs },
     wallMs: () => wallMs() + link.blockedMs,
@@ -32,10 +40,23 @@ function workerAt(member, handler, options = {}) {
     isolation: new Isolation(),
     pacer: new Pacer({ clock, defer }),
     logger: { ...SILENT, error: (message) => link.errors.push(message) },
-    async request(request, { timeoutMs }) {
+    async request(request, timeoutMs) {
       if (request.kind === "command") link.commands++;
       return await within(clock, timeoutMs, link.send(request)) ?? Promise.reject(lost());
     },
+    command: (partition, command, timeoutMs) =>
+      commands.run(
+        partition,
+        command,
+        (order, oldest) =>
+          environment.request({
+            kind: "command",
+            partition,
+            text: encodeCommand(command),
+            oldest,
+            order,
+          }, timeoutMs),
+      ),
   };
   const work = (name) =>
     new ClientWorker(environment, settingsOf(name, handler, options), new AbortController().signal);
@@ -139,24 +160,26 @@ describe("a client's worker", () => {
     assertEquals(started.map(({ signal }) => signal.aborted), [true, false]);
   });
 
-  it("spends no attempt on a claim that arrives after it was cancelled", async () => {
-    const { world, members: [a] } = await clusterOf("a");
-    const { started, handler } = gated();
-    const { link, clock, worker } = workerAt(a, handler);
-    const { send } = link;
-    link.send = (request) => {
-      if (!request.text?.includes('"claim"')) return send(request);
-      void worker.close();
-      void pause(clock, 5_000).then(() => send(request));
-      return Promise.reject(lost());
-    };
-    await queue(a, "q").add(1, { attempts: 1 });
-    await world.advance(5_500);
-    assertEquals(await queue(a, "q").stats(), { ...EMPTY, active: 1 });
-    workerAt(a, handler);
-    await world.advance(5_000);
-    assertEquals(started.map(({ attempt }) => attempt), [1]);
-  });
+  for (const isOld of [false, true]) {
+    it(`${isOld ? "without an order, spends no attempt on" : "takes no task with"} a claim that arrives after it was cancelled`, async () => {
+      const { world, members: [a] } = await clusterOf("a");
+      const { started, handler } = gated();
+      const { link, clock, worker } = workerAt(a, handler);
+      const { send } = Object.assign(link, { isOld });
+      link.send = (request) => {
+        if (!request.text?.includes('"claim"')) return send(request);
+        void worker.close();
+        void pause(clock, 5_000).then(() => send(request));
+        return Promise.reject(lost());
+      };
+      await queue(a, "q").add(1, { attempts: 1 });
+      await world.advance(5_500);
+      assertEquals(await queue(a, "q").stats(), { ...EMPTY, [isOld ? "active" : "waiting"]: 1 });
+      workerAt(a, handler);
+      await world.advance(5_000);
+      assertEquals(started.map(({ attempt }) => attempt), [1]);
+    });
+  }
 
   it("reports between handlers that block, which together would outlast the lease", async () => {
     const { world, members: [a] } = await clusterOf("a");
@@ -214,6 +237,10 @@ describe("a client's worker", () => {
         partition: 0,
         text: JSON.stringify({ ...claim, ...change }),
       });
+    }
+    for (const oldest of [undefined, -1, 3]) {
+      const command = { kind: "command", partition: 0, text: JSON.stringify(claim), oldest };
+      await assertRejects(() => relay.handle(command, ["client", 2]), TypeError);
     }
     const watch = { kind: "watch", queue: "q", session: 1, version: 0 };
     for (const others of [{}, [null], [["q", "0"]], [["", 0]], Array(128).fill(["q", 0])]) {

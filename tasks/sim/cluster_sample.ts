@@ -12,7 +12,7 @@ import { runJobs } from "./pool.ts";
 
 const FRESH_SEEDS_PER_SCENARIO = 4;
 /** These get fewer, which pays for the simulated clients and disks. */
-const FRESH_SEEDS: Readonly<Record<string, number>> = { deploys: 3, disks: 3, queue: 3 };
+const FRESH_SEEDS: Readonly<Record<string, number>> = { deploys: 3, disks: 3, late: 3, queue: 3 };
 /** The search for planted bugs ends when it has found this many. */
 export const REQUIRED_BUGS = 3;
 const MAX_BUGS = 24;

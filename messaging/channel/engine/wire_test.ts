@@ -81,6 +81,39 @@ describe("the codecs of channels", () => {
     }));
   });
 
+  it("append the orders of clients' messages to those numbers", () => {
+    const codec = PUBLISH.request, order = fc.tuple(fc.string(), fc.maxSafeNat());
+    fc.assert(
+      fc.property(
+        order,
+        order,
+        fc.array(fc.nat(2), { minLength: 1 }),
+        fc.nat(),
+        fc.nat(255),
+        (a, b, picks, at, byte) => {
+          const numbered = picks.map((_, sequence) => ({
+            channel: "c",
+            text: "1",
+            origin: 1,
+            sequence,
+          }));
+          const ordered = numbered.map((one, i) =>
+            picks[i] ? { ...one, order: [a, b][picks[i] - 1] } : one
+          );
+          const [plain, bytes] = [encode(codec, numbered), encode(codec, ordered)];
+          assertEquals([decode(codec, bytes), bytes.subarray(0, plain.length)], [ordered, plain]);
+          bytes[at % bytes.length] = byte;
+          try {
+            decode(codec, bytes);
+          } catch (error) {
+            assert(error instanceof RangeError, String(error));
+          }
+        },
+      ),
+      { seed: 1 },
+    );
+  });
+
   it("refuse subscriptions beyond their bounds", () => {
     const codec = SUBSCRIBE.request;
     for (const counts of [[["x".repeat(201), 1]], new Array(100_001).fill(["x", 1])]) {

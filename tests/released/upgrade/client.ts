@@ -3,7 +3,7 @@ import { createClient } from "@ck/cluster/client";
 import { assert } from "@std/assert";
 import process from "node:process";
 import { serveCalls } from "../../support/remote.ts";
-import { LISTS, type Operations, report, SECRET, startLoad, valueOf } from "./load.ts";
+import { holdLock, LISTS, type Operations, report, SECRET, startLoad, valueOf } from "./load.ts";
 
 export interface ClientSettings {
   readonly endpoints: readonly string[];
@@ -32,5 +32,14 @@ if (protocol >= 3) {
   own.work(({ data }) => report({ type: "task", key: data }), { concurrency: 4 });
   operations.add = (key, round) => (round % 2 === 0 ? own : client.queue("tasks")).add(key);
 }
+if (protocol >= 3) {
+  const paused = client.queue(`paused ${process.pid}`);
+  operations.pause = async (_, round) => {
+    const isPaused = round % 2 === 0;
+    await (isPaused ? paused.pause() : paused.resume());
+    if (await paused.isPaused() !== isPaused) report({ type: "pauseUndone" });
+  };
+}
+if (protocol >= 5) operations.lock = () => client.exclusive("lock", holdLock);
 
 serveCalls({ operations: () => Object.keys(operations), stopLoad: startLoad(operations) });

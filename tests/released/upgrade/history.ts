@@ -7,6 +7,8 @@ export interface UpgradeEvent {
     | "count"
     | "call"
     | "lock"
+    | "pause"
+    | "pauseUndone"
     | "route"
     | "add"
     | "publish"
@@ -55,6 +57,7 @@ export function violationsOf(events: readonly UpgradeEvent[], contents: Contents
     "repeated job runs": repeats(keysOf(events, "job")),
     "overlapping locks": pairs.filter(([a, b]) => b.fromMs < a.toMs).length,
     "tokens that did not grow": pairs.filter(([a, b]) => BigInt(b.token) <= BigInt(a.token)).length,
+    "undone pauses": keysOf(events, "pauseUndone").length,
     "lost partitions": keysOf(events, "partitionLost").length,
   }).filter(([, times]) => times > 0).map(([what, times]) => `${what}: ${times}`);
 }

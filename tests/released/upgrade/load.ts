@@ -5,6 +5,7 @@ import type { UpgradeEvent } from "./history.ts";
 export const SECRET = "a secret of the rolling upgrade";
 export const LISTS = 12;
 const INTERVAL_MS = 200;
+const LOCK_HOLD_MS = 20;
 const MAX_ROUNDS = 6_000;
 
 /** Operations by the type of event that they report. Each call gets a unique key. */
@@ -18,6 +19,14 @@ export function valueOf(key: string): object {
 
 export function report(event: UpgradeEvent): void {
   console.log(`event ${JSON.stringify(event)}`);
+}
+
+export async function holdLock(
+  { token, signal }: { readonly token: number; readonly signal: AbortSignal },
+): Promise<void> {
+  const fromMs = Date.now();
+  await delay(LOCK_HOLD_MS, undefined, { signal });
+  report({ type: "lock", held: { fromMs, toMs: Date.now(), token: String(token) } });
 }
 
 /** Repeats each operation. The returned function stops that, and awaits the calls in flight. */

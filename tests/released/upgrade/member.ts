@@ -2,11 +2,10 @@
 import * as ck from "@ck/cluster";
 import { exclusive, objects, once } from "@ck/cluster/objects";
 import process from "node:process";
-import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { serveCalls } from "../../support/remote.ts";
 import type { Contents } from "./history.ts";
-import { LISTS, type Operations, report, SECRET, startLoad, valueOf } from "./load.ts";
+import { holdLock, LISTS, type Operations, report, SECRET, startLoad, valueOf } from "./load.ts";
 
 export interface MemberSettings {
   readonly options: ck.JoinOptions;
@@ -15,8 +14,6 @@ export interface MemberSettings {
   readonly dir: string | undefined;
   readonly databaseUrl: string | undefined;
 }
-
-const LOCK_HOLD_MS = 20;
 
 const { options, protocol, dir, databaseUrl }: MemberSettings = JSON.parse(process.argv[2]!);
 const coordination = databaseUrl === undefined ? ck.raft(dir ? { dir } : {}) : ck.postgres({
@@ -37,12 +34,7 @@ const operations: Operations = {
   write: (key) => store.set(key, valueOf(key)),
   count: () => counts.update("count", (count = 0) => count + 1),
   call: (key, round) => lists.get(`list ${round % LISTS}`).add(key),
-  lock: () =>
-    exclusive(cluster, "lock", async ({ token, signal }) => {
-      const fromMs = Date.now();
-      await delay(LOCK_HOLD_MS, undefined, { signal });
-      report({ type: "lock", held: { fromMs, toMs: Date.now(), token: String(token) } });
-    }),
+  lock: () => exclusive(cluster, "lock", holdLock),
 };
 if (protocol >= 2) {
   const { channel, queue } = await import("@ck/cluster/messaging");

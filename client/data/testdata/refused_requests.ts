@@ -1,0 +1,49 @@
+/** This file passes the type checker only if that refuses each marked line. */
+import type { Link } from "../link.ts";
+import type { Session } from "../session.ts";
+
+declare const session: Session;
+declare const link: Link;
+const order = ["client", 1] as const;
+
+const changes = {
+  lock: { type: "lock", request: { type: "release", name: "l", session: 1, id: 1 }, timeoutMs: 1 },
+  pause: { type: "queue", queue: "q", call: { method: "pause" } },
+  queuePolicy: { type: "queue", queue: "q", call: { method: "configure", policy: {} } },
+  storePolicy: { type: "storePolicy", store: "s", policy: {}, ifAbsent: false },
+  command: { type: "worker", request: { kind: "command", partition: 0, text: "" } },
+  publish: { type: "channel", request: { kind: "publish", messages: [] } },
+  call: { type: "object", kind: "k", key: "k", method: "m", args: [], trace: "" },
+} as const;
+
+for (const change of Object.values(changes)) session.request({ ...change, order });
+session.request({ type: "queue", queue: "q", call: { method: "isPaused" } });
+
+// @ts-expect-error: it has no order
+session.request(changes.lock);
+// @ts-expect-error: it has no order
+session.request(changes.pause);
+// @ts-expect-error: it has no order
+session.request(changes.queuePolicy);
+// @ts-expect-error: it has no order
+session.request(changes.storePolicy);
+// @ts-expect-error: it has no order
+session.request(changes.command);
+// @ts-expect-error: it has no order
+session.request(changes.publish);
+// @ts-expect-error: it has no order
+session.request(changes.call);
+// @ts-expect-error: it has no order
+session.request({ ...changes.pause, order: undefined });
+// @ts-expect-error: a link takes the same requests
+link.request(changes.storePolicy);
+session.request({
+  type: "bullmq",
+  partition: 0,
+  // @ts-expect-error: a batch needs its sender and sequence number
+  request: { kind: "batch", text: "", isRead: false },
+});
+// @ts-expect-error: no caller says why a request may be repeated
+session.request({ ...changes.call, order }, { repeat: "read" });
+// @ts-expect-error: only the requests for members below level 7 go without an order
+session.requestUnordered(changes.pause, { repeat: "deduplicated" });
