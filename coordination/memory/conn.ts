@@ -54,12 +54,13 @@ export class SimConn implements Conn {
     }
   }
 
-  /** Holds what this end sends, until the returned function is called. Its close or reset follows last, in a turn of its own. */
+  /** Holds the next write until the returned function is called. If this end has closed by then, later writes are lost. */
   hold(): () => void {
+    const count = this.#sent.length + 1;
     this.#isHeld = true;
     return () => {
       this.#isHeld = false;
-      const end = this.#over ? this.#sent.pop() : undefined;
+      const end = this.#over ? this.#sent.splice(count).pop() : undefined;
       this.#arrive();
       const { time, latencyMs } = this.#network;
       if (end !== undefined) time.at(time.nowMs + latencyMs(), () => this.#send(end));

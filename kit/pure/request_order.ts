@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { count, type Shape } from "./shapes.ts";
+import { count } from "./shapes.ts";
 import { trimOldest } from "./trim_oldest.ts";
 
 /** The random id of a client or member process, and the request's place among that sender's. */
@@ -14,9 +14,10 @@ export type RequestOrder = readonly [sender: string, sequence: number];
 const MAX_SENDERS = 10_000;
 
 /** Checks an order that another process has sent. */
-export const isRequestOrder: Shape = (value) =>
-  Array.isArray(value) && value.length === 2 && typeof value[0] === "string" &&
-  /^[\w ]{1,100}$/.test(value[0]) && count(value[1]);
+export function isRequestOrder(value: unknown): boolean {
+  return Array.isArray(value) && value.length === 2 && typeof value[0] === "string" &&
+    /^[\w ]{1,100}$/.test(value[0]) && count(value[1]);
+}
 
 /** The highest sequence numbers of the most recent senders, for a receiver that keeps them in memory. */
 export class HighestSequences {

@@ -85,7 +85,10 @@ export const TRIALS: Readonly<Record<string, Run>> = {
     if (sim.random() < 0.5) await member.cluster.store(name, { maxBytes: 2e6 }).get("key");
     await world.wait(300);
     delay(sim, "storePolicy");
-    for (const maxBytes of [1e6, 2e6]) client.store(name, { maxBytes });
+    for (const maxBytes of [1e6, 2e6]) {
+      client.store(name, { maxBytes });
+      await world.wait(1);
+    }
     await client.store(name).get("key");
     // No call waits for a store's policy.
     await world.wait(1_500);
