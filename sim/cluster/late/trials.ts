@@ -118,7 +118,7 @@ export const TRIALS: Readonly<Record<string, Run>> = {
 
   async getOrSet({ name, world, isHealthy, sim, client, delay, deliver }) {
     const store = client.store("cache");
-    delay(sim);
+    delay(sim, '"'); // unlike the read before it, the claim has its owner as JSON
     await store.getOrSet(name, () => 1);
     await store.delete(name);
     await deliver();
