@@ -8,6 +8,7 @@ import type { ClusterView, Member } from "../coordination/view.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import type { Rebalance } from "./monitoring/event_map.ts";
 import type { ClusterHealth } from "./monitoring/health.ts";
+import type { CloseOptions } from "./shutdown/request_drain.ts";
 
 /** Read access, which also works before the member starts. */
 export interface ClusterReader extends ClusterView {
@@ -33,5 +34,5 @@ export interface ClusterAdmin extends ClusterReader {
 
 /** A member that can be shut down. */
 export interface Closable {
-  close(options: CallOptions): Promise<void>;
+  close(options: CloseOptions): Promise<void>;
 }

@@ -39,7 +39,8 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   /** The address that other members connect to, if it differs from `listen`. @default {CK_ADVERTISE} */
   readonly advertiseAddr?: string;
   /**
-   * Whether SIGTERM and SIGINT close the member before they end the process. If the program listens to them too, the member hands off
+   * Whether SIGTERM and SIGINT close the member, and drain the listeners of `listen()`, before they end the process.
+   * If the program listens to them too, the member hands off
    * and serves calls until the program closes it or has nothing left to do, for at most `drainTimeoutMs`.
    * Unless that option is set, running jobs and tasks prolong this. A second SIGINT exits immediately. @default {true}
    */
@@ -200,7 +201,7 @@ export async function listenAndJoin(
     app.get("/", (c) => c.redirect("./cluster"));
     app.route("/", cluster.metricsRoutes());
     port.serve((request, env) => app.fetch(request, env as object));
-    if (closes) removeListeners = closeOnSignals(cluster);
+    if (closes) removeListeners = closeOnSignals(cluster, member);
     await claim.start(cluster, seeds, signal);
     return cluster;
   } catch (error) {

@@ -28,13 +28,16 @@ import { rerouted, type Route } from "./start/rerouted.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { monitorOf } from "./monitoring/status/monitor.ts";
-import type { ClusterAdmin } from "./facade.ts";
+import type { Closable, ClusterAdmin } from "./facade.ts";
 import { routeGuardOf } from "../transport/secure/route_guard.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import { addListeners, type MemberLifecycle } from "./member_lifecycle.ts";
 import { countInWindow } from "../store/client/window_counts.ts";
 import { runStep } from "../kit/faults.ts";
 import { preloadNetworking } from "./start/preload.ts";
+import { DenoListeners } from "./start/program_listeners.ts";
+import { closeOnSignals } from "./start/signals.ts";
+import { openListeners } from "../transport/server/requests.ts";
 import { loadModule } from "../kit/load_module.ts";
 
 /** Streams that a member accepts over HTTP/2. Each peer opens up to ten. */
@@ -77,6 +80,9 @@ export class Lifecycle implements MemberLifecycle {
   /** Set for a mounted member. */
   #claim: AddressClaim | undefined;
   #cause: ShutdownCause = "call";
+  /** Created early, as a program commonly adds its signal listeners before `start()`. */
+  readonly #denoListeners: DenoListeners | undefined;
+  #removeSignalListeners: (() => void) | undefined;
   /** Set by {@link standBy}; closing aborts it. */
   #standby: AbortController | undefined;
   readonly http: MemberHttp;
@@ -101,6 +107,7 @@ export class Lifecycle implements MemberLifecycle {
         ...{ [KEEP_ALIVE]: this.keepAlive, [SERVER_CLOSED]: this.#serverClosed.signal },
       })
       : undefined;
+    this.#denoListeners = this.transport && new DenoListeners();
     this.addr = this.simulatedHost?.addr ?? this.options.advertiseAddr;
     this.early = new EarlyCalls(
       this.simulatedHost?.clock ?? systemClock(),
@@ -133,6 +140,7 @@ export class Lifecycle implements MemberLifecycle {
   start(seeds: readonly string[] | undefined, options: CallOptions): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(new StoppedError("start"));
     if (this.#started === undefined) {
+      this.#handleSignals();
       const starting = this.#start(seedsOf(seeds), options.signal);
       this.early.begin();
       this.#started = this.waiting(starting.catch((error) => {
@@ -293,6 +301,17 @@ export class Lifecycle implements MemberLifecycle {
     return this.#closing;
   }
 
+  /** A mounted member handles signals only beside `listen()`, as it cannot drain another server. */
+  #handleSignals(): void {
+    const denoListeners = this.#denoListeners;
+    if (denoListeners && this.direct === undefined && openListeners.size > 0) {
+      this.#removeSignalListeners = closeOnSignals(this.#cluster as unknown as Closable, {
+        drainTimeoutMs: this.options.drainTimeoutMs,
+        mounted: { denoListeners },
+      });
+    } else denoListeners?.close();
+  }
+
   /** Closes the mounted member that an earlier load of the program has left at this address. */
   async #replacePredecessor(): Promise<void> {
     const { advertiseAddr, clusterName, coordination } = this.options;
@@ -339,12 +358,13 @@ export class Lifecycle implements MemberLifecycle {
   }
 
   async #closed(): Promise<void> {
+    this.#removeSignalListeners?.();
     this.http.unregisterMetrics();
     this.#claim?.release();
     this.#requests.begin({ needsServer: false });
     if (this.#serverWatch !== undefined) (await this.#serverWatch)();
     monitorOf(this.#cluster).close();
-    await this.onClosed();
+    await this.onClosed().finally(() => this.#denoListeners?.close());
   }
 
   async #shutDown(permanent: boolean, signal: AbortSignal | undefined): Promise<void> {

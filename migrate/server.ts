@@ -21,6 +21,9 @@ import {
 } from "../transport/server/server_sockets.ts";
 import type { ClientTlsOptions } from "../transport/http2/options.ts";
 import type { Listener, ServerTlsOptions } from "../transport/server/listen.ts";
+import { createListener } from "../transport/server/listener.ts";
+import { NodeConnections } from "../transport/server/node_connections.ts";
+import { Requests } from "../transport/server/requests.ts";
 import { type MigrationHandler, migrationHandler } from "./handler.ts";
 import { ACTION, checkOptions, type MigrationOptions } from "./context.ts";
 import { assertDenoSupports } from "../kit/runtime_version.ts";
@@ -77,7 +80,9 @@ export async function serveMigration(
   }
   signal?.throwIfAborted();
   const closed = new AbortController();
-  const server = http2Server(migrationHandler(cluster, { ...rest, signal: closed.signal }), tls);
+  const connections = new NodeConnections();
+  const handler = migrationHandler(cluster, { ...rest, signal: closed.signal });
+  const server = http2Server(handler, tls, connections);
   const sockets = new Set<Socket>();
   server.on("connection", (socket) => hold(socket.setNoDelay(true), sockets));
   let closing: Promise<void> | undefined;
@@ -104,7 +109,16 @@ export async function serveMigration(
       );
     }
     signal?.throwIfAborted();
-    return Object.freeze({ addr, port: bound.port, close, [Symbol.asyncDispose]: close });
+    return Object.freeze(createListener(
+      {
+        hostname: bound.address,
+        port: bound.port,
+        drain: (elapsedMs) => connections.drain(server, elapsedMs),
+        close,
+      },
+      new Requests(),
+      undefined,
+    ));
   } catch (error) {
     await close();
     throw error;
@@ -117,9 +131,14 @@ function mutual(tls: ClientTlsOptions | undefined): ServerTlsOptions | undefined
   return { ...credentials, requestClientCert: true };
 }
 
-function http2Server(handler: MigrationHandler, tls: ServerTlsOptions | undefined): Server {
+function http2Server(
+  handler: MigrationHandler,
+  tls: ServerTlsOptions | undefined,
+  connections: NodeConnections,
+): Server {
   const settings = { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: 100 };
   const http2 = createHttp2Server({ settings, maxSessionMemory: 256 }, handler);
+  http2.on("session", connections.addSession);
   http2.on("sessionError", () => {});
   http2.on("session", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
   const serve = (socket: Socket) => http2.emit("connection", socket);

@@ -18,7 +18,7 @@ const SLOW: readonly RegExp[] = [
   /^client\/(call|client|data\/(data|channel|failover|locks|requests))_test/,
   /^(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
-  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces)|handoff\/(durable|provide)|shutdown\/(successors|votes)|monitoring\/status\/status)_test/,
+  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces)|handoff\/(durable|provide)|shutdown\/(listener_drain|successors|votes)|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
@@ -41,7 +41,7 @@ const SLOW: readonly RegExp[] = [
   /^(store\/(guarantees|wal\/(rollback|short_log))|cluster\/backup\/(backup|large)|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
   /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|interop\/driver)_test/,
-  /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits))_test/,
+  /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits|shutdown))_test/,
 ];
 
 /** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */

@@ -13,6 +13,7 @@ export {
   type Listener,
   type ListenOptions,
   type ServerTlsOptions,
+  type ShutdownOptions,
 } from "./server/listen.ts";
 export { memoryNetwork } from "./memory/memory.ts";
 export type { MemoryNetwork, MemoryTransportOptions } from "./memory/memory.ts";

@@ -236,7 +236,7 @@ export class Shutdown {
     await wait(() => this.#requests.isPending && runtime.clock.now() < deadlineMs);
     if (!this.#requests.isPending || runtime.clock.now() < deadlineMs) return;
     runtime.logger.warn(
-      "closing before the 'drain' callback has ended: end long requests and streams in it, or raise 'drainTimeoutMs'",
+      "closing before the 'drain' callback has ended, or while listen() has requests: end long requests and streams sooner, or raise 'drainTimeoutMs'",
     );
   }
 

@@ -4,13 +4,64 @@
  * @module
  */
 
+import { processWide } from "../../kit/process_wide.ts";
+
 /** Marks the listeners of members, in whichever copy of this package. */
-export const MEMBER_LISTENER: unique symbol = Symbol.for("@ck/cluster signal");
+const MEMBER_LISTENER: unique symbol = Symbol.for("@ck/cluster signal");
 
 type DenoListen = (signal: string, listener: () => void) => void;
 
 interface Globals {
   readonly Deno?: Record<"addSignalListener" | "removeSignalListener", DenoListen>;
+}
+
+/** Deno's `process` passes a wrapper without the mark to `Deno.addSignalListener()`. */
+const adding = /* @__PURE__ */ processWide("adding-signal-listener", () => ({ isMember: false }));
+
+/** Adds a member's listener first, as Bun does not tell which were added with `once`; Deno does, but ignores the order. */
+export function addMemberListener(signal: NodeJS.Signals, listener: () => void): void {
+  adding.isMember = true;
+  try {
+    globalThis.process.prependListener(
+      signal,
+      Object.assign(listener, { [MEMBER_LISTENER]: true }),
+    );
+  } finally {
+    adding.isMember = false;
+  }
+}
+
+/** Deno cannot list its own signal listeners, so only those that are added from now on are seen. */
+export class DenoListeners {
+  readonly #bySignal = new Map<string, Set<() => void>>();
+  readonly #undo: (() => void)[] = [];
+
+  constructor() {
+    this.#observe("addSignalListener", "add");
+    this.#observe("removeSignalListener", "delete");
+  }
+
+  has(signal: NodeJS.Signals): boolean {
+    return (this.#bySignal.get(signal)?.size ?? 0) > 0;
+  }
+
+  close(): void {
+    for (const act of this.#undo) act();
+  }
+
+  #observe(name: keyof NonNullable<Globals["Deno"]>, change: "add" | "delete"): void {
+    const { Deno } = globalThis as Globals;
+    if (Deno === undefined) return;
+    const original = Deno[name];
+    const observed: DenoListen = (signal, listener) => {
+      original(signal, listener);
+      if (adding.isMember) return;
+      if (!this.#bySignal.has(signal)) this.#bySignal.set(signal, new Set());
+      this.#bySignal.get(signal)![change](listener);
+    };
+    Reflect.set(Deno, name, observed);
+    this.#undo.push(() => Deno[name] === observed && Reflect.set(Deno, name, original));
+  }
 }
 
 /** Watches the program's listeners. Create it after the member has added its own. */
@@ -19,18 +70,15 @@ export class ProgramListeners {
   readonly #once: Set<NodeJS.Signals>;
   /** The signals that the program has had a listener for. */
   readonly #handled: Set<NodeJS.Signals>;
-  readonly #native = new Map<string, Set<() => void>>();
-  readonly #undo: (() => void)[] = [];
+  readonly #native: DenoListeners;
 
-  constructor(signals: readonly NodeJS.Signals[]) {
+  constructor(signals: readonly NodeJS.Signals[], native: DenoListeners = new DenoListeners()) {
     const { process } = globalThis;
     this.#once = new Set(
       signals.filter((signal) => process.rawListeners(signal).some((one) => "listener" in one)),
     );
-    for (const signal of signals) this.#native.set(signal, new Set());
+    this.#native = native;
     this.#handled = new Set(signals.filter((signal) => this.#has(signal)));
-    this.#observeDeno("addSignalListener", "add");
-    this.#observeDeno("removeSignalListener", "delete");
   }
 
   /**
@@ -47,25 +95,12 @@ export class ProgramListeners {
 
   #has(signal: NodeJS.Signals): boolean {
     const others = globalThis.process.listeners(signal).filter((one) => !(MEMBER_LISTENER in one));
-    return this.#once.has(signal) || this.#native.get(signal)!.size > 0 ||
+    return this.#once.has(signal) || this.#native.has(signal) ||
       others.length > passiveListenerCount();
   }
 
   close(): void {
-    for (const act of this.#undo.splice(0)) act();
-  }
-
-  /** Deno cannot list its own signal listeners, so only those that are added from now on are seen. */
-  #observeDeno(name: keyof NonNullable<Globals["Deno"]>, change: "add" | "delete"): void {
-    const { Deno } = globalThis as Globals;
-    if (Deno === undefined) return;
-    const original = Deno[name];
-    const observed: DenoListen = (signal, listener) => {
-      original(signal, listener);
-      this.#native.get(signal)?.[change](listener);
-    };
-    Reflect.set(Deno, name, observed);
-    this.#undo.push(() => Deno[name] === observed && Reflect.set(Deno, name, original));
+    this.#native.close();
   }
 }
 

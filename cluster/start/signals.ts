@@ -10,26 +10,45 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberEngine } from "../runtime_context.ts";
 import { internalsOf } from "../internals.ts";
+import { closeWithListeners } from "../shutdown/listener_drain.ts";
+import type { CloseOptions } from "../shutdown/request_drain.ts";
 import { awaitStandbyEnd } from "../shutdown/standby.ts";
 import { hasData, lastReplicaCount } from "../shutdown/successors.ts";
 import { raise } from "./raise.ts";
-import { MEMBER_LISTENER, passiveListenerCount, ProgramListeners } from "./program_listeners.ts";
+import {
+  addMemberListener,
+  type DenoListeners,
+  passiveListenerCount,
+  ProgramListeners,
+} from "./program_listeners.ts";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
 /** A member that left within this time is assumed to be restarting. */
 const RESTART_MS = 60_000;
 
+/** Options of {@link closeOnSignals}. */
+export interface SignalOptions {
+  readonly drainTimeoutMs: number;
+  /** Given for a mounted member, which leaves everything to a program that handles the signal. */
+  readonly mounted?: { readonly denoListeners: DenoListeners };
+}
+
 /**
- * Closes a member on SIGTERM or SIGINT, then raises the signal again. If the program handles the signal too, the
+ * Closes a member and drains `listen()` on SIGTERM or SIGINT, then raises the signal again. If the program handles the signal too, the
  * member stands by instead while the program drains, or until the program removes its listener and sends the
  * signal again. Any other second SIGINT skips the graceful shutdown.
  *
  * @returns A function that removes the listeners.
  */
-export function closeOnSignals(cluster: Closable): () => void {
+export function closeOnSignals(
+  cluster: Closable,
+  { drainTimeoutMs, mounted }: SignalOptions,
+): () => void {
   const { process } = globalThis;
   const force = new AbortController();
-  let first: { readonly atMs: number; readonly awaitsPeer: boolean } | undefined;
+  let first:
+    | { readonly atMs: number; readonly awaitsPeer: boolean; readonly isCtrlC: boolean }
+    | undefined;
   /** The signal that ends the process once the member has closed. */
   let fatal: NodeJS.Signals | undefined;
   let closed: Promise<void> | undefined;
@@ -48,20 +67,27 @@ export function closeOnSignals(cluster: Closable): () => void {
   };
   const close = () => {
     endStandby();
-    closed ??= keepAliveDuring(
+    const closeMember = (drain: CloseOptions["drain"]) =>
       first!.awaitsPeer
-        ? closeAfterSignal(cluster, force)
-        : cluster.close({ signal: force.signal }),
+        ? closeAfterSignal(cluster, force, drain)
+        : cluster.close({ signal: force.signal, drain });
+    closed ??= keepAliveDuring(
+      fatal === undefined ? closeMember(undefined) : closeWithListeners(closeMember, {
+        isMounted: mounted !== undefined,
+        lingers: !first!.isCtrlC,
+        drainTimeoutMs,
+      }),
     ).then(end, end);
   };
   const onSignal = (signal: typeof SIGNALS[number]) => {
     const kind = program.receive(signal, first === undefined);
     if (first === undefined) {
+      if (mounted !== undefined && kind === "handled") return stop();
       const runtime = runtimeOf(cluster);
       const isCtrlC = signal === "SIGINT" && isatty(0);
       // Decided now: members that get the signal together are not restarting.
       const awaitsPeer = !isCtrlC && runtime !== undefined && expectsRestartingPeer(runtime);
-      first = { atMs: performance.now(), awaitsPeer };
+      first = { atMs: performance.now(), awaitsPeer, isCtrlC };
       internalsOf(cluster, "close").signalled(signal);
       if (kind !== "handled") fatal = signal;
       if (kind === "handled" && runtime?.local.session) {
@@ -78,12 +104,9 @@ export function closeOnSignals(cluster: Closable): () => void {
     }
   };
   // Neither Deno 2.6 nor a program's own `process.emit()` passes the signal's name.
-  const listeners = SIGNALS.map((signal) => (
-    { signal, listener: Object.assign(() => onSignal(signal), { [MEMBER_LISTENER]: true }) }
-  ));
-  // First, as Bun does not tell which were added with `once`; Deno does, but ignores the order.
-  for (const { signal, listener } of listeners) process.prependListener(signal, listener);
-  const program = new ProgramListeners(SIGNALS);
+  const listeners = SIGNALS.map((signal) => ({ signal, listener: () => onSignal(signal) }));
+  for (const { signal, listener } of listeners) addMemberListener(signal, listener);
+  const program = new ProgramListeners(SIGNALS, mounted?.denoListeners);
   return stop;
 }
 
@@ -116,11 +139,12 @@ function runtimeOf(cluster: Closable): MemberEngine | undefined {
 export async function closeAfterSignal(
   cluster: Closable,
   limit: AbortController = new AbortController(),
+  drain?: CloseOptions["drain"],
 ): Promise<void> {
   const { signal } = limit;
   const runtime = runtimeOf(cluster);
   if (runtime === undefined || !expectsRestartingPeer(runtime)) {
-    return await cluster.close({ signal });
+    return await cluster.close({ signal, drain });
   }
   const { clock, options: { drainTimeoutMs, logger }, local } = runtime;
   logger.warn(
@@ -131,7 +155,7 @@ export async function closeAfterSignal(
   runtime.shutdown.endBy(clock.now() + drainTimeoutMs);
   const cancel = clock.setTimer(drainTimeoutMs, () => limit.abort());
   await runtime.until((state) => !isLast(state, local.member), "close", signal).catch(() => {});
-  await cluster.close({ signal }).finally(cancel);
+  await cluster.close({ signal, drain }).finally(cancel);
 }
 
 function expectsRestartingPeer(runtime: MemberEngine): boolean {

@@ -77,7 +77,7 @@ export async function joinWithThread<C extends Joining>(
       const claim = new AddressClaim(listen, resolved);
       undo.push(() => claim.release());
       await claim.take();
-      if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster));
+      if (options.closeOnSignals !== false) undo.push(closeOnSignals(cluster, resolved));
       await claim.start(cluster, seeds, signal);
     }
   } catch (error) {

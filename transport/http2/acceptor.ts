@@ -38,6 +38,7 @@ import {
   TRUNCATED_FRAME,
 } from "./protocol.ts";
 import { isFromOutside, type RouteGuard } from "../secure/route_guard.ts";
+import { peerStreamResets } from "../server/peer_streams.ts";
 import { UntrustedBodies } from "./untrusted_bodies.ts";
 
 /** Options of {@link Acceptor}. */
@@ -58,6 +59,8 @@ export class Acceptor {
   #handlers: TransportHandlers | undefined;
   readonly #receiving = { bytes: 0 };
   #requests = 0;
+  /** Shared with the listeners that serve these routes, which must not retain a closed transport. */
+  readonly #reset = resetterOf(this.#conns);
 
   constructor({ counters, options, guard }: AcceptorOptions) {
     this.#guard = guard;
@@ -128,6 +131,11 @@ export class Acceptor {
     return 503;
   }
 
+  #admit(c: Context): void {
+    this.#guard.inspect(c.req.raw, c.env);
+    peerStreamResets.get(c.req.raw)?.add(this.#reset);
+  }
+
   #refuse(status: number): Response {
     this.#counters.requestsRefused++;
     return new Response(null, { status });
@@ -165,7 +173,7 @@ export class Acceptor {
   #openHttp1(c: Context): Response {
     const status = this.#http1Refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
-    this.#guard.inspect(c.req.raw, c.env);
+    this.#admit(c);
     const accepted = new Accepted(c, this.#counters, () => {
       this.#http1.delete(accepted.id);
       this.#conns.delete(accepted.conn);
@@ -180,7 +188,7 @@ export class Acceptor {
   #stream(c: Context): Response | Promise<Response> {
     const status = this.#refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
-    this.#guard.inspect(c.req.raw, c.env);
+    this.#admit(c);
     const closed = Promise.withResolvers<void>();
     const onClosed = () => {
       this.#conns.delete(body);
@@ -226,6 +234,10 @@ export class Acceptor {
     // Once the handler returns, node-server destroys a request that was not fully read.
     return closed.promise.then(alreadySent);
   }
+}
+
+function resetterOf(conns: ReadonlySet<Conn>): () => void {
+  return () => [...conns].forEach((conn) => conn.abort(new Error("The listener shut down")));
 }
 
 function nodeStream(c: Context): ServerHttp2Stream | undefined {

@@ -9,6 +9,8 @@ import type { Handler } from "./guard.ts";
 import type { ListenOptions } from "./listen_types.ts";
 
 const HEADERS_TIMEOUT_MS = 15_000;
+/** Load balancers commonly reuse a connection for 60 s, and fail a request if it closes under them. */
+const KEEP_ALIVE_MS = 120_000;
 /** Bun accepts at most 255 s. */
 const MAX_TIMEOUT_MS = 240_000;
 
@@ -31,14 +33,15 @@ export function assertLimits(options: ListenOptions): void {
   }
 }
 
-/** The effective timeouts, with 0 for none, as the runtimes take them. */
+/** The effective timeouts, with 0 for none, as the runtimes take them. `keepAliveMs` applies between requests. */
 export function timeoutsOf(
-  { headersTimeoutMs = HEADERS_TIMEOUT_MS, idleTimeoutMs = Infinity }: ListenOptions,
-): { readonly headersMs: number; readonly idleMs: number } {
+  { headersTimeoutMs = HEADERS_TIMEOUT_MS, idleTimeoutMs }: ListenOptions,
+): { readonly headersMs: number; readonly idleMs: number; readonly keepAliveMs: number } {
   const orZero = (ms: number): number => ms === Infinity ? 0 : ms;
   return {
-    headersMs: orZero(Math.min(headersTimeoutMs, idleTimeoutMs)),
-    idleMs: orZero(idleTimeoutMs),
+    headersMs: orZero(Math.min(headersTimeoutMs, idleTimeoutMs ?? Infinity)),
+    idleMs: orZero(idleTimeoutMs ?? Infinity),
+    keepAliveMs: orZero(idleTimeoutMs ?? KEEP_ALIVE_MS),
   };
 }
 

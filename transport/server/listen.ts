@@ -5,53 +5,33 @@
  */
 import { hostPort } from "../../kit/pure/ip.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
-import type { KeepAlive } from "../../kit/keep_alive.ts";
+import { type BunServe, listenBun } from "./bun_server.ts";
+import { type DenoServe, listenDeno } from "./deno_server.ts";
 import { guarded } from "./guard.ts";
-import { assertLimits, limitingBodies, MAX_LIMITS, timeoutsOf } from "./limits.ts";
-import type { Listener, ListenOptions, MemberPort } from "./listen_types.ts";
-import { deferringUpgrades, websocket } from "../websocket/bun.ts";
-import { DenoSockets } from "../websocket/deno_sockets.ts";
+import { assertLimits, limitingBodies, MAX_LIMITS } from "./limits.ts";
+import type {
+  BindOptions,
+  Listener,
+  ListenOptions,
+  MemberPort,
+  RuntimeServer,
+} from "./listen_types.ts";
+import { createListener } from "./listener.ts";
+import { openListeners, Requests } from "./requests.ts";
 import { verifiedRequests } from "../secure/route_guard.ts";
 import { defaultLogger, notify } from "../../kit/logger.ts";
 import { assertDenoSupports } from "../../kit/runtime_version.ts";
 import { loadModule } from "../../kit/load_module.ts";
 
-export type { Listener, ListenOptions, ServerTlsOptions } from "./listen_types.ts";
-
-interface DenoAddr {
-  readonly hostname: string;
-  readonly port: number;
-}
-
-interface DenoServe {
-  readonly permissions: { querySync(permission: object): { readonly state: string } };
-  serve(
-    options: Record<string, unknown>,
-    handler: (
-      request: Request,
-      info: { readonly remoteAddr: DenoAddr },
-    ) => Response | Promise<Response>,
-  ): {
-    readonly addr: DenoAddr;
-    readonly finished: Promise<void>;
-    unref(): void;
-  };
-}
-
-interface BunServe {
-  serve(options: Record<string, unknown>): {
-    readonly port: number;
-    readonly address: { readonly address: string };
-    stop(closeActiveConnections?: boolean): Promise<void>;
-    unref(): void;
-  };
-}
+export type { Listener, ListenOptions, ServerTlsOptions, ShutdownOptions } from "./listen_types.ts";
 
 /**
  * Listens for HTTP/1.1 and HTTP/2 on one port. It uses `Deno.serve`, `Bun.serve({ http2: true })`,
  * or `node:http2` and `node:http` selected by a connection's first bytes. With TLS it uses
  * `node:http2` (on Deno, `node:tls` in front of `Deno.serve`) to support mutual TLS and certificate
  * rotation.
+ *
+ * A `Cluster` member that closes on a signal also drains the listeners of its process.
  *
  * @example Usage
  * ```ts
@@ -82,14 +62,19 @@ export async function listenWith(
   check(options);
   options.signal?.throwIfAborted();
   const hostname = options.hostname?.replace(/^\[(.*)\]$/, "$1") ?? "127.0.0.1"; // Strips IPv6 brackets.
-  const fetch = guarded(
+  const handler = guarded(
     limitingBodies((request, env) => {
       if (options.tls?.requestClientCert) verifiedRequests.add(request);
       return options.fetch(request, env);
     }, options.maxBodyBytes),
   );
+  const requests = new Requests();
+  const fetch = member === undefined ? requests.tracking(handler) : handler;
   try {
-    const listener = await listenHere({ ...options, hostname, fetch }, member);
+    const server = await listenHere({ ...options, hostname, fetch }, member);
+    const listener = createListener(server, requests, options.signal);
+    if (member === undefined) openListeners.set(listener, requests);
+    if (options.signal?.aborted) await listener.close();
     warnIfCaIsUnused(options, listener);
     return listener;
   } catch (cause) {
@@ -148,10 +133,10 @@ function checkWebsocket({ websocket, tls }: ListenOptions): void {
   );
 }
 
-/** {@link ListenOptions} with an address to listen on. */
-type BindOptions = ListenOptions & { readonly hostname: string };
-
-async function listenHere(options: BindOptions, member: MemberPort | undefined): Promise<Listener> {
+async function listenHere(
+  options: BindOptions,
+  member: MemberPort | undefined,
+): Promise<RuntimeServer> {
   const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
   if (Deno === undefined && (Bun === undefined || options.tls !== undefined)) {
     const { listenNode } = await loadModule(
@@ -162,8 +147,8 @@ async function listenHere(options: BindOptions, member: MemberPort | undefined):
   }
   const native = (bindOptions: BindOptions) =>
     Deno === undefined
-      ? listenBun(Bun!, bindOptions, member?.keepAlive)
-      : listenDeno(Deno, bindOptions, member?.keepAlive);
+      ? listenBun(Bun!, bindOptions, member)
+      : listenDeno(Deno, bindOptions, member);
   const mayRelay = Deno === undefined ||
     Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
   // `Deno.serve` has no timeouts.
@@ -179,81 +164,4 @@ async function listenHere(options: BindOptions, member: MemberPort | undefined):
     (fetch) => native({ hostname: "127.0.0.1", fetch, headersTimeoutMs: Infinity }),
     member,
   );
-}
-
-function listenDeno(
-  runtime: DenoServe,
-  options: BindOptions,
-  keepAlive: KeepAlive | undefined,
-): Listener {
-  const abort = new AbortController();
-  const sockets = new DenoSockets();
-  const server = runtime.serve({
-    hostname: options.hostname,
-    port: options.port ?? 0,
-    signal: abort.signal,
-    onListen: () => {},
-  }, (request, info) => {
-    const response = options.fetch(request, info);
-    return "then" in response ? response.then(sockets.track) : sockets.track(response);
-  });
-  keepAlive?.add(server);
-  const { hostname, port } = server.addr;
-  return listener(hostname, port, options.signal, () => {
-    sockets.close();
-    abort.abort();
-    return server.finished;
-  });
-}
-
-/** Bun checks timeouts every 4 s, so one may fire that much early. */
-function bunSeconds(ms: number): number {
-  return ms === 0 ? 0 : Math.ceil(ms / 1_000) + 4;
-}
-
-function listenBun(
-  runtime: BunServe,
-  options: BindOptions,
-  keepAlive: KeepAlive | undefined,
-): Listener {
-  const { headersMs, idleMs } = timeoutsOf(options);
-  const fetch = deferringUpgrades(options.fetch, options.websocket !== undefined);
-  const server = runtime.serve({
-    hostname: options.hostname,
-    port: options.port ?? 0,
-    http2: true,
-    // Applies until the headers are complete; then the request gets its own.
-    idleTimeout: bunSeconds(headersMs),
-    // A connection between peers is one request; by default it ends after 128 MiB.
-    maxRequestBodySize: Infinity,
-    websocket: websocket(options.websocket),
-    fetch(request: Request, env: { timeout(request: Request, seconds: number): void }) {
-      if (idleMs !== headersMs) env.timeout(request, bunSeconds(idleMs));
-      return fetch(request, env);
-    },
-  });
-  keepAlive?.add(server);
-  const { address } = server.address; // `hostname` may be an unresolved name.
-  return listener(address, server.port, options.signal, () => server.stop(true));
-}
-
-function listener(
-  hostname: string,
-  port: number,
-  signal: AbortSignal | undefined,
-  stop: () => Promise<void>,
-): Listener {
-  let closing: Promise<void> | undefined;
-  const close = () => {
-    signal?.removeEventListener("abort", close);
-    closing ??= stop();
-    return closing;
-  };
-  signal?.addEventListener("abort", close, { once: true });
-  return {
-    addr: hostPort(hostname, port),
-    port,
-    close,
-    [Symbol.asyncDispose]: close,
-  };
 }

@@ -51,8 +51,9 @@ export interface ListenOptions {
   readonly headersTimeoutMs?: number;
   /**
    * Closes a connection that carries no bytes for this long, also during a request: 1 to 240,000, or `Infinity`. On Deno it adds a slower relay.
+   * Keep it above the time for which your load balancer reuses a connection.
    *
-   * @default {Infinity}
+   * @default {undefined} a connection lasts at least 120 s between requests, and a quiet response has no limit
    */
   readonly idleTimeoutMs?: number;
   /**
@@ -72,6 +73,38 @@ export interface ListenOptions {
   readonly signal?: AbortSignal;
 }
 
+/** {@link ListenOptions} with an address to listen on. */
+export type BindOptions = ListenOptions & { readonly hostname: string };
+
+/** The progress of a graceful shutdown. */
+export interface DrainState {
+  /** Whether the port is closed, and every response has been sent. */
+  readonly isDrained: boolean;
+  readonly hasWebSockets: boolean;
+}
+
+/** The runtime's server behind a {@link Listener}. */
+export interface RuntimeServer {
+  readonly hostname: string;
+  readonly port: number;
+  /** Closes the port, idle connections and WebSockets. A shutdown calls it repeatedly. */
+  drain(elapsedMs: number): DrainState;
+  /** Closes the port and all connections. It is called once. */
+  close(): Promise<void>;
+}
+
+/** Options of {@link Listener.shutdown}. */
+export interface ShutdownOptions {
+  /**
+   * The time after which running requests are cut off: 0 or more, or `Infinity`.
+   *
+   * @default {25000}
+   */
+  readonly timeoutMs?: number;
+  /** Cuts the running requests off when aborted. The call still resolves. */
+  readonly signal?: AbortSignal;
+}
+
 /** Marks a listener as a members' port, which workers of `node:cluster` never share. */
 export interface MemberPort {
   readonly onDirect: DirectHandler;
@@ -88,6 +121,35 @@ export interface Listener extends AsyncDisposable {
   readonly addr: string;
   /** The bound port, which the system chooses if 0 was requested. */
   readonly port: number;
+  /**
+   * Stops listening, closes idle connections, and resolves once the running requests have ended.
+   * WebSockets are closed with the code 1001 and event streams are ended after 3 s; neither is awaited
+   * for more than 4 s. Of several calls, the earliest deadline holds.
+   *
+   * Without a relay, Deno's port stays open while uploads or HTTP/2 requests are running.
+   *
+   * @example Usage
+   * ```ts
+   * import { listen } from "@ck/cluster/transport";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const arrived = Promise.withResolvers<void>();
+   * const listener = await listen({
+   *   async fetch() {
+   *     arrived.resolve();
+   *     await new Promise((resolve) => setTimeout(resolve, 50));
+   *     return new Response("paid");
+   *   },
+   * });
+   * const order = fetch(`http://${listener.addr}/`).then((response) => response.text());
+   * await arrived.promise;
+   * await listener.shutdown({ timeoutMs: 10_000 });
+   * assertEquals(await order, "paid");
+   * ```
+   *
+   * @throws {TypeError | RangeError} When an option is unknown or invalid. The listener stays open.
+   */
+  shutdown(options?: ShutdownOptions): Promise<void>;
   /** Stops listening and disconnects every client. Idempotent. */
   close(): Promise<void>;
 }

@@ -21,11 +21,11 @@ import {
   type Socket,
 } from "node:net";
 import { getRequestListener, type HttpBindings } from "@hono/node-server";
-import { hostPort } from "../../kit/pure/ip.ts";
 import { logFailure, reportHandshake } from "./guard.ts";
 import { respondAfterFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";
-import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
+import type { ListenOptions, MemberPort, RuntimeServer, ServerTlsOptions } from "./listen_types.ts";
+import { NodeConnections } from "./node_connections.ts";
 import { sniff } from "../direct/sniff.ts";
 import { honoUpgrade } from "../websocket/hono_node.ts";
 import { upgradeListener } from "../websocket/node.ts";
@@ -55,14 +55,16 @@ const BUN_RENEWAL_MS = 1_000;
 export async function listenNode(
   options: ListenOptions,
   member?: MemberPort,
-): Promise<Listener> {
+): Promise<RuntimeServer> {
   options.signal?.throwIfAborted();
+  const connections = new NodeConnections();
   const respond = getRequestListener(
     (request, env) => options.fetch(isPeerRequest(env) ? request : realRequest(request, env), env),
     { overrideGlobalObjects: false },
   );
   const handle: RequestListener = (incoming, outgoing) => {
     const env = { incoming, outgoing } as HttpBindings;
+    if (incoming.httpVersionMajor === 1) connections.addResponse(env.incoming.socket, env.outgoing);
     if (member !== undefined && incoming.httpVersionMajor === 1) {
       if (isPeerRequest(env)) env.incoming.socket.allowHalfOpen = false;
       else respondAfterFin(env.incoming.socket, env.outgoing);
@@ -79,28 +81,22 @@ export async function listenNode(
   };
   const sockets = new Set<Socket>();
   const server = options.tls === undefined
-    ? cleartext(handle, options, member)
-    : upgrading(configured(secure(handle, options.tls), options, member), options);
+    ? cleartext(handle, options, connections, member)
+    : upgrading(configured(secure(handle, options.tls), options, member), options, connections)
+      .on("session", connections.addSession);
   server.on("connection", (socket: Socket) => hold(socket, sockets));
   await bind(server, options, member);
+  connections.watchBodies(server);
   const { address, port } = server.address() as AddressInfo;
-
-  let closing: Promise<void> | undefined;
-  const close = () => {
-    closing ??= new Promise<void>((resolve) => {
-      options.signal?.removeEventListener("abort", close);
-      server.close(() => resolve());
-      for (const socket of sockets) socket.destroy();
-    });
-    return closing;
-  };
-  options.signal?.addEventListener("abort", close, { once: true });
-  if (options.signal?.aborted) await close();
   return {
-    addr: hostPort(address, port),
+    hostname: address,
     port,
-    close,
-    [Symbol.asyncDispose]: close,
+    drain: (elapsedMs) => connections.drain(server, elapsedMs),
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        for (const socket of sockets) socket.destroy();
+      }),
   };
 }
 
@@ -117,9 +113,11 @@ function configured<S extends Http1Server | Http2SecureServer>(
   options: ListenOptions,
   member: MemberPort | undefined,
 ): S {
-  const { headersMs, idleMs } = timeoutsOf(options);
+  const { headersMs, idleMs, keepAliveMs } = timeoutsOf(options);
   return Object.assign(server, {
     timeout: idleMs,
+    keepAliveTimeout: keepAliveMs,
+    requestTimeout: 0,
     headersTimeout: headersMs,
     ...(headersMs > 0 && { connectionsCheckingInterval: Math.ceil(headersMs / 3) }),
     httpAllowHalfOpen: member !== undefined,
@@ -130,8 +128,12 @@ function configured<S extends Http1Server | Http2SecureServer>(
  * Enables WebSocket upgrades. Other upgrade offers, as from `curl --http2`, remain ordinary
  * requests.
  */
-function upgrading<S extends Server>(server: S, options: ListenOptions): S {
-  server.on("upgrade", upgradeListener((request, env) => options.fetch(request, env), honoUpgrade));
+function upgrading<S extends Server>(
+  server: S,
+  options: ListenOptions,
+  { addUpgrade }: NodeConnections,
+): S {
+  server.on("upgrade", upgradeListener(options.fetch, honoUpgrade, addUpgrade));
   return Object.assign(server, { shouldUpgradeCallback: isWebSocket });
 }
 
@@ -158,13 +160,16 @@ function olderRequestClass(option: string): object {
 function cleartext(
   handle: RequestListener,
   options: ListenOptions,
+  connections: NodeConnections,
   member?: MemberPort,
 ): Server {
   const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, handle);
   const http1: Http1Server = upgrading(
     configured(createHttp1Server(olderRequestClass("IncomingMessage"), handle), options, member),
     options,
+    connections,
   );
+  http2.on("session", connections.addSession);
   http2.setTimeout(timeoutsOf(options).idleMs);
   http2.on("sessionError", () => {});
   const server = createTcpServer({ noDelay: true }, (socket) =>

@@ -11,11 +11,10 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { systemClock } from "../../kit/clock.ts";
 import { within } from "../../kit/scheduling/clock_waits.ts";
-import { hostPort } from "../../kit/pure/ip.ts";
 import { reportHandshake } from "./guard.ts";
 import { pipeDelayingFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";
-import type { Listener, ListenOptions, MemberPort, ServerTlsOptions } from "./listen_types.ts";
+import type { ListenOptions, MemberPort, RuntimeServer, ServerTlsOptions } from "./listen_types.ts";
 import { sniff } from "../direct/sniff.ts";
 import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
@@ -63,12 +62,14 @@ interface Client {
 /** @param listenInner Starts the runtime's own server on a free loopback port. */
 export async function listenRelayed(
   options: ListenOptions,
-  listenInner: (fetch: ListenOptions["fetch"]) => Listener,
+  listenInner: (fetch: ListenOptions["fetch"]) => RuntimeServer,
   member: MemberPort | undefined,
-): Promise<Listener> {
+): Promise<RuntimeServer> {
   /** The client behind each socket of the relay, by that socket's local address. */
   const remotes = new Map<string, Client>();
   const sockets = new Set<Socket>();
+  /** The clients' sockets that have a socket to the inner server. */
+  const relayed = new Set<Socket>();
   const { headersMs, idleMs } = timeoutsOf(options);
   const relay = (outside: Socket, isHttp2 = Reflect.get(outside, "alpnProtocol") === "h2") => {
     const hangUp = () => outside.destroy();
@@ -84,6 +85,7 @@ export async function listenRelayed(
     };
     const inside = connect(inner.port, "127.0.0.1");
     sockets.add(inside);
+    relayed.add(outside);
     if (member !== undefined) inside.on("close", member.keepAlive.add(inside));
     for (const socket of [outside, inside]) socket.setNoDelay(true).on("error", () => {});
     let local = "";
@@ -102,7 +104,10 @@ export async function listenRelayed(
       sockets.delete(inside);
       outside.destroySoon();
     });
-    outside.on("close", () => inside.destroy());
+    outside.on("close", () => {
+      relayed.delete(outside);
+      inside.destroy();
+    });
   };
   const accept = member === undefined
     ? relay
@@ -128,12 +133,19 @@ export async function listenRelayed(
     throw error;
   });
   const { address, port } = server.address() as AddressInfo;
-
-  let closing: Promise<void> | undefined;
-  const close = () => {
-    closing ??= (async () => {
-      options.signal?.removeEventListener("abort", close);
-      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+  let closed: Promise<void> | undefined;
+  const closePort = () => closed ??= new Promise((resolve) => server.close(() => resolve()));
+  return {
+    hostname: address,
+    port,
+    drain(elapsedMs) {
+      void closePort();
+      const { isDrained, hasWebSockets } = inner.drain(elapsedMs);
+      const isRelaying = relayed.values().some((outside) => !outside.writableFinished);
+      return { isDrained: isDrained && !isRelaying, hasWebSockets };
+    },
+    async close() {
+      const closed = closePort();
       // The inner server's close frames must still pass.
       const spared = new Set(
         [...remotes.values()].flatMap((one) => one.isWebSocket ? one.sockets : []),
@@ -145,15 +157,6 @@ export async function listenRelayed(
         ),
         inner.close(),
       ]);
-    })();
-    return closing;
-  };
-  options.signal?.addEventListener("abort", close, { once: true });
-  if (options.signal?.aborted) await close();
-  return {
-    addr: hostPort(address, port),
-    port,
-    close,
-    [Symbol.asyncDispose]: close,
+    },
   };
 }

@@ -11,6 +11,9 @@ import type { Fixture } from "./_harness_conformance.ts";
 import { rawServer } from "./_harness_frames.ts";
 import { http2 } from "../http2.ts";
 import type { listen } from "../server/listen.ts";
+import { createListener } from "../server/listener.ts";
+import { listenNode } from "../server/node_server.ts";
+import { Requests } from "../server/requests.ts";
 import type { Transport } from "../transport.ts";
 
 export { until } from "./_harness_conformance.ts";
@@ -18,6 +21,10 @@ export { rawServer } from "./_harness_frames.ts";
 
 /** Whether this is Deno, whose `node:http2` does not survive a GOAWAY from the other end (denoland/deno#36788). */
 export const isDeno: boolean = "Deno" in globalThis;
+
+/** {@link listen} on `node:http2`, which Bun otherwise uses only with TLS. */
+export const listenOnNode: typeof listen = async (options) =>
+  createListener(await listenNode(options), new Requests(), options.signal);
 
 /** Route for packets. */
 export const MESSAGE = "/api/v1/ckit/transport/message";

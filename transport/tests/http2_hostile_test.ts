@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { assertEquals, assertLess } from "@std/assert";
 import { deadline } from "@std/async";
 import { needs } from "../../tests/_needs.ts";
-import { isDeno, MESSAGE, RawClient, rawServer, STREAM, until } from "./_harness.ts";
+import { isDeno, listenOnNode, MESSAGE, RawClient, rawServer, STREAM, until } from "./_harness.ts";
 import {
   END_HEADERS,
   END_STREAM,
@@ -14,7 +14,6 @@ import {
   post,
   uint32,
 } from "./_harness_frames.ts";
-import { listenNode } from "../server/node_server.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
 import { listen } from "../server/listen.ts";
 import type { Conn } from "../transport.ts";
@@ -32,7 +31,7 @@ interface Attacked {
 
 const servers = {
   "the runtime's server": listen,
-  ...(!isDeno && { "node:http2": listenNode }),
+  ...(!isDeno && { "node:http2": listenOnNode }),
 };
 
 const PACKET = [0xcc, 0, 1, 9];

@@ -11,13 +11,13 @@ import {
   CKIT,
   http1,
   isDeno,
+  listenOnNode,
   MESSAGE,
   RawClient,
   readResponse,
   STREAM,
   until,
 } from "./_harness.ts";
-import { listenNode } from "../server/node_server.ts";
 import { http2, type Http2Options, type Http2Transport } from "../http2.ts";
 import { listen, type Listener } from "../server/listen.ts";
 import type { Conn } from "../transport.ts";
@@ -76,7 +76,7 @@ async function adaptor(options: Parameters<Listen>[0]): Promise<Listener> {
 const servers: Record<string, Listen> = {
   "the runtime's server": listen,
   // Deno's node:http2 crashes when a client sends GOAWAY.
-  ...(!isDeno && { "node:http2": listenNode, "@hono/node-server": adaptor }),
+  ...(!isDeno && { "node:http2": listenOnNode, "@hono/node-server": adaptor }),
 };
 
 for (const [name, listenOn] of Object.entries(servers)) {

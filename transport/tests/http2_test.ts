@@ -1,8 +1,7 @@
 // @ts-nocheck: test code
 import { transportConformance } from "./_conformance.ts";
-import { http2Fixture, isDeno } from "./_harness.ts";
+import { http2Fixture, isDeno, listenOnNode } from "./_harness.ts";
 import { TLS_CLIENT } from "../http2/options.ts";
-import { listenNode } from "../server/node_server.ts";
 import { listen } from "../server/listen.ts";
 
 transportConformance("http2 on the runtime's server", {
@@ -15,5 +14,5 @@ transportConformance("http2 with the client for TLS", {
 });
 // Its node:http2 crashes when a client sends GOAWAY.
 if (!isDeno) {
-  transportConformance("http2 on node:http2", { create: () => http2Fixture(listenNode) });
+  transportConformance("http2 on node:http2", { create: () => http2Fixture(listenOnNode) });
 }

@@ -1,6 +1,7 @@
+import { GOING_AWAY } from "./handshake.ts";
+
 /** The description of the symbol under which an upgrade's response holds its socket. */
 const SOCKET_KEY = "[[associated_ws]]";
-const GOING_AWAY = 1001;
 
 /**
  * The open WebSockets of one `Deno.serve`. An abort of the server leaves them open in Deno 2.6, and
@@ -20,6 +21,10 @@ export class DenoSockets {
     socket?.addEventListener("close", () => this.#open.delete(socket));
     return response;
   };
+
+  get size(): number {
+    return this.#open.size;
+  }
 
   close(): void {
     for (const socket of this.#open) socket.close(GOING_AWAY);

@@ -7,6 +7,8 @@ import { assertSendable, endToEnd } from "../server/headers.ts";
 
 /** Lists a client's subprotocols, and names the server's choice. */
 export const PROTOCOL_HEADER = "sec-websocket-protocol";
+/** The close code of a server that stops (RFC 6455, 7.4.1). */
+export const GOING_AWAY = 1001;
 
 const TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 /** The server writes these itself, or they describe a body. */

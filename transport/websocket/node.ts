@@ -74,13 +74,19 @@ export function upgrade(
   return upgradeListener(fetch);
 }
 
-/** {@link upgrade} for a server on which another library may accept sockets too. */
+/**
+ * {@link upgrade} for a server on which another library may accept sockets too.
+ *
+ * @param observe Called for each upgrade request, and again with its WebSocket.
+ */
 export function upgradeListener(
   fetch: (request: Request, env: object) => Response | Promise<Response>,
   beginForeign?: (incoming: IncomingMessage, socket: Socket) => ForeignUpgrade,
+  observe: (socket: Socket, client?: WsSocket) => void = () => {},
 ): (request: unknown, socket: unknown, head: unknown) => void {
   const handle = async (incoming: IncomingMessage, socket: Socket, head: unknown) => {
     socket.on("error", () => {});
+    observe(socket);
     const request = requestOf(incoming);
     if (request === undefined) return await respond(socket, new Response(null, { status: 400 }));
     let listener: SocketListener | undefined;
@@ -99,11 +105,25 @@ export function upgradeListener(
       const opened = listener === undefined && response.ok ? await foreign?.accepted() : undefined;
       if (opened !== undefined) {
         addedHeaders.set(incoming, handshakeHeaders(request, response));
-        return (await loadModule("ws", loadServer)).handleUpgrade(incoming, socket, head, opened);
+        return (await loadModule("ws", loadServer)).handleUpgrade(
+          incoming,
+          socket,
+          head,
+          (client) => {
+            observe(socket, client);
+            opened(client);
+          },
+        );
       }
       if (listener !== undefined && response.ok) {
         addedHeaders.set(incoming, handshakeHeaders(request, response));
-        return connect(await loadModule("ws", loadServer), { incoming, socket, head, listener });
+        return connect(await loadModule("ws", loadServer), {
+          incoming,
+          socket,
+          head,
+          listener,
+          observe,
+        });
       }
     } catch (error) {
       logFailure("a request for a WebSocket failed", error);
@@ -145,14 +165,16 @@ interface Handshake {
   readonly socket: Socket;
   readonly head: unknown;
   readonly listener: SocketListener;
+  readonly observe: (socket: Socket, client: WsSocket) => void;
 }
 
-function connect(server: WsServer, { incoming, socket, head, listener }: Handshake): void {
+function connect(server: WsServer, { incoming, socket, head, listener, observe }: Handshake): void {
   const failed = () => listener.closed(1006, "");
   if (socket.destroyed) return failed();
   socket.once("close", failed);
   server.handleUpgrade(incoming, socket, head, (client) => {
     socket.off("close", failed);
+    observe(socket, client);
     const bufferedBytes = () => client.bufferedAmount;
     const heartbeat = new Heartbeat({
       ping: () => client.ping(),

@@ -1,0 +1,76 @@
+// @ts-nocheck: test code
+import { assertEquals, assertMatch } from "@std/assert";
+import { connect } from "node:net";
+import { describe, it } from "node:test";
+import { needs } from "../../tests/_needs.ts";
+import { eventually, Program, thisRuntime } from "../../tests/support/program.ts";
+
+const MAIN = new URL("./testdata/listen_main.ts", import.meta.url);
+const SLOW = { timeout: 100_000 };
+
+async function start(args, env = {}) {
+  const program = new Program([...thisRuntime(), MAIN, ...args], { env });
+  const [, port] = await program.waitFor("it listens", () => /on .*:(\d+)\.\n/.exec(program.out));
+  const send = (line) =>
+    new Promise((resolve) => {
+      let text = "";
+      const socket = connect(Number(port), "127.0.0.1").on("data", (bytes) => text += bytes);
+      socket.on("error", () => {}).on("close", () => resolve(text));
+      const more = line.startsWith("GET") ? "Connection: close" : "Content-Length: 0";
+      socket.write(`${line} HTTP/1.1\r\nHost: a\r\n${more}\r\n\r\n`);
+    });
+  const order = async () => {
+    const response = send("POST /order");
+    await program.writes("out", "ordered");
+    return { response };
+  };
+  return Object.assign(program, { addr: `127.0.0.1:${port}`, send, order });
+}
+
+/** Signals the programs while each has an order, and lets the orders end once none accepts more. */
+async function stopUnderOrders(programs) {
+  const orders = await Promise.all(programs.map((program) => program.order()));
+  for (const program of programs) program.signal("SIGTERM");
+  for (const [at, program] of programs.entries()) {
+    const isMounted = program.isMounted === true;
+    await eventually("it has handed off", async () => {
+      const text = await program.send("GET /ready");
+      return text === "" || (isMounted && !text.endsWith("true"));
+    });
+    program.stdin.write("\n");
+    assertMatch(await orders[at].response, /^HTTP.1.1 200[^]*connection: close[^]*paid$/i);
+  }
+  for (const program of programs) assertEquals((await program.ended).code, "SIGTERM");
+}
+
+describe("a signal", needs("posix", "net", "run", "read", "write", "env", "sys"), () => {
+  for (const mode of ["joined", "thread", "several"]) {
+    it(`lets the requests of listen() end, and serves their calls: ${mode}`, SLOW, async () => {
+      await using program = await start([mode]);
+      await stopUnderOrders([program]);
+    });
+  }
+
+  it("does so for mounted members that stop alone, or together", SLOW, async () => {
+    await using a = await start(["mounted"]);
+    await using b = await start(["mounted", a.addr]);
+    await using c = await start(["mounted", a.addr]);
+    for (const program of [a, b, c]) program.isMounted = true;
+    await stopUnderOrders([a]);
+    await stopUnderOrders([b, c]);
+  });
+
+  it("cuts a request off after drainTimeoutMs", SLOW, async () => {
+    await using program = await start(["joined"], { DRAIN_TIMEOUT_MS: "400" });
+    await program.order();
+    await program.end("SIGTERM", 60_000);
+    assertEquals(program.code, "SIGTERM");
+  });
+
+  it("leaves a mounted member and its listener to a program that handles it", SLOW, async () => {
+    await using program = await start(["handles"]);
+    program.signal("SIGTERM");
+    await program.writes("out", "handled");
+    assertMatch(await program.send("GET /ready"), /true$/);
+  });
+});

@@ -1,0 +1,111 @@
+/**
+ * A server over `Bun.serve`.
+ *
+ * @module
+ */
+import { deferringUpgrades, websocket } from "../websocket/bun.ts";
+import { GOING_AWAY } from "../websocket/handshake.ts";
+import { timeoutsOf } from "./limits.ts";
+import type { BindOptions, MemberPort, RuntimeServer } from "./listen_types.ts";
+import { isFromPeer } from "./requests.ts";
+
+/** The required subset of the global `Bun`. */
+export interface BunServe {
+  serve(options: Record<string, unknown>): {
+    readonly port: number;
+    readonly address: { readonly address: string };
+    stop(closeActiveConnections?: boolean): Promise<void>;
+    unref(): void;
+  };
+}
+
+interface BunEnv {
+  timeout(request: Request, seconds: number): void;
+}
+
+interface BunSocket {
+  close(code: number): void;
+}
+
+type SocketHandler = (socket: BunSocket, ...rest: unknown[]) => unknown;
+
+/** Bun checks timeouts every 4 s, so one may fire that much early. */
+function bunSeconds(ms: number): number {
+  return ms === 0 ? 0 : Math.ceil(ms / 1_000) + 4;
+}
+
+/**
+ * Bun's timeout also ends an upload that is slower than 16 kB/s, so it must be renewed.
+ *
+ * @returns A copy that reports each chunk of the body, and a server that takes it for the original.
+ */
+function withProgress(request: Request, env: BunEnv, onChunk: () => void): [Request, BunEnv] {
+  const progress = new TransformStream<Uint8Array, Uint8Array>({
+    transform: (chunk, sink) => (onChunk(), sink.enqueue(chunk)),
+  });
+  const body = request.body!.pipeThrough(progress, { preventCancel: true });
+  const copy = new Request(request, { body, duplex: "half" } as RequestInit);
+  const server = new Proxy(env, {
+    get(target, name) {
+      const value = Reflect.get(target, name);
+      if (typeof value !== "function") return value;
+      return (...args: unknown[]) =>
+        value.apply(target, args.map((one) => one === copy ? request : one));
+    },
+  });
+  return [copy, server];
+}
+
+export function listenBun(
+  runtime: BunServe,
+  options: BindOptions,
+  member: MemberPort | undefined,
+): RuntimeServer {
+  // Bun applies its header timeout to idle HTTP/2 connections too.
+  const { idleTimeoutMs = Infinity } = options;
+  const { headersMs, idleMs } = timeoutsOf(
+    idleTimeoutMs === Infinity ? options : { headersTimeoutMs: idleTimeoutMs, ...options },
+  );
+  const fetch = deferringUpgrades(options.fetch, options.websocket !== undefined);
+  const sockets = new Set<BunSocket>();
+  const handlers = websocket(options.websocket as Record<"open" | "close", SocketHandler>);
+  const server = runtime.serve({
+    hostname: options.hostname,
+    port: options.port ?? 0,
+    http2: true,
+    // Applies until the headers are complete; then the request gets its own.
+    idleTimeout: bunSeconds(headersMs),
+    // A connection between peers is one request; by default it ends after 128 MiB.
+    maxRequestBodySize: Infinity,
+    websocket: {
+      ...handlers,
+      open: (socket: BunSocket) => (sockets.add(socket), handlers.open(socket)),
+      close(socket: BunSocket, ...rest: unknown[]) {
+        sockets.delete(socket);
+        return handlers.close(socket, ...rest);
+      },
+    },
+    fetch(request: Request, env: BunEnv) {
+      if (idleMs !== headersMs) env.timeout(request, bunSeconds(idleMs));
+      if (idleMs === 0 || request.body === null || isFromPeer(request)) return fetch(request, env);
+      return fetch(...withProgress(request, env, () => env.timeout(request, bunSeconds(idleMs))));
+    },
+  });
+  member?.keepAlive.add(server);
+  let stopping: Promise<unknown> | undefined;
+  let isDrained = false;
+  return {
+    hostname: server.address.address, // `options.hostname` may be an unresolved name.
+    port: server.port,
+    drain() {
+      stopping ??= server.stop().then(() => isDrained = true);
+      for (const socket of sockets) socket.close(GOING_AWAY);
+      return { isDrained, hasWebSockets: sockets.size > 0 };
+    },
+    async close() {
+      const stopped = server.stop(true);
+      // After a graceful stop, the promise waits for handlers that may never end.
+      if (stopping === undefined) await stopped;
+    },
+  };
+}
