@@ -3,6 +3,7 @@
  * them. The names are `package`, `typescript`, `tests`, `bundles`, `logs`, `old-node`, `signals`, `tutorial`, `pm2`, `next`,
  * `thread-next`, `thread-programs`, `thread-bundles`, `thread-sources`, `sandboxes`, `next-bullmq`, `old-bullmq`,
  * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
+ * `haproxy` (a rolling restart, which needs Debian's `haproxy`),
  * `bullmq-parity` and `bullmq-copy` (which need `redis-server`),
  * `nest-throttler`, `better-auth`, `flexible`, `saves`, `deno-compile`, `oldest`, `websockets`,
  * `old-runtimes`, `reinstall`, `manual-examples`, `manual-deno`, `manual-bun` and `manual-node`; the default is all.

@@ -27,18 +27,19 @@ async function start(args, env = {}) {
   return Object.assign(program, { addr: `127.0.0.1:${port}`, send, order });
 }
 
-/** Signals the programs while each has an order, and lets the orders end once none accepts more. */
-async function stopUnderOrders(programs) {
+/** Signals the programs while each has an order, and lets the orders end once its port has closed. A mounted member's stays open. */
+async function stopUnderOrders(programs, { isMounted = false } = {}) {
   const orders = await Promise.all(programs.map((program) => program.order()));
   for (const program of programs) program.signal("SIGTERM");
-  for (const [at, program] of programs.entries()) {
-    const isMounted = program.isMounted === true;
-    await eventually("it has handed off", async () => {
+  for (const program of programs) {
+    await eventually("it shuts down", async () => {
       const text = await program.send("GET /ready");
       return text === "" || (isMounted && !text.endsWith("true"));
     });
     program.stdin.write("\n");
-    assertMatch(await orders[at].response, /^HTTP.1.1 200[^]*connection: close[^]*paid$/i);
+  }
+  for (const { response } of orders) {
+    assertMatch(await response, /^HTTP.1.1 200[^]*connection: close[^]*paid$/i);
   }
   for (const program of programs) assertEquals((await program.ended).code, "SIGTERM");
 }
@@ -55,9 +56,8 @@ describe("a signal", needs("posix", "net", "run", "read", "write", "env", "sys")
     await using a = await start(["mounted"]);
     await using b = await start(["mounted", a.addr]);
     await using c = await start(["mounted", a.addr]);
-    for (const program of [a, b, c]) program.isMounted = true;
-    await stopUnderOrders([a]);
-    await stopUnderOrders([b, c]);
+    await stopUnderOrders([a], { isMounted: true });
+    await stopUnderOrders([b, c], { isMounted: true });
   });
 
   it("cuts a request off after drainTimeoutMs", SLOW, async () => {

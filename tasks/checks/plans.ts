@@ -40,8 +40,8 @@ const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
 const THREADED_IN_CI =
   /\/(api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|full_member|hooks|local_reads|queue|storage|store|user_code)_test/;
 const IGNORES_MARKDOWN = /^(etcd:failures|network|released|sim:ci)\b/;
-/** These recipes run a framework's compiler on all cores, or link the repository with its `dist/`. */
-const EXCLUSIVE_RECIPES = /next|nitro|nuxt|sveltekit|saves|thread-sources/;
+/** These recipes load all cores, or link the repository with its `dist/`. */
+const EXCLUSIVE_RECIPES = /haproxy|next|nitro|nuxt|sveltekit|saves|thread-sources/;
 const ONLINE = { online: true };
 const RELEASE_TIMEOUT_FACTOR = 4;
 const RELEASE_CLUSTER_SEEDS = 100;

@@ -8,6 +8,7 @@ import { runtimePackages } from "../runtime_packages.ts";
 import { adapters, fastify, keyvSuite } from "./adapters.ts";
 import { bullBoard, nestBullmq, nextBullmq, oldBullmq, sandboxes } from "./bullmq.ts";
 import { bullmqCopy, bullmqParity } from "./bullmq_redis.ts";
+import { haproxy } from "./haproxy.ts";
 import { bundles, logs, oldNode, packageShape, signals, tests, typescript } from "./libraries.ts";
 import { betterAuth, flexible, nestThrottler } from "./limiters.ts";
 import { manualExamples, manualPrograms } from "./manual.ts";
@@ -59,6 +60,7 @@ export const RECIPES: Readonly<
   ],
   signals: [signals, "signal-exit@4", "signal-exit-3@npm:signal-exit@3"],
   tutorial: [tutorial],
+  haproxy: [haproxy],
   pm2: [pm2, "pm2@7"],
   next: [next, ...NEXT],
   "thread-next": [(project) => next(project, true), ...NEXT],
