@@ -305,10 +305,13 @@ export class Lifecycle implements MemberLifecycle {
   #handleSignals(): void {
     const denoListeners = this.#denoListeners;
     if (denoListeners && this.direct === undefined && openListeners.size > 0) {
-      this.#removeSignalListeners = closeOnSignals(this.#cluster as unknown as Closable, {
-        drainTimeoutMs: this.options.drainTimeoutMs,
-        mounted: { denoListeners },
-      });
+      this.#removeSignalListeners = closeOnSignals(
+        this.#cluster as ClusterAdmin & EventTarget & Closable,
+        {
+          drainTimeoutMs: this.options.drainTimeoutMs,
+          mounted: { denoListeners },
+        },
+      );
     } else denoListeners?.close();
   }
 

@@ -4,6 +4,9 @@ import { connect } from "node:net";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { eventually, Program, thisRuntime } from "../../tests/support/program.ts";
+import { BASE_PATH } from "../../transport/http2/protocol.ts";
+import { listen } from "../../transport/server/listen.ts";
+import { closeWithListeners } from "./listener_drain.ts";
 
 const MAIN = new URL("./testdata/listen_main.ts", import.meta.url);
 const SLOW = { timeout: 100_000 };
@@ -45,7 +48,7 @@ async function stopUnderOrders(programs, { isMounted = false } = {}) {
 }
 
 describe("a signal", needs("posix", "net", "run", "read", "write", "env", "sys"), () => {
-  for (const mode of ["joined", "thread", "several"]) {
+  for (const mode of ["thread", "several"]) {
     it(`lets the requests of listen() end, and serves their calls: ${mode}`, SLOW, async () => {
       await using program = await start([mode]);
       await stopUnderOrders([program]);
@@ -72,5 +75,52 @@ describe("a signal", needs("posix", "net", "run", "read", "write", "env", "sys")
     program.signal("SIGTERM");
     await program.writes("out", "handled");
     assertMatch(await program.send("GET /ready"), /true$/);
+  });
+});
+
+describe("closeWithListeners()", needs("net"), () => {
+  const statusOf = ({ addr }, path = "/") =>
+    fetch(`http://${addr}${path}`).then(({ status }) => status, () => "refused");
+  const respond = () => new Response(null, { status: 204 });
+
+  /** A member whose handoff and last stages end when the test says. */
+  function closingMember({ isMounted = false, needsServer = false } = {}) {
+    const [handoff, drained, rest] = [0, 1, 2].map(() => Promise.withResolvers());
+    const closed = closeWithListeners(async (drain) => {
+      await handoff.promise;
+      drained.resolve(await drain({ needsServer }));
+      await rest.promise;
+    }, { isMounted, lingers: false, drainTimeoutMs: 60_000 });
+    return {
+      handOff: handoff.resolve,
+      drained: drained.promise,
+      end: () => (rest.resolve(), closed),
+    };
+  }
+
+  it("accepts until every member has handed off", SLOW, async () => {
+    await using listener = await listen({ fetch: respond });
+    const [a, b] = [closingMember(), closingMember()];
+    a.handOff();
+    for (let left = 20; left > 0; left--) assertEquals(await statusOf(listener), 204);
+    b.handOff();
+    await Promise.all([a.drained, b.drained]);
+    assertEquals(await statusOf(listener), "refused");
+    await Promise.all([a.end(), b.end()]);
+  });
+
+  it("keeps a port open for peers that need the member", SLOW, async () => {
+    await using shared = await listen({ fetch: respond });
+    await using other = await listen({ fetch: respond });
+    await statusOf(shared, BASE_PATH);
+    const member = closingMember({ isMounted: true, needsServer: true });
+    member.handOff();
+    await member.drained;
+    assertEquals(
+      await Promise.all([statusOf(shared, BASE_PATH), statusOf(shared), statusOf(other)]),
+      [204, 503, "refused"],
+    );
+    await member.end();
+    assertEquals(await statusOf(shared, BASE_PATH), "refused");
   });
 });

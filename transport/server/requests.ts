@@ -72,9 +72,10 @@ export class Requests {
   #endable(body: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
     const source = body.getReader();
     const forget = () => this.#eventStreams.delete(source);
-    this.#eventStreams.add(source);
     return new ReadableStream({
-      async pull(sink) {
+      pull: async (sink) => {
+        // Not earlier, as a runtime may drop the response to a client that has left.
+        this.#eventStreams.add(source);
         const { done, value } = await source.read().catch((error) => {
           forget();
           throw error;
