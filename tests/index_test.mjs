@@ -463,6 +463,7 @@ import "../transport/rpc/secret_test.ts";
 import "../transport/secure/handshake_test.ts";
 import "../transport/secure/noise_test.ts";
 import "../transport/server/listen_test.ts";
+import "../transport/server/node_connections_test.ts";
 import "../transport/server/node_response_test.ts";
 import "../transport/shared_test.ts";
 import "../transport/tls/certificate_fault_test.ts";
@@ -544,6 +545,7 @@ for (
     "cluster/monitoring/metrics/data_metrics_test.ts",
     "cluster/monitoring/status/status_test.ts",
     "cluster/operator/clear_test.ts",
+    "cluster/shutdown/listener_drain_test.ts",
     "cluster/shutdown/successors_test.ts",
     "cluster/shutdown/votes_test.ts",
     "cluster/start/environment_test.ts",
@@ -700,6 +702,7 @@ for (
     "transport/protocols/protocols_test.ts",
     "transport/server/limits_test.ts",
     "transport/server/listen_faults_test.ts",
+    "transport/server/shutdown_test.ts",
     "transport/tests/http2_client_test.ts",
     "transport/tests/http2_hostile_test.ts",
     "transport/tests/http2_server_test.ts",

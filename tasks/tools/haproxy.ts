@@ -101,15 +101,18 @@ ${backend}`,
       await copies[at]!.end("SIGTERM", 30_000);
       assertEquals(copies[at]!.code, "SIGTERM", copies[at]!.output);
       copies.push(await start(at, `new-${at}`));
-      await until(() => servers.has(`/ new-${at}`));
+      await until(() => servers.has(`/ new-${at}`) || !copies.at(-1)!.running);
+      assertEquals(copies.at(-1)!.code, undefined, "the new copy has ended");
     }
+  } catch (error) {
+    failures.unshift(String(error));
   } finally {
     isDone = true;
     await Promise.all(load);
     await Promise.all([proxy, ...copies].map((program) => program.end()));
   }
   const logs = [proxy, ...copies].map(({ output }) => output.slice(-2_000)).join("\n");
-  assertEquals(failures.slice(0, 10), [], `${failures.length} requests failed:\n${logs}`);
+  assertEquals(failures.slice(0, 10), [], `${failures.length} failures:\n${logs}`);
   const miscounted = counts.toSorted((a, b) => a - b).findIndex((count, at) => count !== at + 1);
   assertEquals(miscounted, -1, `a visit was lost or counted twice:\n${logs}`);
   console.log(`       ${runtimes.join(", ")}: ${counts.length} requests, none failed`);

@@ -10,7 +10,7 @@ import type { Socket } from "node:net";
 import type { Fixture } from "./_harness_conformance.ts";
 import { rawServer } from "./_harness_frames.ts";
 import { http2 } from "../http2.ts";
-import type { listen } from "../server/listen.ts";
+import type { listen, Listener, ListenOptions } from "../server/listen.ts";
 import { createListener } from "../server/listener.ts";
 import { listenNode } from "../server/node_server.ts";
 import { Requests } from "../server/requests.ts";
@@ -23,8 +23,9 @@ export { rawServer } from "./_harness_frames.ts";
 export const isDeno: boolean = "Deno" in globalThis;
 
 /** {@link listen} on `node:http2`, which Bun otherwise uses only with TLS. */
-export const listenOnNode: typeof listen = async (options) =>
-  createListener(await listenNode(options), new Requests(), options.signal);
+export async function listenOnNode(options: ListenOptions): Promise<Listener> {
+  return createListener(await listenNode(options), new Requests(), options.signal);
+}
 
 /** Route for packets. */
 export const MESSAGE = "/api/v1/ckit/transport/message";
