@@ -40,6 +40,14 @@ for (const scheme of ["http", "https"]) {
       }
     });
 
+    it("serves HTTP/1.0 without a host, as in a load balancer's health check", SLOW, async () => {
+      await using server = await serve({});
+      assertMatch(
+        await exchange(server, "GET /ready HTTP/1.0\r\n\r\n"),
+        /^HTTP.1.. 200[^]*\/ready/,
+      );
+    });
+
     it(
       "times out incomplete headers, and a slow handler only with idleTimeoutMs",
       SLOW,

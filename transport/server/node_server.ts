@@ -60,7 +60,8 @@ export async function listenNode(
   const connections = new NodeConnections();
   const respond = getRequestListener(
     (request, env) => options.fetch(isPeerRequest(env) ? request : realRequest(request, env), env),
-    { overrideGlobalObjects: false },
+    // HTTP/1.0 needs no `Host`, and the health checks of HAProxy send none.
+    { overrideGlobalObjects: false, hostname: "localhost" },
   );
   const handle: RequestListener = (incoming, outgoing) => {
     const env = { incoming, outgoing } as HttpBindings;
