@@ -20,7 +20,7 @@ export interface Setting {
 const CLUSTER_NAME = "sim";
 
 /** Returns a converged cluster with empty broadcast queues. */
-function formed({ strategy, nodes, seed }: Setting): Cluster {
+export function formed({ strategy, nodes, seed }: Setting): Cluster {
   const cluster = clusterOf({
     seed,
     strategy,

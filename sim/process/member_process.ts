@@ -9,7 +9,7 @@ import type { Prng } from "../../kit/pure/prng.ts";
 import { Admission } from "../../membership/lifecycle/admission.ts";
 import type { Observer } from "../../membership/view/observers.ts";
 import { View } from "../../membership/view/view.ts";
-import type { Peer, PeerState } from "../../shard/peer.ts";
+import type { Peer, PeerState, Tags } from "../../shard/peer.ts";
 import type { Sharder } from "../../shard/sharder.ts";
 import type { Hub } from "../hub.ts";
 import { JoiningLoop } from "./joining_loop.ts";
@@ -224,6 +224,14 @@ export class MemberProcess implements Endpoint, StreamEndpoint {
       (operation) => ({ type: "changeState", operation, state }),
       (outcome) => ended(outcome.type === "done"),
     );
+  }
+
+  /** Replaces the tags. */
+  setTags(tags: Tags): void {
+    this.local((core) => {
+      core.setTags!(tags);
+      this.#stepped.feed({ type: "timeout" });
+    });
   }
 
   /** Calls the core directly, as the application would. Deferred while the process is paused. */

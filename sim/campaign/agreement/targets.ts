@@ -1,0 +1,81 @@
+/**
+ * The targets for SWIM's agreement on changes and for its traffic.
+ *
+ * @module
+ */
+import { type SwimPreset, swimSettings } from "../../../gossip/swim/options.ts";
+import { swim } from "../../../gossip/swim/swim.ts";
+import { median } from "../../../kit/pure/median.ts";
+import type { Setting } from "../../charts/measure.ts";
+import { idleBytesPerSecond, restartBytes, rolloutBytes } from "./costs.ts";
+import { changeMs, missedMs, pausedMs } from "./delays.ts";
+
+/** The parameters of one measurement. */
+export interface Run {
+  readonly preset: SwimPreset;
+  readonly nodes: number;
+  readonly seed: number;
+  /** Number of changes. Traffic is measured once. */
+  readonly trials: number;
+}
+
+/** The result of one measurement. */
+export interface Verdict {
+  readonly isMet: boolean;
+  /** The figures, in one line. */
+  readonly text: string;
+}
+
+type Delays = (setting: Setting, count: number) => readonly number[];
+
+const LOSS = 0.05;
+
+/** The traffic of seed 1 with random gossip and periodic push/pulls alone, by preset and size. */
+const BASELINES: Readonly<Record<string, { idle: number; restart: number; rollout: number }>> = {};
+
+/** The measurements by name. */
+export const MEASURES: ReadonlyMap<string, (run: Run) => Verdict> = new Map([
+  ["changes", (run: Run) => within(2000, 1, changeMs(settingOf(run), run.trials))],
+  ["loss", catchesUp(changeMs)],
+  ["missed", catchesUp(missedMs)],
+  ["paused", catchesUp(pausedMs)],
+  ["idle", costs("idle", idleBytesPerSecond, { maxRatio: 1.1, unit: "B/s per node" })],
+  ["restart", costs("restart", restartBytes, { maxRatio: 2, unit: "B" })],
+  ["rollout", costs("rollout", rolloutBytes, { maxRatio: 2, unit: "B" })],
+]);
+
+function settingOf({ preset, nodes, seed }: Run): Setting {
+  return { strategy: swim(preset), nodes, seed };
+}
+
+function catchesUp(measure: Delays): (run: Run) => Verdict {
+  return (run) => {
+    const { probeIntervalMs, streamTimeoutMs } = swimSettings(run.preset);
+    const delaysMs = measure({ ...settingOf(run), loss: LOSS }, run.trials);
+    return within(5 * probeIntervalMs + streamTimeoutMs, 0.99, delaysMs);
+  };
+}
+
+function within(limitMs: number, share: number, delaysMs: readonly number[]): Verdict {
+  const timely = delaysMs.filter((ms) => ms <= limitMs).length;
+  return {
+    isMet: timely >= share * delaysMs.length,
+    text: `${timely} of ${delaysMs.length} within ${limitMs} ms; ` +
+      `median ${Math.round(median(delaysMs))} ms, maximum ${Math.round(Math.max(...delaysMs))} ms`,
+  };
+}
+
+function costs(
+  name: keyof typeof BASELINES[string],
+  measure: (setting: Setting) => number,
+  { maxRatio, unit }: { readonly maxRatio: number; readonly unit: string },
+): (run: Run) => Verdict {
+  return (run) => {
+    const bytes = measure(settingOf(run));
+    const text = `${Number(bytes.toFixed(2))} ${unit}`;
+    const baseline = BASELINES[`${run.preset} ${run.nodes}`]?.[name];
+    if (baseline === undefined) return { isMet: true, text: `${text}; no baseline` };
+    const ratio = bytes / baseline;
+    return { isMet: ratio <= maxRatio, text: `${text}; ${ratio.toFixed(2)} times the baseline` };
+  };
+}
