@@ -22,7 +22,7 @@ describe("--help", () => {
   });
 
   it("lists the members of a family of tasks", reading, () => {
-    assertEquals(tasksOf("sim"), ["sim:ci", "sim:cluster"]);
+    assertEquals(tasksOf("sim"), ["sim:agreement", "sim:ci", "sim:cluster"]);
   });
 
   for (const [task, command] of Object.entries(tasks)) {

@@ -15,12 +15,15 @@ import { Tombstones } from "./members/tombstones.ts";
 import { ConflictReports } from "./members/conflicts.ts";
 import { Dissemination } from "./dissemination/dissemination.ts";
 import { Exchanges } from "./dissemination/exchanges.ts";
+import { Neighbours } from "./dissemination/neighbours.ts";
+import { Reconciler } from "./dissemination/reconciler.ts";
 import { MemberEventTracker } from "./members/member_events.ts";
 import { ALIVE, DEAD, LEFT, MAX_NAME_LENGTH, SUSPECT } from "./members/member.ts";
 import { MemberTable } from "./members/member_table.ts";
 import type { Alive, PacketMessage, User } from "./messages.ts";
 import type { SwimSettings } from "./options.ts";
 import { PeerStates } from "./members/peer_states.ts";
+import { PeerView } from "./members/peer_view.ts";
 import { Prober } from "./detection/probe.ts";
 import { watchedSeed } from "./detection/seed_watch.ts";
 import { SharedAddresses } from "./detection/shared_addresses.ts";
@@ -29,7 +32,7 @@ import type { Timer } from "./timers.ts";
 import { Turn } from "./turn.ts";
 import { Admission } from "./members/admission.ts";
 import { AliveTransitions } from "./members/alive_transitions.ts";
-import { FailureTransitions } from "./members/failure_transitions.ts";
+import { FailureTransitions, leaveOf } from "./members/failure_transitions.ts";
 import { Refuter } from "./members/refuter.ts";
 import { decodeStateMessage } from "./wire/ckit.ts";
 import { DecodeError } from "./wire/decode_error.ts";
@@ -55,6 +58,7 @@ export class SwimCore implements GossipCore {
   readonly #prober: Prober;
   readonly #sharedAddresses: SharedAddresses;
   readonly #exchanges: Exchanges;
+  readonly #reconciler: Reconciler;
   /** State changes whose broadcast is in progress. */
   readonly #waiting = new Set<number>();
   readonly #leaving: number[] = [];
@@ -105,45 +109,44 @@ export class SwimCore implements GossipCore {
     const awareness = this.#awareness = new Awareness(settings.awarenessMaxMultiplier);
     const tombstones = new Tombstones(settings.collectedMemoryMs, settings.maxCollectedNames);
     const acks = this.#acks;
-    const shared = { turn, settings, self, table };
+    const view = new PeerView();
+    const neighbours = new Neighbours(self, table, view);
+    const shared = { turn, settings, self, table, view, neighbours, tombstones, acks };
     const dissemination = this.#dissemination = new Dissemination({
       ...shared,
       codec: this.#packets,
     });
     const memberEvents = this.#memberEvents = new MemberEventTracker(self.name);
-    const states = this.#states = new PeerStates({ turn, self, dissemination, memberEvents });
+    const states = this.#states = new PeerStates({ ...shared, dissemination, memberEvents });
+    const reconciler = this.#reconciler = new Reconciler({
+      ...shared,
+      dissemination,
+      repair: ({ address }) => this.#exchanges.repair(address),
+    });
     const responder = this.#responder = new ProbeResponder({
       ...shared,
       dissemination,
-      tombstones,
-      acks,
+      payloadFor: (name) => reconciler.checksumFor(name),
     });
     const accept = (update: Alive): void => this.#alive.apply(update);
     const conflicts = new ConflictReports(turn);
     const refuter = new Refuter({ ...shared, dissemination, awareness, conflicts });
     const admission = new Admission({
       ...shared,
-      tombstones,
       conflicts,
       verify: (update) => responder.verify(update, accept),
     });
     const parts = { ...shared, dissemination, refuter, events: states };
     const failures = this.#failures = new FailureTransitions(parts);
-    const addresses = this.#sharedAddresses = new SharedAddresses({
-      ...shared,
-      dissemination,
-      failures,
-      acks,
-    });
+    const addresses = this.#sharedAddresses = new SharedAddresses({ ...parts, failures });
     const alive = this.#alive = new AliveTransitions({ ...parts, admission, addresses });
     this.#prober = new Prober({
       ...shared,
       dissemination,
       awareness,
-      tombstones,
       failures,
-      acks,
       memberEvents,
+      acked: (target, payload) => reconciler.compare(target, payload),
       watched: () => watchedSeed(this.peers, this.#exchanges.onlySeed),
     });
     this.#exchanges = new Exchanges({
@@ -278,7 +281,7 @@ export class SwimCore implements GossipCore {
       case "indirectPing":
         return this.#responder.relay(message);
       case "ack":
-        return this.#acks.acked(message.seqNo);
+        return this.#acks.acked(message);
       case "nack":
         return this.#prober.nacked(message);
       case "alive":
@@ -334,14 +337,14 @@ export class SwimCore implements GossipCore {
     this.#self.leaving = true;
     this.#prober.stop();
     this.#exchanges.stop();
-    const local = this.#table.named(this.#self.name)!;
-    const { name: node, incarnation } = local;
+    const { name, incarnation, announcedGeneration } = this.#self;
     this.#leaveTimer = turn.timers.set(turn.now + this.#settings.leaveTimeoutMs, () => {
       this.#endLeave("timeout");
     });
-    this.#failures.dead({ type: "dead", node, incarnation, from: node }, () => {
-      this.#endLeave("done");
-    });
+    this.#failures.dead(
+      leaveOf(name, incarnation, announcedGeneration),
+      () => this.#endLeave("done"),
+    );
   }
 
   #endLeave(end: "done" | "timeout"): void {
@@ -377,7 +380,10 @@ export class SwimCore implements GossipCore {
       this.#states.showGeneration();
     }
     const peers = this.#states.view.take();
-    if (peers !== undefined) this.#turn.emit({ type: "peers", peers });
+    if (peers !== undefined) {
+      this.#turn.emit({ type: "peers", peers });
+      this.#reconciler.viewChanged();
+    }
     for (const event of this.#memberEvents.take()) this.#turn.emit({ type: "event", event });
   }
 }

@@ -52,7 +52,7 @@ export interface Ack {
   readonly type: "ack";
   /** The probe's sequence number, uint32. */
   readonly seqNo: number;
-  /** `undefined` is msgpack nil, which ckit sends. */
+  /** The checksum of the sender's view; `undefined` is msgpack nil, which ckit sends. */
   readonly payload: Uint8Array | undefined;
 }
 
@@ -86,6 +86,8 @@ export interface Dead {
   readonly node: string;
   /** The reporting node. */
   readonly from: string;
+  /** The generation that leaves. ckit and releases before 0.8.0 skip it, and drop it when they relay the message. */
+  readonly generation?: number;
 }
 
 /** `node` is alive at `addr`:`port`. */

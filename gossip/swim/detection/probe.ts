@@ -28,6 +28,8 @@ export interface ProberOptions {
   readonly failures: FailureTransitions;
   readonly acks: Acks;
   readonly memberEvents: MemberEventTracker;
+  /** Receives the payload of each ack to a probe. */
+  readonly acked: (target: Member, payload: Uint8Array | undefined) => void;
   /** Returns the name of a peer that gets every second probe, if any. */
   readonly watched: () => string | undefined;
 }
@@ -116,7 +118,10 @@ export class Prober {
     const { turn, settings, self, dissemination, awareness, acks } = this.#parts;
     turn.count("probe");
     const { incarnation, generation, name: node } = target;
-    const seqNo = acks.expect(() => this.#succeed());
+    const seqNo = acks.expect((payload) => {
+      this.#parts.acked(target, payload);
+      this.#succeed();
+    });
     const due = () => this.#probeIndirectly();
     this.#probe = {
       seqNo,

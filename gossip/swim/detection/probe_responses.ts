@@ -19,6 +19,8 @@ export interface ProbeResponderOptions {
   readonly dissemination: Dissemination;
   readonly tombstones: Tombstones;
   readonly acks: Acks;
+  /** Returns the payload of an ack to the named node. */
+  readonly payloadFor: (name: string) => Uint8Array | undefined;
 }
 
 /** Acknowledges pings, relays indirect probes, and checks whether tombstoned nodes are alive. */
@@ -34,13 +36,17 @@ export class ProbeResponder {
    * address.
    */
   ping(ping: Ping): void {
-    const { turn, self, dissemination } = this.#parts;
+    const { turn, self, dissemination, payloadFor } = this.#parts;
     if (ping.node !== "" && ping.node !== self.name) {
       return turn.refuse("name", `Received a ping for another node: ${ping.node}`);
     }
     const to = this.#source(ping);
     if (to === undefined) return;
-    dissemination.send(to, { type: "ack", seqNo: ping.seqNo, payload: undefined });
+    dissemination.send(to, {
+      type: "ack",
+      seqNo: ping.seqNo,
+      payload: payloadFor(ping.sourceNode),
+    });
   }
 
   /** Relays an indirect probe. Forwards the ack, or on timeout sends a nack if requested. */

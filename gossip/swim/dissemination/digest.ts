@@ -1,4 +1,5 @@
 import { writeU32 } from "../../../kit/pure/little_endian.ts";
+import { hash } from "../members/hash.ts";
 import { isPeer, type Member } from "../members/member.ts";
 import type { PeerStates } from "../members/peer_states.ts";
 
@@ -27,14 +28,4 @@ export function digestOf(members: readonly Member[], states: PeerStates): Uint8A
   writeU32(digest, 0, lowSum);
   writeU32(digest, 4, highSum);
   return digest;
-}
-
-/** Not linear, unlike a CRC, so equal changes to two members do not cancel in the sum. */
-function hash(text: string, multiplier: number): number {
-  let value = multiplier;
-  for (let at = 0; at < text.length; at++) {
-    value = Math.imul(value ^ text.charCodeAt(at), multiplier);
-    value ^= value >>> 15;
-  }
-  return value;
 }

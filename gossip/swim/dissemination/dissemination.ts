@@ -1,6 +1,5 @@
 import type { Address } from "../../strategy.ts";
-import { BroadcastQueue } from "./broadcast_queue.ts";
-import { ALIVE, DEAD, isPeer, type Member, SUSPECT } from "../members/member.ts";
+import { DEAD, isPeer, type Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member_table.ts";
 import type { PacketMessage, StateMessage, User } from "../messages.ts";
 import type { SwimSettings } from "../options.ts";
@@ -11,12 +10,11 @@ import { encodeStateMessage } from "../wire/ckit.ts";
 import { COMPOUND_HEADER_BYTES, COMPOUND_PART_OVERHEAD_BYTES } from "../wire/compound.ts";
 import { encodeMessage } from "../wire/messages_codec.ts";
 import type { PacketCodec } from "../wire/packet.ts";
+import type { Broadcast } from "./broadcast_queue.ts";
+import type { Neighbours } from "./neighbours.ts";
+import { Updates } from "./updates.ts";
 
 const CRC_BYTES = 5;
-/** Free space below which memberlist does not request delegate broadcasts. */
-const MIN_FREE_BYTES = 3;
-/** Capacity of each queue. */
-const MAX_BROADCASTS = 65_536;
 /** The first protocol version with CRCs. */
 const CRC_PROTOCOL = 5;
 
@@ -26,14 +24,20 @@ export interface DisseminationOptions {
   readonly settings: SwimSettings;
   readonly self: Self;
   readonly table: MemberTable;
+  readonly neighbours: Neighbours;
   readonly codec: PacketCodec;
 }
 
-/** Sends direct messages, and disseminates updates by gossip and piggybacking. */
+/**
+ * Sends direct messages, and disseminates updates by gossip and piggybacking.
+ *
+ * Random gossip is fast, but misses a node now and then. So each update also goes once to both
+ * {@link Neighbours}, which do the same: if one node of the ring has it, all get it.
+ */
 export class Dissemination {
   readonly #parts: DisseminationOptions;
-  readonly #members: BroadcastQueue;
-  readonly #states: BroadcastQueue;
+  readonly #forRandomPeers: Updates;
+  readonly #forNeighbours: Updates;
   readonly #phase: number;
   #timer: Timer | undefined;
   /** Timer for gossiping before the next round. */
@@ -44,22 +48,20 @@ export class Dissemination {
 
   constructor(options: DisseminationOptions) {
     this.#parts = options;
-    const { turn, settings } = options;
-    this.#members = new BroadcastQueue(settings.retransmitMult, MAX_BROADCASTS);
-    this.#states = new BroadcastQueue(settings.retransmitMult, MAX_BROADCASTS);
+    const { turn, settings, table } = options;
+    this.#forRandomPeers = new Updates(table, settings.retransmitMult);
+    this.#forNeighbours = new Updates(table, 0);
     this.#phase = turn.now + turn.random() * settings.gossipIntervalMs;
   }
 
   /** Broadcasts waiting. */
   get size(): number {
-    return this.#members.size + this.#states.size;
+    return this.#forRandomPeers.size;
   }
 
   /** Queues an update about a member, replacing any older one. */
   broadcast(name: string, update: PacketMessage, finished?: () => void): void {
-    const bytes = encodeMessage(update);
-    this.#members.enqueue({ name, bytes, ...(finished && { finished }) });
-    this.#fresh = true;
+    this.#enqueue("members", { name, bytes: encodeMessage(update) }, finished);
   }
 
   /** Returns the bytes by which a state message exceeds an otherwise empty packet; 0 if it fits. */
@@ -73,19 +75,20 @@ export class Dissemination {
     const { fingerprint: _, ...tagged } = state;
     const { tags: __, ...plain } = tagged;
     const bytes = encodeState([state, tagged].find((one) => this.excessBytes(one) === 0) ?? plain);
-    this.#states.enqueue({ name: state.nodeName, bytes, ...(finished && { finished }) });
-    this.#fresh = true;
+    this.#enqueue("states", { name: state.nodeName, bytes }, finished);
   }
 
   /** Drops a removed member's broadcasts, which would accumulate on a node without peers. */
   drop(name: string): void {
-    this.#members.drop(name);
+    this.#forRandomPeers.members.drop(name);
+    this.#forNeighbours.members.drop(name);
     this.dropState(name);
   }
 
   /** Drops a node's state broadcast. */
   dropState(name: string): void {
-    this.#states.drop(name);
+    this.#forRandomPeers.states.drop(name);
+    this.#forNeighbours.states.drop(name);
   }
 
   /** Sends a message and piggybacks updates in the remaining space. */
@@ -95,7 +98,7 @@ export class Dissemination {
       return turn.emit({ type: "send", to, bytes: codec.sealMessage(message) });
     }
     const bytes = encodeMessage(message);
-    this.#seal(to, [bytes, ...this.#takeBroadcasts(bytes.length)], false);
+    this.#seal(to, [bytes, ...this.#forRandomPeers.take(this.#freeBytes(bytes.length))], false);
   }
 
   /** Sends these messages in one packet, without piggybacking. */
@@ -112,9 +115,21 @@ export class Dissemination {
    */
   arm(): void {
     const { table } = this.#parts;
-    if (this.size === 0 || table.size < 2) return;
+    if (this.#isIdle || table.size < 2) return;
     if (this.#fresh) this.#gossipEarly();
     this.#armRound();
+  }
+
+  get #isIdle(): boolean {
+    return this.size === 0 && this.#forNeighbours.size === 0;
+  }
+
+  #enqueue(layer: "members" | "states", update: Broadcast, finished?: () => void): void {
+    this.#forRandomPeers[layer].enqueue({ ...update, ...(finished && { finished }) });
+    if (this.#parts.self.announcedGeneration !== undefined) {
+      this.#forNeighbours[layer].enqueue(update);
+    }
+    this.#fresh = true;
   }
 
   #gossipEarly(): void {
@@ -133,7 +148,7 @@ export class Dissemination {
   }
 
   #armRound(): void {
-    if (this.#timer !== undefined || this.size === 0) return;
+    if (this.#timer !== undefined || this.#isIdle) return;
     const { turn } = this.#parts;
     this.#timer = turn.timers.set(this.#nextRound(), () => {
       this.#timer = undefined;
@@ -156,28 +171,28 @@ export class Dissemination {
     const { turn, settings, self, table } = this.#parts;
     this.#fresh = false;
     this.#gossipedAt = turn.now;
+    this.#sendToNeighbours();
     const since = turn.now - settings.gossipToTheDeadMs;
     const targets = table.pick(settings.gossipNodes, (member) =>
       member.name !== self.name &&
       (isPeer(member.state) || (member.state === DEAD && member.changedAt >= since)));
     for (const target of targets) {
       const crc = checksCrc(target);
-      const parts = this.#takeBroadcasts(crc ? CRC_BYTES : 0);
+      const parts = this.#forRandomPeers.take(this.#freeBytes(crc ? CRC_BYTES : 0));
       if (parts.length === 0) return;
       this.#seal(target.address, parts, crc);
     }
   }
 
-  #takeBroadcasts(usedBytes: number): readonly Uint8Array[] {
-    if (this.size === 0) return NONE;
-    const { table } = this.#parts;
-    let maxBytes = this.#freeBytes(usedBytes);
-    const overhead = COMPOUND_PART_OVERHEAD_BYTES;
-    const updates = this.#members.take(overhead, { maxBytes, n: table.size });
-    for (const part of updates) maxBytes -= overhead + part.length;
-    if (maxBytes <= MIN_FREE_BYTES || this.#states.size === 0) return updates;
-    const peers = table.count(ALIVE) + table.count(SUSPECT);
-    return [...updates, ...this.#states.take(overhead, { maxBytes, n: peers })];
+  #sendToNeighbours(): void {
+    const { turn, neighbours, codec } = this.#parts;
+    const parts = this.#forNeighbours.take(this.#freeBytes(CRC_BYTES));
+    if (parts.length === 0) return;
+    let packets: readonly Uint8Array[] | undefined;
+    for (const { address: to } of neighbours.both) {
+      packets ??= codec.seal(parts, { crc: true });
+      for (const bytes of packets) turn.emit({ type: "send", to, bytes });
+    }
   }
 
   #freeBytes(usedBytes: number): number {
@@ -198,5 +213,3 @@ function encodeState(state: StateMessage): Uint8Array {
 function checksCrc(member: Member): boolean {
   return member.vsn[1]! >= CRC_PROTOCOL;
 }
-
-const NONE: readonly Uint8Array[] = Object.freeze([]);

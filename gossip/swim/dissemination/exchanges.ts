@@ -3,15 +3,16 @@ import { formatAddress, parseAddress, sameBytes } from "../members/address.ts";
 import { pushPullIntervalMs } from "../formulas.ts";
 import { DIGEST_SEQ_NO, digestOf } from "./digest.ts";
 import { Join } from "./join.ts";
-import { ALIVE, isPeer, type Member, metaOf } from "../members/member.ts";
+import { ALIVE, isPeer, type Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member_table.ts";
-import { mergeNodes } from "./merge.ts";
+import { entryOf, mergeNodes } from "./merge.ts";
 import type { Ping, PushPull, StreamMessage, User } from "../messages.ts";
 import type { SwimSettings } from "../options.ts";
 import type { PeerStates } from "../members/peer_states.ts";
 import type { Self } from "../members/self.ts";
 import type { Timer } from "../timers.ts";
 import type { Turn } from "../turn.ts";
+import type { Tombstones } from "../members/tombstones.ts";
 import type { Transitions } from "../members/transitions.ts";
 import { protocolMismatch } from "../members/versions.ts";
 import { decodeLocalState, encodeLocalState } from "../wire/ckit.ts";
@@ -49,6 +50,7 @@ export interface ExchangesOptions {
   readonly settings: SwimSettings;
   readonly self: Self;
   readonly table: MemberTable;
+  readonly tombstones: Tombstones;
   readonly transitions: Transitions;
   readonly states: PeerStates;
   readonly codec: StreamCodec;
@@ -78,6 +80,7 @@ export class Exchanges {
   readonly #accepted = new Map<number, Accepted>();
   #nextExchange = 1;
   #periodic: number | undefined;
+  #repair: number | undefined;
   #timer: Timer | undefined;
   #catchUpMs = Infinity;
   #stopped = false;
@@ -135,6 +138,13 @@ export class Exchanges {
     this.#periodic = this.#exchange(to, undefined);
   }
 
+  /** Starts a push/pull with a peer whose view differs, unless the last one is in progress. */
+  repair(to: Address): boolean {
+    if (this.#isInProgress(this.#repair)) return false;
+    this.#repair = this.#exchange(to, undefined);
+    return true;
+  }
+
   /** Handles a complete inbound request. */
   request(exchange: number, bytes: Uint8Array): void {
     const { turn, self, codec } = this.#parts;
@@ -160,7 +170,7 @@ export class Exchanges {
         }
         // Respond before merging, so that the response does not list the joining peer.
         this.#accepted.set(exchange, { message, heldBytes: held, since: turn.now });
-        return this.#reply(exchange, this.#state(message.join, false));
+        return this.#reply(exchange, this.#state(message.join, message));
       }
       case "ping":
         if (message.node !== "" && message.node !== self.name) {
@@ -275,12 +285,18 @@ export class Exchanges {
     });
   }
 
+  // Also forgets an exchange whose outcome the driver never reported.
+  #isInProgress(exchange: number | undefined): boolean {
+    if (exchange === undefined) return false;
+    const { turn, settings } = this.#parts;
+    const since = this.#outbound.get(exchange)?.since ?? -Infinity;
+    if (turn.now - since > settings.streamTimeoutMs) this.#outbound.delete(exchange);
+    return this.#outbound.has(exchange);
+  }
+
   #pushPull(): void {
-    const { turn, settings, self, table } = this.#parts;
-    const last = this.#periodic === undefined ? undefined : this.#outbound.get(this.#periodic);
-    if (last !== undefined && turn.now - last.since <= settings.streamTimeoutMs) return;
-    if (this.#periodic !== undefined) this.#outbound.delete(this.#periodic);
-    this.#periodic = undefined;
+    const { self, table } = this.#parts;
+    if (this.#isInProgress(this.#periodic)) return;
     const [partner] = table.pick(
       1,
       (member) => member.state === ALIVE && member.name !== self.name,
@@ -305,7 +321,7 @@ export class Exchanges {
     this.#outbound.set(exchange, { to, join, isDigest, since: turn.now });
     const bytes = isDigest
       ? codec.seal(DIGEST_REQUEST, { label: true })
-      : this.#state(join !== undefined, true);
+      : this.#state(join !== undefined);
     turn.emit({ type: "exchange", exchange, to, bytes, timeoutMs: settings.streamTimeoutMs });
     return exchange;
   }
@@ -314,7 +330,6 @@ export class Exchanges {
     const outbound = this.#outbound.get(exchange);
     if (outbound === undefined) return;
     this.#outbound.delete(exchange);
-    if (exchange === this.#periodic) this.#periodic = undefined;
     if (outbound.join === undefined) return;
     outbound.join.ended(outbound.to, reason);
     this.#dial(outbound.join);
@@ -328,19 +343,12 @@ export class Exchanges {
     return digestOf(this.#parts.table.list, this.#parts.states);
   }
 
-  #state(join: boolean, label: boolean): Uint8Array {
-    const { table, states, codec } = this.#parts;
-    const nodes = table.list.map((member) => ({
-      name: member.name,
-      addr: member.addr,
-      port: member.port,
-      meta: metaOf(member),
-      incarnation: member.incarnation,
-      state: member.state,
-      vsn: member.vsn,
-    }));
+  // Encodes the local state as a request, or as the response to one.
+  #state(join: boolean, request?: PushPull): Uint8Array {
+    const { table, states, tombstones, codec } = this.#parts;
+    const nodes = [...table.list.map(entryOf), ...tombstones.leavesMissingIn(request?.nodes ?? [])];
     const userState = encodeLocalState(states.local(table.list.filter(listed)));
-    return codec.seal({ type: "pushPull", join, nodes, userState }, { label });
+    return codec.seal({ type: "pushPull", join, nodes, userState }, { label: !request });
   }
 
   #merge(message: PushPull): string | undefined {

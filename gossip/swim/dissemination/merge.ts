@@ -1,4 +1,6 @@
-import { ALIVE, DEAD, LEFT, SUSPECT } from "../members/member.ts";
+import { leaveOf } from "../members/failure_transitions.ts";
+import { generationOf } from "../members/generation.ts";
+import { ALIVE, DEAD, LEFT, type Member, metaOf, SUSPECT } from "../members/member.ts";
 import type { PushNodeState } from "../messages.ts";
 import type { Transitions } from "../members/transitions.ts";
 
@@ -7,6 +9,12 @@ export interface MergeOptions {
   readonly transitions: Transitions;
   /** The local name. */
   readonly self: string;
+}
+
+/** Returns a member's entry for a push/pull. */
+export function entryOf(member: Member): PushNodeState {
+  const { name, addr, port, incarnation, state, vsn } = member;
+  return { name, addr, port, meta: metaOf(member), incarnation, state, vsn };
 }
 
 /**
@@ -32,7 +40,7 @@ export function mergeNodes(nodes: readonly PushNodeState[], options: MergeOption
         transitions.failures.suspect({ type: "suspect", node, incarnation, from: self });
         break;
       case LEFT:
-        transitions.failures.dead({ type: "dead", node, incarnation, from: node });
+        transitions.failures.dead(leaveOf(node, incarnation, generationOf(meta)));
         break;
     }
   }

@@ -86,8 +86,8 @@ export class FailureTransitions {
     const { turn, self, table } = this.#parts;
     const known = table.named(update.node);
     if (known === undefined || update.incarnation < known.incarnation) return undefined;
-    if (update.incarnation <= known.formerIncarnation && !local) return undefined;
     const isSelf = known.name === self.name;
+    if (!local && !isSelf && isFormer(update, known)) return undefined;
     // Any node may be accused at its known incarnation. Peers may hold a forged one for the local node, which it must refute.
     const max = isSelf ? MAX_INCARNATION : Math.max(MAX_ACCUSED_INCARNATION, known.incarnation);
     const irrefutable = isSelf && !self.leaving && update.incarnation >= MAX_INCARNATION;
@@ -111,6 +111,23 @@ export class FailureTransitions {
       this.declareDead(member);
     });
   }
+}
+
+/** Builds the message by which a node leaves. */
+export function leaveOf(node: string, incarnation: number, generation: number | undefined): Dead {
+  const leave = { type: "dead", node, incarnation, from: node } as const;
+  return generation === undefined ? leave : { ...leave, generation };
+}
+
+// A new generation may start below the incarnation of the one it evicted. Only a message that names
+// its generation tells the two apart.
+function isFormer(update: Suspect | Dead, known: Member): boolean {
+  const generation = update.type === "dead" ? update.generation : undefined;
+  if (generation !== undefined && known.generation !== undefined) {
+    if (generation < known.generation) return true;
+    if (generation === known.generation && known.incarnation < MAX_INCARNATION) return false;
+  }
+  return update.incarnation <= known.formerIncarnation;
 }
 
 /** Cancels the member's suspicion, if any. */

@@ -3,9 +3,10 @@ import { decodeTags, encodeTags, NO_TAGS, tagsField } from "../../tags.ts";
 import type { Dissemination } from "../dissemination/dissemination.ts";
 import type { MemberEvents, MemberEventTracker } from "./member_events.ts";
 import { LamportClock } from "./lamport.ts";
-import { describeInvalidName, isName, type Member } from "./member.ts";
+import { describeInvalidName, isName, LEFT, type Member } from "./member.ts";
+import type { MemberTable } from "./member_table.ts";
 import type { DeclaredTags, LocalState, StateMessage } from "../messages.ts";
-import { PeerView } from "./peer_view.ts";
+import type { PeerView } from "./peer_view.ts";
 import type { Self } from "./self.ts";
 import type { Turn } from "../turn.ts";
 
@@ -18,6 +19,8 @@ const MAX_UINT64 = 0xffff_ffff_ffff_ffffn;
 export interface PeerStatesOptions {
   readonly turn: Turn;
   readonly self: Self;
+  readonly table: MemberTable;
+  readonly view: PeerView;
   readonly dissemination: Dissemination;
   readonly memberEvents: MemberEventTracker;
 }
@@ -32,7 +35,7 @@ export class PeerStates implements MemberEvents {
   /** Orders declarations. */
   readonly clock: LamportClock = new LamportClock();
   /** The peers. */
-  readonly view: PeerView = new PeerView();
+  readonly view: PeerView;
   readonly #parts: PeerStatesOptions;
   readonly #states = new Map<string, StateMessage>();
   readonly #nonMembers = new Set<string>();
@@ -45,6 +48,7 @@ export class PeerStates implements MemberEvents {
 
   constructor(options: PeerStatesOptions) {
     this.#parts = options;
+    this.view = options.view;
   }
 
   /** The local state. */
@@ -55,8 +59,12 @@ export class PeerStates implements MemberEvents {
   /** A node became a peer. */
   joined(member: Member): void {
     this.#parts.turn.count("eventNodeJoin");
-    this.#nonMembers.delete(member.name);
+    const wasDeclared = this.#nonMembers.delete(member.name);
     this.#list(member);
+    // The declaration may be an earlier generation's. The node corrects it once it receives it.
+    if (wasDeclared && member.generation !== undefined) {
+      this.#parts.dissemination.broadcastState(this.declaredBy(member.name));
+    }
     this.#parts.memberEvents.joined(member);
   }
 
@@ -97,6 +105,9 @@ export class PeerStates implements MemberEvents {
     }
     this.#parts.turn.count("eventStateMessage");
     if (!this.clock.observe(message.time)) return this.#refuseTime(message.nodeName);
+    // A late declaration of a node that has left would be attributed to its next generation.
+    const member = this.#parts.table.named(message.nodeName);
+    if (member?.state === LEFT && member.generation !== undefined) return;
     const spread = this.#accept(message);
     if (spread === undefined) return;
     this.#parts.turn.count("broadcast");

@@ -1,4 +1,6 @@
-import type { Member } from "./member.ts";
+import type { PushNodeState } from "../messages.ts";
+import { generationOf } from "./generation.ts";
+import { ALIVE, LEFT, type Member, SUSPECT, VERSIONS } from "./member.ts";
 
 /** The handling of an alive message: accept it, ignore it, or ping the node first. */
 export type TombstoneDecision = "admit" | "stale" | "verify";
@@ -6,6 +8,7 @@ export type TombstoneDecision = "admit" | "stale" | "verify";
 interface Tombstone {
   readonly generation: number;
   readonly incarnation: number;
+  readonly hasLeft: boolean;
   readonly until: number;
   verifyAgainAt: number;
 }
@@ -36,6 +39,7 @@ export class Tombstones {
     this.#names.set(member.name, {
       generation: member.generation,
       incarnation: member.incarnation,
+      hasLeft: member.state === LEFT,
       until: now + this.#memoryMs,
       verifyAgainAt: -Infinity,
     });
@@ -43,6 +47,22 @@ export class Tombstones {
       if (this.#names.size <= this.#maxNames && tombstone.until > now) break;
       this.#names.delete(name);
     }
+  }
+
+  /**
+   * Returns the leaves that the sender of these entries has missed. It could otherwise learn of a
+   * reaped member's departure only from its own probes.
+   */
+  leavesMissingIn(entries: readonly PushNodeState[]): Iterable<PushNodeState> {
+    const leaves = new Map<string, PushNodeState>();
+    for (const entry of entries) {
+      const tombstone = this.#names.get(entry.name);
+      if (!tombstone?.hasLeft || (entry.state !== ALIVE && entry.state !== SUSPECT)) continue;
+      const { generation, incarnation } = tombstone;
+      if (generationOf(entry.meta) !== generation || entry.incarnation > incarnation) continue;
+      leaves.set(entry.name, { ...entry, incarnation, state: LEFT, vsn: VERSIONS });
+    }
+    return leaves.values();
   }
 
   /** Removes the tombstone of a node that proved to be alive. */

@@ -182,7 +182,11 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ),
   target(
     "message",
-    [...MESSAGES, Uint8Array.of(8, 1, 2)],
+    [
+      ...MESSAGES,
+      Uint8Array.of(8, 1, 2),
+      encodeMessage({ type: "dead", node: "b", from: "b", incarnation: 5, generation: 2 ** 40 }),
+    ],
     (bytes) => stable(bytes, { decode: decodeMessage, encode: encodeMessage }),
   ),
   target(

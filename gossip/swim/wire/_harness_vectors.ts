@@ -192,6 +192,7 @@ export const packetMessage: fc.Arbitrary<PacketMessage> = fc.oneof(
   record({ type: fc.constant("nack" as const), seqNo: uint32 }),
   record({ type: fc.constant("suspect" as const), ...accusation }),
   record({ type: fc.constant("dead" as const), ...accusation }),
+  record({ type: fc.constant("dead" as const), ...accusation, generation: fc.maxSafeNat() }),
   record({
     type: fc.constant("alive" as const),
     incarnation: uint32,

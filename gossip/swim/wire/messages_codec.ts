@@ -25,6 +25,7 @@ const MAX_UINT32 = 0xffff_ffff;
 
 const ADDR = msgpackKey("Addr");
 const FROM = msgpackKey("From");
+const GENERATION = msgpackKey("Generation");
 const INCARNATION = msgpackKey("Incarnation");
 const META = msgpackKey("Meta");
 const NACK = msgpackKey("Nack");
@@ -285,9 +286,14 @@ function readNack(bytes: Uint8Array): Nack {
 
 function writeAccusation(writer: MsgpackWriter, accusation: Suspect | Dead): void {
   writer.byte(accusation.type === "suspect" ? MessageType.suspect : MessageType.dead);
-  writer.mapHeader(3);
+  const generation = accusation.type === "dead" ? accusation.generation : undefined;
+  writer.mapHeader(generation === undefined ? 3 : 4);
   writer.verbatim(FROM);
   writer.string(accusation.from);
+  if (generation !== undefined) {
+    writer.verbatim(GENERATION);
+    writer.uint(inRange("generation", generation, Number.MAX_SAFE_INTEGER));
+  }
   writer.verbatim(INCARNATION);
   writer.uint(uint32("incarnation", accusation.incarnation));
   writer.verbatim(NODE);
@@ -295,16 +301,20 @@ function writeAccusation(writer: MsgpackWriter, accusation: Suspect | Dead): voi
 }
 
 const ACCUSATION_FIELDS = structFields("Incarnation", "Node", "From");
+const DEAD_FIELDS = structFields("Incarnation", "Node", "From", "Generation");
 
 function readAccusation(bytes: Uint8Array, type: "suspect" | "dead"): Suspect | Dead {
   const reader = new MsgpackReader(bytes, 1);
   let incarnation = 0, node = "", from = "";
-  reader.struct(ACCUSATION_FIELDS, (field) => {
+  let generation: number | undefined;
+  reader.struct(type === "dead" ? DEAD_FIELDS : ACCUSATION_FIELDS, (field) => {
     if (field === 0) incarnation = reader.uint(MAX_UINT32);
     else if (field === 1) node = reader.string();
-    else from = reader.string();
+    else if (field === 2) from = reader.string();
+    else generation = reader.uint(Number.MAX_SAFE_INTEGER);
   });
-  return Object.freeze({ type, incarnation, node, from });
+  const accusation = { type, incarnation, node, from };
+  return Object.freeze(generation === undefined ? accusation : { ...accusation, generation });
 }
 
 function writeAlive(writer: MsgpackWriter, alive: Alive): void {

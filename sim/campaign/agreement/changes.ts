@@ -4,16 +4,16 @@
  *
  * @module
  */
-import { encodeTags, NO_TAGS } from "../../../gossip/tags.ts";
-import { peerNamed } from "../../../gossip/swim/members/peer_view.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
+import { sameTags } from "../../../shard/peer.ts";
 import { formed, type Setting } from "../../charts/measure.ts";
 import type { Cluster } from "../../cluster.ts";
 import { chance, oneOf } from "../../draw.ts";
-import type { MemberProcess } from "../../process/member_process.ts";
 
 /** A change that takes longer counts as never agreed on. */
 const MAX_WAIT_MS = 600_000;
+/** The resolution of measured times. */
+const POLL_MS = 10;
 
 /** A formed cluster whose nodes go through their life cycles. */
 export class ChangingCluster {
@@ -55,30 +55,33 @@ export class ChangingCluster {
       const started = cluster.start(slot, { address: oneOf(random, ["same", "new"]) });
       started.start([]);
       if (chance(random, 0.5)) started.changeState("participant");
-    } else if (chance(random, 0.25)) process.setTags({ version: String(++this.#version) });
+    } else if (chance(random, 0.25)) this.retag(slot);
     else if (process.state === "viewer") process.changeState("participant");
     else if (process.state === "participant") process.changeState("terminating");
     else process.leave();
   }
 
+  /** Gives a slot's node tags that no node has had. */
+  retag(slot: number): void {
+    this.cluster.running(slot)!.setTags({ version: String(++this.#version) });
+  }
+
   /** Advances until every view is correct, and returns the milliseconds that this took. */
   agree(): number {
-    const since = this.nowMs;
-    const agreed = () => this.cluster.converged() && this.subjects.every(this.#isKnown, this);
-    return agreed() || this.advance(MAX_WAIT_MS, agreed) ? this.nowMs - since : Infinity;
+    for (let waitedMs = 0; waitedMs <= MAX_WAIT_MS; waitedMs += POLL_MS) {
+      if (this.cluster.converged() && this.#hasEqualViews()) return waitedMs;
+      this.advance(POLL_MS);
+    }
+    return Infinity;
   }
 
   // Convergence covers names, addresses and states. This adds generations and tags.
-  #isKnown(slot: number): boolean {
-    const subject = this.cluster.running(slot);
-    if (subject?.phase !== "running") return true;
-    const seenBy = ({ peers }: MemberProcess) => {
-      const { generation, tags = NO_TAGS } = peerNamed(peers, subject.name)!;
-      return `${generation} ${encodeTags(tags)}`;
-    };
-    const truth = seenBy(subject);
-    return [...this.cluster.alive()].every((one) =>
-      one.phase !== "running" || seenBy(one) === truth
+  #hasEqualViews(): boolean {
+    const [first, ...others] = [...this.cluster.alive()].filter(({ phase }) => phase === "running");
+    return others.every(({ peers }) =>
+      first!.peers.every(({ generation, tags }, at) =>
+        generation === peers[at]!.generation && sameTags(tags, peers[at]!.tags)
+      )
     );
   }
 }

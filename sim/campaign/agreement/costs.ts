@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { GossipContext, GossipStrategy } from "../../../gossip/strategy.ts";
 import type { Setting } from "../../charts/measure.ts";
 import { ChangingCluster } from "./changes.ts";
 
@@ -13,9 +14,18 @@ const AFTERMATH_MS = 10_000;
 
 /** Bytes per node and second while nothing changes. */
 export function idleBytesPerSecond(setting: Setting): number {
-  const world = new ChangingCluster(setting);
-  world.advance(WARM_UP_MS);
-  return bytesOf(world, () => world.advance(WARM_UP_MS)) / setting.nodes / (WARM_UP_MS / 1000);
+  return steadyBytesPerSecond(new ChangingCluster(setting));
+}
+
+/** Bytes per node and second after a node has joined whose `odd` strategy keeps its view wrong. */
+export function disagreeingBytesPerSecond(setting: Setting, odd: GossipStrategy): number {
+  const create = (context: GossipContext) =>
+    (context.name === "odd" ? odd : setting.strategy).create(context);
+  const strategy = { ...setting.strategy, create };
+  const world = new ChangingCluster({ ...setting, strategy, nodes: setting.nodes - 1 });
+  const { cluster } = world;
+  start(world, cluster.slot({ name: "odd", clusterName: cluster.slots[0]!.clusterName }).index);
+  return steadyBytesPerSecond(world);
 }
 
 /** Bytes while all nodes are killed, start again within a second, and become participants. */
@@ -50,6 +60,12 @@ export function rolloutBytes(setting: Setting): number {
     world.advance(AFTERMATH_MS);
     world.agree();
   });
+}
+
+function steadyBytesPerSecond(world: ChangingCluster): number {
+  world.advance(WARM_UP_MS);
+  const bytes = bytesOf(world, () => world.advance(WARM_UP_MS));
+  return bytes / world.cluster.slots.length / (WARM_UP_MS / 1000);
 }
 
 function start({ cluster }: ChangingCluster, slot: number): void {

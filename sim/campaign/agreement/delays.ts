@@ -36,6 +36,29 @@ export function changeMs(setting: Setting, count: number): readonly number[] {
   });
 }
 
+/** From a change in a quiet cluster until every view shows it. */
+export function loneChangeMs(setting: Setting, count: number): readonly number[] {
+  const world = new ChangingCluster(setting);
+  return Array.from({ length: count }, () => {
+    world.change(nextPair(world).subject);
+    return world.agree();
+  });
+}
+
+/** From the end of a storm until every view is correct. In it, all nodes change tags three times. */
+export function stormMs(setting: Setting, count: number): readonly number[] {
+  const world = new ChangingCluster(setting);
+  const { slots } = world.cluster;
+  return Array.from({ length: count }, () => {
+    world.advance(2000);
+    for (const { index } of [...slots, ...slots, ...slots]) {
+      world.advance(world.random() * 1000 / slots.length);
+      world.retag(index);
+    }
+    return world.agree();
+  });
+}
+
 /** From a change until every view shows it, while one node receives no gossip about it at all. */
 export function missedMs(setting: Setting, count: number): readonly number[] {
   let miss: Miss | undefined;

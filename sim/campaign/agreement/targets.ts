@@ -4,14 +4,21 @@
  * @module
  */
 import { type SwimPreset, swimSettings } from "../../../gossip/swim/options.ts";
-import { swim } from "../../../gossip/swim/swim.ts";
+import type { swim } from "../../../gossip/swim/swim.ts";
 import { median } from "../../../kit/pure/median.ts";
 import type { Setting } from "../../charts/measure.ts";
-import { idleBytesPerSecond, restartBytes, rolloutBytes } from "./costs.ts";
-import { changeMs, missedMs, pausedMs } from "./delays.ts";
+import {
+  disagreeingBytesPerSecond,
+  idleBytesPerSecond,
+  restartBytes,
+  rolloutBytes,
+} from "./costs.ts";
+import { changeMs, loneChangeMs, missedMs, pausedMs, stormMs } from "./delays.ts";
 
 /** The parameters of one measurement. */
 export interface Run {
+  /** The shipped protocol, or one with a planted bug. */
+  readonly swim: typeof swim;
   readonly preset: SwimPreset;
   readonly nodes: number;
   readonly seed: number;
@@ -29,22 +36,38 @@ export interface Verdict {
 type Delays = (setting: Setting, count: number) => readonly number[];
 
 const LOSS = 0.05;
+/** The time in which a change must reach every node of a network that loses nothing. */
+const SPREAD_MS = 2000;
 
 /** The traffic of seed 1 with random gossip and periodic push/pulls alone, by preset and size. */
 const BASELINES: Readonly<Record<string, { idle: number; restart: number; rollout: number }>> = {};
 
 /** The measurements by name. */
 export const MEASURES: ReadonlyMap<string, (run: Run) => Verdict> = new Map([
-  ["changes", (run: Run) => within(2000, 1, changeMs(settingOf(run), run.trials))],
+  ["changes", (run: Run) => within(SPREAD_MS, 1, changeMs(settingOf(run), run.trials))],
+  ["gossip", (run: Run) => {
+    const strategy = run.swim({ preset: run.preset, pushPullIntervalMs: 0 });
+    return within(SPREAD_MS, 1, loneChangeMs({ ...settingOf(run), strategy }, run.trials));
+  }],
+  [
+    "storm",
+    (run: Run) => within(SPREAD_MS, 1, stormMs(settingOf(run), Math.ceil(run.trials / 50))),
+  ],
   ["loss", catchesUp(changeMs)],
   ["missed", catchesUp(missedMs)],
   ["paused", catchesUp(pausedMs)],
   ["idle", costs("idle", idleBytesPerSecond, { maxRatio: 1.1, unit: "B/s per node" })],
   ["restart", costs("restart", restartBytes, { maxRatio: 2, unit: "B" })],
   ["rollout", costs("rollout", rolloutBytes, { maxRatio: 2, unit: "B" })],
+  ["lasting", (run: Run) => {
+    const odd = run.swim({ preset: run.preset, maxMembers: 2 });
+    const ratio = disagreeingBytesPerSecond(settingOf(run), odd) /
+      idleBytesPerSecond(settingOf(run));
+    return { isMet: ratio <= 2, text: `${ratio.toFixed(2)} times the idle traffic` };
+  }],
 ]);
 
-function settingOf({ preset, nodes, seed }: Run): Setting {
+function settingOf({ swim, preset, nodes, seed }: Run): Setting {
   return { strategy: swim(preset), nodes, seed };
 }
 

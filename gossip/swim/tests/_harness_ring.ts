@@ -1,0 +1,34 @@
+// @ts-nocheck: test code
+/** A core among scripted peers that announce generations. */
+import { generationTag } from "../members/generation.ts";
+import { alive, Solo } from "./_harness_solo.ts";
+
+/** The address of the peer with a name of one letter. */
+export const addressOf = (name) => `10.0.1.${name.charCodeAt(0)}:8080`;
+
+/** An alive message, by default at generation 5. */
+export const aliveOf = (name, fields = {}) =>
+  alive(name, addressOf(name), { meta: generationTag(5), ...fields });
+
+/** Node `m` among the named peers, with empty queues. It sends no probe or push/pull for long. */
+export function ringNode(names, options = {}) {
+  const node = new Solo({
+    name: "m",
+    address: addressOf("m"),
+    announceGeneration: true,
+    probeIntervalMs: 1e9,
+    pushPullIntervalMs: 1e9,
+    ...options,
+  });
+  node.answering = true;
+  node.receive(...[...names].map((name) => aliveOf(name)));
+  node.run(2000);
+  node.answering = false;
+  return node;
+}
+
+/** The names to which the selected messages were sent, in order, as one string. */
+export function receivers(sent, wanted) {
+  return sent.filter(({ message }) => wanted(message))
+    .map(({ to }) => String.fromCharCode(Number(/(\d+):/.exec(to)[1]))).join("");
+}
