@@ -44,7 +44,7 @@ export interface SwimOptions {
   readonly gossipNodes?: number;
   /** Time for which dead nodes still receive gossip, and records of dead and departed nodes are kept. @default {30000} */
   readonly gossipToTheDeadMs?: number;
-  /** Interval between full state exchanges with a random node; scaled up beyond 32 nodes. 0 disables them. @default {30000} */
+  /** Interval between full state exchanges with a random node; scaled up beyond 32 nodes. 0 disables them, and those that repair a missed update. @default {30000} */
   readonly pushPullIntervalMs?: number;
   /** Timeout of one exchange. 1 or more. @default {2000} */
   readonly streamTimeoutMs?: number;
@@ -62,7 +62,7 @@ export interface SwimOptions {
   readonly verifyIncoming?: boolean;
   /** With a keyring: whether outgoing traffic is encrypted. @default {true} */
   readonly verifyOutgoing?: boolean;
-  /** Whether the generation is advertised, in 11 bytes of metadata. @default {true} */
+  /** Whether the generation is advertised, in 11 bytes of metadata. Without it, updates reach this node as they reach a Go node. @default {true} */
   readonly announceGeneration?: boolean;
   /**
    * Timer delay above which this process counts as paused: local health worsens by one, and timeouts during the pause raise no

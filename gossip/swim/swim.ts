@@ -3,13 +3,13 @@ import { SwimCore } from "./core.ts";
 import { type SwimOptions, type SwimPreset, swimSettings } from "./options.ts";
 
 /**
- * SWIM with Lifeguard, as ckit runs it over memberlist 0.5.3. On the wire a node is
- * indistinguishable from a Go node, except that it rejects input that would crash or corrupt its
- * peers.
+ * SWIM with Lifeguard, compatible on the wire with ckit over memberlist 0.5.3. A node rejects input
+ * that would crash or corrupt its peers.
  *
- * Random direct and indirect probes detect failures. Updates are gossiped and piggybacked on
- * probes, and periodic push/pull exchanges repair lost ones. A node's identity is its name and
- * generation: a newer generation evicts the older one immediately, at any address.
+ * Random direct and indirect probes detect failures. Updates are gossiped to random peers and along
+ * a ring, and piggybacked on probes. Probes also compare views, and push/pull exchanges repair them.
+ * A node's identity is its name and generation: a newer generation evicts the older one
+ * immediately, at any address.
  *
  * @example Usage
  * ```ts

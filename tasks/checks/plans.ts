@@ -217,8 +217,11 @@ function releasedJobs(): Job[] {
 }
 
 async function simulationParts(seed: number): Promise<Plan> {
-  const simulation = [task("background", `sim:ci --full --seed ${seed}`)];
-  const planted: Job[] = [];
+  const simulation = [
+    task("background", `sim:ci --full --seed ${seed}`),
+    task("background", "sim:agreement"),
+  ];
+  const planted = [task("background", "sim:agreement --planted")];
   for (const [i, scenario] of (await scenarioNames()).entries()) {
     const simulate = (flags: string): Job =>
       task("background", `sim:cluster --scenario ${scenario} ${flags}`);

@@ -110,8 +110,7 @@ export class Dissemination {
    * Schedules the next gossip round if there are broadcasts and peers.
    *
    * New updates go out early. With a fan-out of 3, the first wave alone (x = 1 − e^(−3x)) reaches
-   * 94% of the cluster at network speed, and rounds reach the rest. The number of transmissions per
-   * update is unchanged.
+   * 94% of the cluster at network speed, and the ring reaches the rest.
    */
   arm(): void {
     const { table } = this.#parts;

@@ -73,7 +73,7 @@ interface Accepted {
   readonly since: number;
 }
 
-/** Inbound and outbound stream exchanges: joins and periodic push/pulls. */
+/** Inbound and outbound stream exchanges: joins, repairs and periodic push/pulls. */
 export class Exchanges {
   readonly #parts: ExchangesOptions;
   readonly #outbound = new Map<number, Outbound>();

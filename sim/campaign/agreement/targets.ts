@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type SwimPreset, swimSettings } from "../../../gossip/swim/options.ts";
+import { type SwimOptions, type SwimPreset, swimSettings } from "../../../gossip/swim/options.ts";
 import type { swim } from "../../../gossip/swim/swim.ts";
 import { median } from "../../../kit/pure/median.ts";
 import type { Setting } from "../../charts/measure.ts";
@@ -34,24 +34,29 @@ export interface Verdict {
 }
 
 type Delays = (setting: Setting, count: number) => readonly number[];
+type Cost = "idle" | "restart" | "rollout";
 
 const LOSS = 0.05;
 /** The time in which a change must reach every node of a network that loses nothing. */
 const SPREAD_MS = 2000;
 
 /** The traffic of seed 1 with random gossip and periodic push/pulls alone, by preset and size. */
-const BASELINES: Readonly<Record<string, { idle: number; restart: number; rollout: number }>> = {};
+const BASELINES: Readonly<Record<string, Readonly<Record<Cost, number>>>> = {
+  "ckit 9": { idle: 20.57, restart: 49_755, rollout: 141_457 },
+  "fast 9": { idle: 312.77, restart: 77_265, rollout: 177_207 },
+};
 
 /** The measurements by name. */
 export const MEASURES: ReadonlyMap<string, (run: Run) => Verdict> = new Map([
-  ["changes", (run: Run) => within(SPREAD_MS, 1, changeMs(settingOf(run), run.trials))],
-  ["gossip", (run: Run) => {
-    const strategy = run.swim({ preset: run.preset, pushPullIntervalMs: 0 });
-    return within(SPREAD_MS, 1, loneChangeMs({ ...settingOf(run), strategy }, run.trials));
-  }],
+  ["changes", (run: Run) => within(SPREAD_MS, 1, changeMs(timed(run), run.trials))],
+  [
+    "gossip",
+    (run: Run) =>
+      within(SPREAD_MS, 1, loneChangeMs(timed(run, { pushPullIntervalMs: 0 }), run.trials)),
+  ],
   [
     "storm",
-    (run: Run) => within(SPREAD_MS, 1, stormMs(settingOf(run), Math.ceil(run.trials / 50))),
+    (run: Run) => within(SPREAD_MS, 1, stormMs(timed(run), Math.ceil(run.trials / 50))),
   ],
   ["loss", catchesUp(changeMs)],
   ["missed", catchesUp(missedMs)],
@@ -71,10 +76,15 @@ function settingOf({ swim, preset, nodes, seed }: Run): Setting {
   return { strategy: swim(preset), nodes, seed };
 }
 
+// Compression changes no virtual time, and takes much of the real time.
+function timed({ swim, preset, nodes, seed }: Run, options: SwimOptions = {}): Setting {
+  return { strategy: swim({ preset, compression: false, ...options }), nodes, seed };
+}
+
 function catchesUp(measure: Delays): (run: Run) => Verdict {
   return (run) => {
     const { probeIntervalMs, streamTimeoutMs } = swimSettings(run.preset);
-    const delaysMs = measure({ ...settingOf(run), loss: LOSS }, run.trials);
+    const delaysMs = measure({ ...timed(run), loss: LOSS }, run.trials);
     return within(5 * probeIntervalMs + streamTimeoutMs, 0.99, delaysMs);
   };
 }
@@ -89,7 +99,7 @@ function within(limitMs: number, share: number, delaysMs: readonly number[]): Ve
 }
 
 function costs(
-  name: keyof typeof BASELINES[string],
+  name: Cost,
   measure: (setting: Setting) => number,
   { maxRatio, unit }: { readonly maxRatio: number; readonly unit: string },
 ): (run: Run) => Verdict {
