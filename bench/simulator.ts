@@ -135,7 +135,7 @@ async function spread(nodes: number): Promise<Spread> {
   for (let i = 0; i < nodes; i++) {
     const name = `n${String(i).padStart(width, "0")}`;
     const { address } = cluster.slot({ name, clusterName: "sim" });
-    view.push(Object.freeze({ name, addr: address, self: false, state: "viewer" }));
+    view.push(Object.freeze({ name, addr: address, self: false, state: "viewer", generation: 1 }));
   }
   (globalThis as unknown as { simulatedView: readonly Peer[] }).simulatedView = view;
   for (let i = 0; i < nodes; i++) cluster.start(i);

@@ -31,7 +31,7 @@ export class Neighbours {
       name,
       direction,
       ({ name, generation }) =>
-        generation !== undefined && this.#table.named(name)!.state === ALIVE,
+        generation !== undefined && this.#table.named(name)?.state === ALIVE,
     );
     return peer === undefined || peer.self ? undefined : this.#table.named(peer.name);
   }
