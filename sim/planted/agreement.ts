@@ -15,7 +15,7 @@ export const agreementBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "successor-not-checked",
     what: "A node does not compare views with its successor after a change.",
-    caughtBy: ["changes"],
+    caughtBy: ["withheld"],
     patches: [{
       file: "swim/dissemination/reconciler.ts",
       search: "    this.#hasChanged = true;\n",
@@ -35,7 +35,7 @@ export const agreementBugs: readonly PlantedBug[] = Object.freeze([
   {
     name: "checksum-without-tags",
     what: "Views that differ only in tags have the same checksum.",
-    caughtBy: ["missed"],
+    caughtBy: ["withheld"],
     patches: [{
       file: "swim/members/peer_view.ts",
       search: "${encodeTags(tags)}",

@@ -8,7 +8,8 @@
  * - `--planted` plants each bug, and runs the measurement that must then fail, on 9 nodes.
  *
  * Every change must reach every node within 2 s: up to three at a time (changes), one at a time
- * without push/pulls (gossip), and on all nodes at once (storm).
+ * without push/pulls (gossip), on all nodes at once (storm), and if a node gets no gossip about it
+ * (withheld).
  *
  * With 5 % loss, 99 % must do so within five probe intervals and a stream timeout (loss), also if a
  * node gets no gossip about them (missed) or is paused (paused).

@@ -1,17 +1,18 @@
 // @ts-nocheck: test code
 /** A core among scripted peers that announce generations. */
 import { generationTag } from "../members/generation.ts";
-import { alive, Solo } from "./_harness_solo.ts";
+import type { Alive, PacketMessage } from "../messages.ts";
+import { alive, type Sent, Solo, type SoloOptions } from "./_harness_solo.ts";
 
 /** The address of the peer with a name of one letter. */
-export const addressOf = (name) => `10.0.1.${name.charCodeAt(0)}:8080`;
+export const addressOf = (name: string): string => `10.0.1.${name.charCodeAt(0)}:8080`;
 
 /** An alive message, by default at generation 5. */
-export const aliveOf = (name, fields = {}) =>
+export const aliveOf = (name: string, fields: Partial<Alive> = {}): Alive =>
   alive(name, addressOf(name), { meta: generationTag(5), ...fields });
 
 /** Node `m` among the named peers, with empty queues. It sends no probe or push/pull for long. */
-export function ringNode(names, options = {}) {
+export function ringNode(names: string, options: SoloOptions = {}): Solo {
   const node = new Solo({
     name: "m",
     address: addressOf("m"),
@@ -28,7 +29,10 @@ export function ringNode(names, options = {}) {
 }
 
 /** The names to which the selected messages were sent, in order, as one string. */
-export function receivers(sent, wanted) {
+export function receivers(
+  sent: readonly Sent[],
+  wanted: (message: PacketMessage) => boolean,
+): string {
   return sent.filter(({ message }) => wanted(message))
     .map(({ to }) => String.fromCharCode(Number(/(\d+):/.exec(to)[1]))).join("");
 }

@@ -41,9 +41,11 @@ const LOSS = 0.05;
 const SPREAD_MS = 2000;
 
 /** The traffic of seed 1 with random gossip and periodic push/pulls alone, by preset and size. */
-const BASELINES: Readonly<Record<string, Readonly<Record<Cost, number>>>> = {
+const BASELINES: Readonly<Record<string, Readonly<Partial<Record<Cost, number>>>>> = {
   "ckit 9": { idle: 20.57, restart: 49_755, rollout: 141_457 },
   "fast 9": { idle: 312.77, restart: 77_265, rollout: 177_207 },
+  "ckit 151": { idle: 19.29, restart: 9_431_443 },
+  "fast 151": { idle: 324.02, restart: 11_230_034 },
 };
 
 /** The measurements by name. */
@@ -58,6 +60,7 @@ export const MEASURES: ReadonlyMap<string, (run: Run) => Verdict> = new Map([
     "storm",
     (run: Run) => within(SPREAD_MS, 1, stormMs(timed(run), Math.ceil(run.trials / 50))),
   ],
+  ["withheld", (run: Run) => within(SPREAD_MS, 1, missedMs(timed(run), run.trials))],
   ["loss", catchesUp(changeMs)],
   ["missed", catchesUp(missedMs)],
   ["paused", catchesUp(pausedMs)],
