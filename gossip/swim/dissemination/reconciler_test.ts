@@ -94,6 +94,9 @@ describe("after its view has changed, a node", () => {
     change(node);
     assertEquals(receivers(node.run(199), isPing), "");
     assertEquals(receivers(node.run(1), isPing), "p");
+    change(node);
+    assertEquals(receivers(node.run(399), isPing), "");
+    assertEquals(receivers(node.run(1), isPing), "p");
     assertEquals(receivers(node.run(60_000), isPing), "");
   });
 
@@ -184,6 +187,15 @@ describe("a difference between two views", () => {
     const since = node.now;
     const times = respondFor(node, 100_000, () => 1 + Math.floor(node.now / 1000));
     assertEquals(times.map((at) => Math.floor((at - since) / 10_000)), [0, 0, 0, 0, 3, 6, 9]);
+  });
+
+  it("is checked again with four peers at most", () => {
+    const node = ringNode("abcdefgh", { probeIntervalMs: 30, probeTimeoutMs: 5 });
+    respond(node, 1);
+    const dueAt = node.now + 400;
+    let difference = 1;
+    respondFor(node, 400, () => ++difference);
+    assertEquals(receivers(node.sent.filter(({ at }) => at === dueAt), isPing).length, 4);
   });
 
   it("waits for the last repair to end or time out", () => {
