@@ -219,6 +219,32 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     });
   }
 
+  it("refuses new connections in a shutdown, and lets a running export end", {
+    skip: "Deno" in globalThis &&
+      "after a GOAWAY, Deno's HTTP/2 client drops data that arrives together with the trailers",
+  }, async () => {
+    const { a } = await settled(["a"], { secret });
+    await using _ = a;
+    const [begun, resumed] = [Promise.withResolvers(), Promise.withResolvers()];
+    const provide = Object.assign(new Tables(), {
+      async *export() {
+        begun.resolve();
+        await resumed.promise;
+        yield ["k", "v"];
+      },
+    });
+    await using server = await serveMigration(a, { listen: "127.0.0.1:0", provide });
+    using client = dial(`http://${server.addr}`);
+    const running = Array.fromAsync(client.streamPartition({}, metadata()), ({ key }) => key);
+    await begun.promise;
+    const stopped = server.shutdown();
+    using other = dial(`http://${server.addr}`);
+    assertEquals(await statusOf(other.streamPartition({}, metadata())), "Unavailable");
+    resumed.resolve();
+    assertEquals(await running, ["k"]);
+    await stopped;
+  });
+
   it("has the member's TLS, is announced, and ends with the member", async () => {
     const tls = testTls();
     const { a } = await settled(["a"], { secret, tls });

@@ -28,12 +28,5 @@ app.get("/seen/:user", async (c) => {
   return where === undefined ? c.notFound() : c.text(where);
 });
 
-const server = await listen({ port: Number(port), fetch: app.fetch });
-await cluster.start(seeds.split(","));
-
-const leave = async () => {
-  await cluster.close(); // the others take over first
-  await server.close();
-  process.exit();
-};
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, leave);
+await listen({ port: Number(port), fetch: app.fetch });
+await cluster.start(seeds.split(",")); // a signal hands off, and lets running requests end

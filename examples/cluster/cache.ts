@@ -29,12 +29,5 @@ app.get("/pages/:id", async (c) => {
   return c.text(await pages.getOrSet(id, () => render(id), { from: "nearest" }));
 });
 
-const server = await listen({ port: Number(port), fetch: app.fetch });
-await cluster.start(seeds.split(","));
-
-const leave = async () => {
-  await cluster.close(); // the others take over first
-  await server.close();
-  process.exit();
-};
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, leave);
+await listen({ port: Number(port), fetch: app.fetch });
+await cluster.start(seeds.split(",")); // a signal hands off, and lets running requests end

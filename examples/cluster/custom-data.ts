@@ -50,7 +50,4 @@ app.on(["GET", "PUT"], "/baskets/:id", async (c) => {
 });
 
 await listen({ port: Number(port), fetch: app.fetch });
-await cluster.start(seeds.split(","));
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.on(signal, () => cluster.close().then(() => process.exit())); // the others take over first
-}
+await cluster.start(seeds.split(",")); // a signal hands off, and lets running requests end

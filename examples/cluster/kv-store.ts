@@ -39,12 +39,5 @@ app.onError((error, c) => {
   return c.text(error.message, error.reason === "tooLarge" ? 413 : 503);
 });
 
-const server = await listen({ port: Number(port), fetch: app.fetch });
-await cluster.start(seeds.split(","));
-
-const leave = async () => {
-  await cluster.close(); // the others take over first
-  await server.close();
-  process.exit();
-};
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, leave);
+await listen({ port: Number(port), fetch: app.fetch });
+await cluster.start(seeds.split(",")); // a signal hands off, and lets running requests end

@@ -44,8 +44,5 @@ app.get("/jobs/:id", async (c) => {
   return job === undefined ? c.notFound() : c.json(job, job.result === undefined ? 202 : 200);
 });
 
-const server = await listen({ port: Number(port), fetch: app.fetch });
-await cluster.start(seeds.split(","));
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.on(signal, () => cluster.close().then(() => server.close()).then(() => process.exit()));
-}
+await listen({ port: Number(port), fetch: app.fetch });
+await cluster.start(seeds.split(",")); // a signal hands off, and lets running requests end

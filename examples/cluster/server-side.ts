@@ -100,7 +100,4 @@ app.on(["GET", "PUT"], "/scores/:player", async (c) => {
 app.onError((error, c) => c.text(`${error.message}: try again`, 503));
 
 await listen({ port: Number(port), fetch: app.fetch });
-await cluster.start(seeds.split(","));
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.on(signal, () => cluster.close().then(() => process.exit())); // the others take over first
-}
+await cluster.start(seeds.split(",")); // a signal hands off, and lets running requests end

@@ -37,5 +37,4 @@ await listen({ hostname, port: 7946, fetch: cluster.routes().fetch, ...mutual })
 await listen({ hostname, port: 8080, fetch: app.fetch });
 await listen({ hostname, port: 8081, fetch: operations.fetch });
 
-process.once("SIGTERM", () => void cluster.close().finally(() => process.exit()));
-await cluster.start();
+await cluster.start(); // SIGTERM hands off, and lets running requests end
