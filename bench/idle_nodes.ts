@@ -1,8 +1,9 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:idle [RUNTIME…] [--nodes N] [--seconds N] [--dist FOLDER] [--import NAME]`: the
- * memory and traffic of an idle node in a large cluster, mounted in a default server. Three nodes
- * are measured, each in its own process; the others share one, so that a small machine is not
+ * `deno task bench:idle [SUBJECT…] [--nodes N] [--seconds N] [--dist FOLDER] [--import NAME]`: the
+ * memory and traffic of an idle node in a large cluster, mounted in a default server. The subjects
+ * are `ckit`, which needs Go, and our node on `deno`, `bun` and `node`. Three nodes are measured,
+ * each in its own process; the others are ours and share one, so that a small machine is not
  * overloaded. It needs Linux, and builds `dist/` first unless `--dist` names another build. Wire
  * bytes are those of the loopback interface, so nothing else may use that.
  *
@@ -15,9 +16,12 @@ import { parseArgs } from "node:util";
 import { median } from "../kit/pure/median.ts";
 import { build, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
+import { goTool } from "../tests/interop/kinds.ts";
 import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
 
-const RUNTIMES: readonly string[] = ["deno", "bun", "node"];
+type Subject = "ckit" | RuntimeName;
+
+const SUBJECTS: readonly string[] = ["ckit", "deno", "bun", "node"];
 /** Time for the gossip and the extra state exchanges of the joins to end. */
 const SETTLE_MS = 45_000;
 /** The number of measured nodes, and of bare servers. */
@@ -30,8 +34,9 @@ interface Server {
 
 interface Stats {
   readonly peers: number;
-  readonly bytesSent: number;
-  readonly connectionBytesSent: number;
+  /** The server of ckit reports neither count. */
+  readonly bytesSent?: number;
+  readonly connectionBytesSent?: number;
 }
 
 const statsOf = async ({ port }: Server): Promise<Stats> =>
@@ -56,16 +61,27 @@ function install(folder: string, dist: string): void {
   Deno.writeTextFileSync(`${folder}/package.json`, "{}");
 }
 
-async function measure(name: RuntimeName, count: number, seconds: number): Promise<number[]> {
+/** Builds the server with a node of ckit in `folder`, and returns its command. */
+async function buildCkit(folder: string): Promise<readonly string[]> {
+  const file = `${folder}/ckit`;
+  const { code, output } = await new Program([await goTool(), "build", "-o", file, "."], {
+    cwd: `${rootFolder}bench/ckit`,
+  }).ended;
+  if (code !== 0) throw new Error(`Cannot build bench/ckit: ${output}`);
+  return [file];
+}
+
+async function measure(name: Subject, count: number, seconds: number): Promise<number[]> {
   await using programs = new AsyncDisposableStack();
   const cwd = Deno.makeTempDirSync();
   programs.defer(() => rmSync(cwd, { recursive: true }));
   install(cwd, values.dist ?? "dist");
-  const command = await runtime(name);
-  const flags = name === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
+  const host = name === "ckit" ? "deno" : name;
+  const flags = host === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
+  const run = [await runtime(host), ...flags];
+  const command = name === "ckit" ? await buildCkit(cwd) : [...run, "server.mjs"];
   const start = async (...args: string[]): Promise<Server> => {
-    const all = [...flags, "server.mjs", ...args];
-    const program = programs.use(new Program([command, ...all], { cwd }));
+    const program = programs.use(new Program([...command, ...args], { cwd }));
     const line = () => /^\{"port".*$/m.exec(program.output)?.[0];
     await eventually("a server has started", line);
     const server: Server = JSON.parse(line()!);
@@ -79,7 +95,7 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
     nodes.push(await start(values.import, ...seeds));
   }
   const args = [`${count - nodes.length}`, `127.0.0.1:${nodes[0]!.port}`];
-  const peers = new Program([command, ...flags, "peers.mjs", ...args], { cwd });
+  const peers = new Program([...run, "peers.mjs", ...args], { cwd });
   await programs.use(peers).waitFor(
     "all join",
     () => peers.out.includes("all have joined"),
@@ -93,13 +109,13 @@ async function measure(name: RuntimeName, count: number, seconds: number): Promi
   await delay(1_000 * seconds);
   const [wireAfter, after] = [wireBytes(), await stats()];
   const growth = (field: keyof Stats) =>
-    after.reduce((sum, one, at) => sum + one[field] - before[at]![field], 0);
-  const bareMb = memoryMb(bare, "VmRSS");
+    after.reduce((sum, one, at) => sum + (one[field] ?? NaN) - (before[at]![field] ?? NaN), 0);
   return [
     Math.min(...[...before, ...after].map(({ peers }) => peers)),
-    bareMb,
-    memoryMb(nodes, "VmRSS") - bareMb,
-    memoryMb(nodes, "RssAnon") - memoryMb(bare, "RssAnon"),
+    ...(["VmRSS", "RssAnon"] as const).flatMap((field) => {
+      const totalMb = memoryMb(nodes, field);
+      return [totalMb, totalMb - memoryMb(bare, field)];
+    }),
     ...[growth("bytesSent"), growth("connectionBytesSent"), (wireAfter - wireBefore) * wireShare]
       .map((bytes) => bytes / nodes.length / seconds),
   ];
@@ -113,22 +129,26 @@ const { values, positionals } = parseOrExit("measure", () =>
     options: {
       nodes: { type: "string", default: "151" },
       dist: { type: "string" },
-      import: { type: "string", default: "@ck/cluster" },
+      import: { type: "string", default: "@ck/cluster/membership" },
       seconds: { type: "string", default: "120" },
     },
   }));
-if (positionals.some((name) => !RUNTIMES.includes(name))) {
-  usage(`Cannot measure as RUNTIME must be deno, bun or node: current value is ${positionals}`);
+if (positionals.some((name) => !SUBJECTS.includes(name))) {
+  usage(
+    `Cannot measure as SUBJECT must be ckit, deno, bun or node: current value is ${positionals}`,
+  );
 }
 const count = integerFlag("measure", "nodes", values.nodes, 1);
 const seconds = integerFlag("measure", "seconds", values.seconds, 1);
 if (values.dist === undefined) await build();
 endProgramsAtExit();
 console.log(
-  "| runtime | smallest view | server alone, MB | added, MB | of that private, MB | " +
-    `packets, B/s | state exchanges, B/s | on the wire, B/s |\n| --- |${" ---: |".repeat(7)}`,
+  "| subject | smallest view | resident, MB | of that added by the node | " +
+    "private, MB | of that added by the node | " +
+    `packets, B/s | state exchanges, B/s | on the wire, B/s |\n| --- |${" ---: |".repeat(8)}`,
 );
-for (const name of positionals.length > 0 ? positionals : RUNTIMES) {
-  const figures = await measure(name as RuntimeName, count, seconds);
-  console.log(`| ${name} | ${figures.map((one) => Number(one.toFixed(1))).join(" | ")} |`);
+for (const name of positionals.length > 0 ? positionals : SUBJECTS) {
+  const figures = await measure(name as Subject, count, seconds);
+  const cells = figures.map((one) => Number.isNaN(one) ? "" : Number(one.toFixed(1)));
+  console.log(`| ${name} | ${cells.join(" | ")} |`);
 }

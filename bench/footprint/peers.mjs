@@ -2,7 +2,7 @@
  * `peers.mjs COUNT SEED`: the unmeasured nodes of a large cluster, in one process. Each has a
  * server and a client of its own for the measured nodes. They reach each other in memory.
  */
-import { Node } from "@ck/cluster";
+import { Node } from "@ck/cluster/membership";
 import { http2, memoryNetwork } from "@ck/cluster/transport";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";

@@ -23,7 +23,10 @@ if (frontDoor !== undefined) {
     clusterName: "bench",
   });
   app.route("/", node.routes());
-  app.get("/stats", (c) => c.json({ ...node.stats.transport, peers: node.peers.length }));
+  app.get("/stats", (c) => {
+    node.sharder.lookup("key", 1); // builds the ring, which ckit does without a lookup
+    return c.json({ ...node.stats.transport, peers: node.peers.length });
+  });
   await node.start(seeds);
   void node.changeState("participant");
   await node.ready;
