@@ -555,6 +555,40 @@ describe("programs in the manual", PROCESSES, () => {
     );
   });
 
+  it("docs/modules/node-operations.md: a rollout replaces a node in any state", async () => {
+    const page = readFileSync(`${root}docs/modules/node-operations.md`, "utf8");
+    const [, code] = /## Rollouts\n[^]*?```ts\n([^]*?)```/.exec(page);
+    const program = `${code}
+      import { swim } from "@ck/cluster/gossip/swim";
+      import * as membership from "@ck/cluster/membership";
+      import { memoryNetwork } from "@ck/cluster/transport";
+      const network = memoryNetwork();
+      let hosts = 0;
+      async function start(name) {
+        const advertiseAddr = "10.0.0." + ++hosts + ":1";
+        const transport = network.transport(advertiseAddr);
+        const node = new membership.Node({ name, advertiseAddr, clusterName: "x", transport, gossip: swim("fast") });
+        await node.start(hosts === 1 ? [] : ["10.0.0.1:1"]);
+        return node;
+      }
+      const witness = await start("a");
+      const sees = async (state) => {
+        for await (const peers of witness.watch()) {
+          if (peers.find(({ name }) => name === "b")?.state === state) return;
+        }
+      };
+      for (const states of [[], ["participant"], ["participant", "terminating"]]) {
+        const node = await start("b");
+        await sees("viewer");
+        for (const state of states) await node.changeState(state);
+        await shutDown(node, () => sees(states.length === 0 ? "viewer" : "terminating"));
+        await sees(undefined);
+      }
+      await witness.stop();
+      console.log("replaced");`;
+    await prints(program, /replaced/);
+  });
+
   it("docs/modules/raft.md: a Node's peers become voters", async () => {
     const page = readFileSync(`${root}docs/modules/raft.md`, "utf8");
     const [, code] = /It adds no members[^]*?```ts\n([^]*?)```/.exec(page);
