@@ -32,7 +32,9 @@
  * replicates your own state machine.
  *
  * ```ts
- * import { listen, Node, ring } from "@ck/cluster";
+ * import { Node } from "@ck/cluster/membership";
+ * import { ring } from "@ck/cluster/shard";
+ * import { listen } from "@ck/cluster/transport";
  * import { assertEquals } from "@std/assert";
  *
  * const server = await listen({ fetch: (request, env) => node.routes().fetch(request, env as object) });

@@ -1,7 +1,9 @@
 // A `Node` on Deno, Bun or Node. Give each process a PORT, and all the same SEEDS: 127.0.0.1:8081,127.0.0.1:8082
 import process from "node:process";
 import { Hono } from "hono";
-import { Node, ring, swim } from "@ck/cluster";
+import { swim } from "@ck/cluster/gossip/swim";
+import { Node } from "@ck/cluster/membership";
+import { ring } from "@ck/cluster/shard";
 import { listen } from "@ck/cluster/transport";
 
 const port = Number(process.env.PORT ?? 8080);

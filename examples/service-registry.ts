@@ -11,7 +11,9 @@
  */
 import process from "node:process";
 import { Hono } from "hono";
-import { listen, Node, scuttlebutt } from "@ck/cluster";
+import { scuttlebutt } from "@ck/cluster/gossip/scuttlebutt";
+import { Node } from "@ck/cluster/membership";
+import { listen } from "@ck/cluster/transport";
 
 const { NAME, SEEDS = "", VERSION = "1.0.0", PORT = "8080", INTERVAL_MS = "500" } = process.env;
 const address = `127.0.0.1:${PORT}`;

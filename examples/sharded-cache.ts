@@ -13,7 +13,10 @@
 import process from "node:process";
 import { Hono } from "hono";
 import { proxy } from "hono/proxy";
-import { listen, Node, NotEnoughNodesError, participantObserver, ring, swim } from "@ck/cluster";
+import { swim } from "@ck/cluster/gossip/swim";
+import { Node, participantObserver } from "@ck/cluster/membership";
+import { NotEnoughNodesError, ring } from "@ck/cluster/shard";
+import { listen } from "@ck/cluster/transport";
 
 const { PORT = "8080", SEEDS = "" } = process.env;
 const node = new Node({

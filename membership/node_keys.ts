@@ -29,7 +29,9 @@ export interface NodeKeysHost {
  *
  * @example Usage
  * ```ts
- * import { memoryNetwork, Node, scuttlebutt } from "@ck/cluster";
+ * import { scuttlebutt } from "@ck/cluster/gossip/scuttlebutt";
+ * import { Node } from "@ck/cluster/membership";
+ * import { memoryNetwork } from "@ck/cluster/transport";
  * import { assertEquals } from "@std/assert";
  *
  * const network = memoryNetwork();

@@ -45,7 +45,7 @@ const TRIES = 5;
  *
  * @example Usage
  * ```ts
- * import { Node } from "@ck/cluster";
+ * import { Node } from "@ck/cluster/membership";
  * import { forgetLostLeaders, type RaftNode } from "@ck/cluster/raft";
  *
  * const electSooner = (raft: RaftNode, gossip: Node) => forgetLostLeaders({ raft, gossip });

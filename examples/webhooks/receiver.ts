@@ -1,5 +1,5 @@
 // Stands in for the tenants' endpoints. Each takes 200 ms, and that of the tenant "broken" fails.
-import { listen } from "@ck/cluster";
+import { listen } from "@ck/cluster/transport";
 import { Hono } from "hono";
 import { env } from "node:process";
 import { setTimeout as delay } from "node:timers/promises";

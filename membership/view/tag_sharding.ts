@@ -16,7 +16,8 @@ import type { Algorithm } from "../../shard/placement.ts";
  *
  * @example Usage
  * ```ts
- * import { memoryNetwork, Node } from "@ck/cluster";
+ * import { Node } from "@ck/cluster/membership";
+ * import { memoryNetwork } from "@ck/cluster/transport";
  * import { assertEquals } from "@std/assert";
  *
  * await using node = new Node({
