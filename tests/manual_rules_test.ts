@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
 import { timingOf } from "../coordination/core/timing.ts";
@@ -17,6 +17,48 @@ const matches = (pattern, exceptPages = /^$/) =>
 describe("the manual's pages", needs("read"), () => {
   it("import nothing from Deno's standard library, which Node and Bun lack", () => {
     assertEquals(matches(/from "(jsr:)?@std\/[^"]*"/g), []);
+  });
+
+  it("import the toolkit from its subpaths, as do the examples and the doc comments", () => {
+    const toolkit = [...text("mod.ts").matchAll(/{([^{}]*)} from "\.\/(?!cluster|kit)/g)]
+      .flatMap(([, names]) => names.match(/\w+/g));
+    assert(toolkit.includes("Node") && !toolkit.includes("Cluster"));
+    const sources = readdirSync(root, { withFileTypes: true })
+      .filter(({ name }) => !/^(\.|(node_modules|dist|bench|tasks|tests)$)/.test(name))
+      .flatMap((entry) =>
+        entry.isDirectory()
+          ? readdirSync(root + entry.name, { recursive: true }).map((to) => `${entry.name}/${to}`)
+          : entry.name
+      )
+      .filter((file) => /(?<!_test|CHANGELOG)\.(md|m?[jt]s)$/.test(file));
+    const fromRoot = sources.flatMap((file) =>
+      [...text(file).matchAll(/{([^{}]*)} (?:from |= require\()"@ck\/cluster"/g)]
+        .map(([, names]) => names.match(/\w+/g))
+        // A program with a `Cluster` has loaded the root anyway.
+        .flatMap((names) => names.filter((name) => name !== "listen" || !names.includes("Cluster")))
+        .filter((name) => toolkit.includes(name))
+        .map((name) => `${file}: ${name}`)
+    );
+    assertEquals(fromRoot, []);
+  });
+
+  it("name the start of each optional library's range on JSR, which npm's range agrees with", () => {
+    const { imports } = JSON.parse(text("deno.json"));
+    const { peerDependencies, peerDependenciesMeta } = JSON.parse(text("package.json"));
+    const page = text("docs/installation.md").replaceAll(/\s+/g, " ");
+    // The package never imports OpenTelemetry.
+    for (const name of Object.keys(peerDependenciesMeta).filter((name) => name[0] !== "@")) {
+      const [, oldest] = imports[name].split("^");
+      assert(page.includes(`\`${name}\` ${oldest}`), name);
+      // On npm, a range may also admit earlier majors, which a range on JSR cannot.
+      const range = peerDependencies[name];
+      assert(
+        range.startsWith(">=")
+          ? parseInt(range.slice(2)) < parseInt(oldest)
+          : range === `^${oldest}`,
+        name,
+      );
+    }
   });
 
   it("have no command that downloads the unpublished package by its name", () => {

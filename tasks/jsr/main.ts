@@ -1,7 +1,8 @@
 /**
  * `deno task jsr:check` rehearses a release. It runs `deno publish` against a registry on loopback,
- * adds the package from there with an empty cache, and runs the published README's programs, the CLI
- * and a thread. The stand-ins take the place of `@std`, so only an npm registry is needed.
+ * adds the package from there with an empty cache, and runs the published README's programs, the CLI,
+ * a thread, and the adapters on their oldest libraries. The stand-ins take the place of `@std`, so it
+ * needs only an npm registry, PostgreSQL and PgBouncer.
  *
  * @module
  */
@@ -13,6 +14,7 @@ import { rootFolder } from "../runtimes.ts";
 import { Project, until } from "../tools/project.ts";
 import { withThread } from "../tools/thread.ts";
 import { help } from "../usage.ts";
+import { withOldestLibraries } from "./libraries.ts";
 import { serveRegistry } from "./registry.ts";
 
 help(import.meta.url);
@@ -69,11 +71,10 @@ async function install(): Promise<void> {
   assertEquals(unmentioned, ["hono"]); // The install line has it.
 }
 
-async function sharding(): Promise<void> {
-  const code = program("ring(");
-  project.write("parts.mts", code);
-  const output = await run(...RUN, "--check", "parts.mts");
-  assertEquals(JSON.parse(output), JSON.parse(code.match(/\/\/ (\[.*\])/)![1]!));
+async function oldestLibraries(): Promise<void> {
+  await using app = new Project({ folder: `${tempDir}/oldest`, node: "node", tarball: "" });
+  rmSync(`${app.folder}/package.json`);
+  await withOldestLibraries(app, env);
 }
 
 async function membership(): Promise<void> {
@@ -109,10 +110,10 @@ async function counter(code: string): Promise<void> {
 const steps = {
   "deno publish": publish,
   "deno add downloads what the manual says": install,
-  "the README's sharding": sharding,
   "the README's two nodes": membership,
   "the README's counter, under the CLI": () => counter(program("visits")),
   "the same with a thread": () => counter(withThread(program("visits"))),
+  "each adapter on the application's own, oldest library": oldestLibraries,
   // The output is not run, so Deno itself stands in for the runtime that it would download.
   "deno compile": () =>
     project.run([DENO, "compile", "-A", "node.mts"], 0, { ...env, DENORT_BIN: DENO }),

@@ -226,7 +226,7 @@ export async function oldBullmq(project: Project): Promise<void> {
   for (const [file, load] of [["app.mjs", "await import"], ["app.cjs", "require"]] as const) {
     project.write(file, `(${load}("@ck/cluster/adapters/bullmq")).bullmqBackend(() => {});`);
     for (const runs of [[Deno.execPath(), "run", "-A"], [await runtime("bun")], ["node"]]) {
-      assertStringIncludes(await project.run([...runs, file], 1), "needs BullMQ 6.2 or later");
+      assertStringIncludes(await project.run([...runs, file], 1), "needs BullMQ 6.0.10 or later");
     }
   }
 }

@@ -12,7 +12,7 @@ import { FAILURE } from "../core/failures.ts";
 export function assertSupportedVersion(): void {
   if (bullmq.RedisQueueBackend !== undefined) return;
   throw new Error(
-    "Cannot use BullMQ as the adapter needs BullMQ 6.2 or later, and an older one is installed: install bullmq@6",
+    "Cannot use BullMQ as the adapter needs BullMQ 6.0.10 or later, and an older one is installed: install bullmq@6",
   );
 }
 
