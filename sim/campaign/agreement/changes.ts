@@ -42,7 +42,8 @@ export class ChangingCluster {
   /** Advances virtual time, or until `done`. Returns whether `done` stopped it. */
   advance(ms: number, done?: () => boolean): boolean {
     const { simulation } = this.cluster;
-    return simulation.run(simulation.now + Math.round(ms * 1000), done);
+    // The simulation asks only after an event, which an idle cluster may not have for seconds.
+    return done?.() === true || simulation.run(simulation.now + Math.round(ms * 1000), done);
   }
 
   /** Takes the next step in the life of a slot's node. A stopped one joins at any address. */
