@@ -91,7 +91,9 @@ export function applyInOrder<C extends Command>(
     return { state: before, outcome };
   }
   const outcome = apply(withoutFields(command, (at) => later[at] !== undefined));
-  // A refusal is recorded too, or a late copy could succeed after its sender has been told otherwise.
+  // A command that names no member, as after a typing error, must leave no trace.
+  if (!outcome.done && outcome.reason === "gone") return { state: before, outcome };
+  // Any other refusal is recorded, or a late copy could succeed after its sender has been told otherwise.
   const after = outcome.done ? draft : new StateDraft(before, version);
   const added = current.map((key): OrderRecord =>
     Object.freeze(outcome.done ? [key, sequence] : [key, sequence, outcome.reason])

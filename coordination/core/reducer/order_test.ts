@@ -83,6 +83,12 @@ describe("reduce() with ordered commands", () => {
     assertEquals([remove(1), remove(2).done], [{ done: false, reason: "alive" }, true]);
   });
 
+  it("records nothing about a member that does not exist", () => {
+    const log = logAt(), { state } = log;
+    log.do({ type: "update", name: "typo", profile: { weight: 0 }, order: ["x", 1] });
+    assertStrictEquals(log.state, state);
+  });
+
   it("bounds its records, and keeps those of pauses however many policies are declared", () => {
     const log = logAt();
     log.do(pause(false, ["x", 2]));
