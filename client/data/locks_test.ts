@@ -166,7 +166,7 @@ describe("a client's lock", SLOW, () => {
     await members.until(() => late.held);
   });
 
-  it("stays free after late copies of its request and a crash of its leader, and leaves no record for good", async () => {
+  it("stays free after late copies of its request and a crash of its leader, and its record expires", async () => {
     const members = await Members.of("abc", 3);
     const [leader, b, c] = members.around(NAME);
     const { link, take } = clientOf(b), { send } = link, sent = [];

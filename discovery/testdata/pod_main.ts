@@ -1,7 +1,7 @@
 /** Resolves names in a namespace whose name server is this process, and prints the results. @module */
 import process from "node:process";
 import { DnsServer } from "../_harness.ts";
-import { dnsPeers, srvPeers, systemResolver } from "../mod.ts";
+import { type Discovery, dnsPeers, srvPeers, systemResolver, type SystemResolverOptions } from "../mod.ts";
 
 const server = new DnsServer();
 await server.listen(53);
@@ -19,8 +19,10 @@ server.services.set("_ck._tcp.members.dev.pods.test", [
   { name: "members.dev.pods.test", port: 7, priority: 0, weight: 0 },
 ]);
 
-const found = async (source) => [...await source.discover()].sort().join(" ");
-const named = (name, options) => found(dnsPeers({ name, port: 1, resolver: systemResolver(options) }));
+const found = async (source: Discovery): Promise<string> =>
+  [...await source.discover()].sort().join(" ");
+const named = (name: string, options?: SystemResolverOptions): Promise<string> =>
+  found(dnsPeers({ name, port: 1, resolver: systemResolver(options) }));
 process.stdout.write(JSON.stringify({
   short: await named("members.dev"),
   absolute: await named("members.dev."),

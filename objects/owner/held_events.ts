@@ -44,7 +44,7 @@ export class HeldEvents {
   }
 
   /**
-   * Removes the events that may belong to a chain which passes the hold. Its start is estimated anew
+   * Removes the events that may belong to a chain which passes the hold. Its start is estimated again
    * for each call, and a handler's calls must stay in order.
    */
   takeChain(chainStartMs: number): readonly ObjectEvent[] {
