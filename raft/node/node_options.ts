@@ -64,9 +64,9 @@ export interface RaftNodeOptions<Result = unknown> extends SecretOptions {
    */
   readonly forwardProposals?: boolean;
   /**
-   * The interval between heartbeats. With `leaseReads`, the default is also at most a third of the lease.
+   * The interval between heartbeats. With `leaseReads`, the default is a third of the lease.
    *
-   * @default {150} a quarter of `electionTimeoutMs`, up to 500
+   * @default {200} a third of `electionTimeoutMs`, up to 500
    */
   readonly heartbeatIntervalMs?: number;
   /**
@@ -231,7 +231,7 @@ export type ResolvedRaftNodeOptions<Result> =
   >;
 
 const NUMBERS: RaftNodeNumbers = {
-  heartbeatIntervalMs: 150,
+  heartbeatIntervalMs: 200,
   learnerHeartbeatIntervalMs: 0,
   minTerm: 0,
   // With two followers, failover takes about 1.3 election timeouts: under a second.
@@ -383,7 +383,7 @@ export function resolveRaftNodeOptions<Result>(
   };
 }
 
-/** A follower can miss two heartbeats in a row, and a lease outlasts one lost round. */
+/** A follower, and a lease, outlast one lost heartbeat with a whole interval to spare. */
 function defaultHeartbeatMs(
   { leaseReads, maxClockDrift }: LeaseOptions,
   electionTimeoutMs: number,
@@ -391,8 +391,10 @@ function defaultHeartbeatMs(
   const drift = maxClockDrift ?? DEFAULT_MAX_CLOCK_DRIFT;
   // An invalid drift is refused later, under its own name.
   const hasLease = leaseReads === true && typeof drift === "number" && drift < 1;
-  const share = Math.min(1 / 4, hasLease ? (1 - drift) / 3 : 1);
-  return Math.max(1, Math.min(share * electionTimeoutMs, MAX_DEFAULT_HEARTBEAT_MS));
+  const periodMs = hasLease
+    ? leaseMs({ electionTimeoutMs, maxClockDrift: drift })
+    : electionTimeoutMs;
+  return Math.max(1, Math.min(periodMs / 3, MAX_DEFAULT_HEARTBEAT_MS));
 }
 
 function isAddress(address: string): boolean {

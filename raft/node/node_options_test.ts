@@ -53,13 +53,13 @@ describe("resolveRaftNodeOptions()", () => {
   it("derives the heartbeat interval, so that every timeout and lease that is valid with 60 ms opens", () => {
     const heartbeatOf = (options) => resolve(options).heartbeatIntervalMs;
     assertEquals(
-      [undefined, 2, 120, 1_000, 60_000].map((electionTimeoutMs) =>
+      [undefined, 2, 120, 1_200, 60_000].map((electionTimeoutMs) =>
         heartbeatOf({ electionTimeoutMs })
       ),
-      [150, 1, 30, 250, 500],
+      [200, 1, 40, 400, 500],
     );
     assertEquals(heartbeatOf({ heartbeatIntervalMs: 60 }), 60);
-    assertEquals(heartbeatOf({ leaseReads: true }), 150);
+    assertEquals(heartbeatOf({ leaseReads: true }), 180);
     assertEquals(heartbeatOf({ leaseReads: true, maxClockDrift: 0.875 }), 25);
     for (const maxClockDrift of [NaN, 1, -1]) {
       assertThrows(
