@@ -166,7 +166,8 @@ function campaignSooner(s: RaftState): void {
   if (s.role !== "follower" || elapsedMs < s.settings.electionTimeoutMs) return;
   // Excludes the lost leader, the candidate and this node.
   const others = Math.max(0, s.configs.latest.config.voters.length - 3);
-  const afterMs = elapsedMs + s.random() * others * s.settings.heartbeatMs;
+  const slotMs = Math.min(s.settings.heartbeatMs, s.settings.maxCampaignSlotMs);
+  const afterMs = elapsedMs + s.random() * others * slotMs;
   s.electionAfterMs = Math.min(s.electionAfterMs, afterMs);
 }
 

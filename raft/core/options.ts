@@ -27,6 +27,11 @@ export interface RaftOptions {
    */
   readonly breaksTies?: boolean;
   /**
+   * A voter that rejects a stale candidate campaigns within one heartbeat interval for each competing
+   * voter. This limits that interval. 0 or more. @default {Infinity}
+   */
+  readonly maxCampaignSlotMs?: number;
+  /**
    * Enables CheckQuorum: a leader without quorum contact steps down (thesis §6.2), and voters in
    * contact with a leader grant no votes.
    *
@@ -98,6 +103,7 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   minTerm: 0,
   preVote: true,
   breaksTies: false,
+  maxCampaignSlotMs: Infinity,
   checkQuorum: true,
   quorumGraceMs: 0,
   leaseReads: false,
@@ -145,6 +151,7 @@ export function raftSettings(options: RaftOptions = {}): RaftSettings {
   const check = (name: keyof RaftSettings, range: NumberRange) =>
     assertRange("use raft settings", name, settings[name], range);
   check("learnerHeartbeatMs", { min: 0 });
+  check("maxCampaignSlotMs", { min: 0 });
   check("quorumGraceMs", { min: 0, below: Infinity });
   check("heartbeatMs", { min: 1, below: Infinity });
   if (

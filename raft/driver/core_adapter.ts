@@ -33,8 +33,10 @@ export function createCore<Result>(
     heartbeatMs: options.heartbeatIntervalMs,
     learnerHeartbeatMs: options.learnerHeartbeatIntervalMs,
     minTerm: options.minTerm,
-    ...(Reflect.get(options, CONTROL_PLANE) &&
-      { breaksTies: true, quorumGraceMs: options.electionTimeoutMs }),
+    ...(Reflect.get(options, CONTROL_PLANE)
+      ? { breaksTies: true, quorumGraceMs: options.electionTimeoutMs }
+      // A round trip fits in a tenth of the timeout, so rarer heartbeats need not slow an election.
+      : { maxCampaignSlotMs: options.electionTimeoutMs / 10 }),
     electionTimeoutMs: options.electionTimeoutMs,
     leaseReads: options.leaseReads,
     maxClockDrift: options.maxClockDrift,

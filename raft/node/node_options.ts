@@ -390,7 +390,7 @@ function defaultHeartbeatMs(
 ): number {
   const drift = maxClockDrift ?? DEFAULT_MAX_CLOCK_DRIFT;
   // An invalid drift is refused later, under its own name.
-  const hasLease = leaseReads === true && typeof drift === "number" && drift < 1;
+  const hasLease = leaseReads === true && typeof drift === "number" && drift >= 0;
   const periodMs = hasLease
     ? leaseMs({ electionTimeoutMs, maxClockDrift: drift })
     : electionTimeoutMs;

@@ -245,8 +245,13 @@ describe("election timeouts", () => {
 
   it("expire early when a candidate with a stale log requests votes", () => {
     const request = { type: "vote", lastTerm: 1, preVote: true, transfer: false } as const;
-    const deadlineAfter = (members: readonly string[], elapsedMs: number, lastIndex: number) => {
-      const solo = new Solo({ members, terms: [1, 1] });
+    const deadlineAfter = (
+      members: readonly string[],
+      elapsedMs: number,
+      lastIndex: number,
+      options = {},
+    ) => {
+      const solo = new Solo({ members, terms: [1, 1], options });
       solo.wait(elapsedMs);
       solo.receive({ ...request, term: 2, lastIndex });
       return solo.core.deadline;
@@ -262,6 +267,7 @@ describe("election timeouts", () => {
     // Two other voters may compete, so the delay is up to two 100 ms heartbeats. The random factor
     // is 0.5.
     assertEquals(deadlineAfter([...three, "d", "e"], 1000, 1), 1100);
+    assertEquals(deadlineAfter([...three, "d", "e"], 1000, 1, { maxCampaignSlotMs: 30 }), 1030);
   });
 
   it("collide in under 30% of first rounds among five nodes", () => {
