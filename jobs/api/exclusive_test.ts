@@ -5,6 +5,7 @@ import { engineInternalsOf } from "../../cluster/internals.ts";
 import { ClusterError, type Held } from "../../cluster/mod.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
+import { RETENTION_MS } from "../core/client_sequences.ts";
 import { elect } from "../mod.ts";
 import { exclusive, memberOnly } from "../../tests/support/callers.ts";
 
@@ -121,10 +122,12 @@ describe("exclusive()", () => {
       ["thrown", "given up", "x", "__proto__", "\0"],
     );
     await members.world.advance(500);
-    assertEquals(
-      engineInternalsOf(leader, "test").running("test").data.replica(0)!.entries.keys().length,
-      1,
-    );
+    const { entries } = engineInternalsOf(leader, "test").running("test").data.replica(0)!;
+    // A client's last sequence number is kept for a while, once for all names.
+    const clientRecords = entries.keys().filter((key) => key.includes("lock-client")).length;
+    assert(clientRecords <= 1);
+    if (clientRecords > 0) await members.world.advance(RETENTION_MS + 30_000);
+    assertEquals(entries.keys().length, 1);
   });
 
   it("a steady stream of locks costs no write", { ...SLOW, ...memberOnly("leases") }, async () => {
